@@ -31,12 +31,22 @@ public struct InjectionOutcome: Sendable, Hashable {
 
     /// - Parameter records: All of one injection. Nil if there are none.
     public init?(_ records: [InjectionRecord]) {
-        let turns: [[InjectionRecord]] = records.map(\.height).distinct.sorted().map { height in
-            records.filter { $0.height == height }
-        }
+        let turns: [[InjectionRecord]] = Self.turns(in: records)
         let turn: [InjectionRecord] = turns.first(where: Self.hasOccurred) ?? turns.last ?? []
         guard let first = turn.first else { return nil }
         (injection, self.turn, self.records) = (first, turn, records)
+    }
+
+    private static func turns(in records: [InjectionRecord]) -> [[InjectionRecord]] {
+        records.map(\.height).distinct.sorted().map { height in records.filter { $0.height == height } }
+    }
+
+    /// Each height at which it was tried or has repeated, by itself, in ascending order.
+    public var turns: [InjectionOutcome] { Self.turns(in: records).compactMap(InjectionOutcome.init) }
+
+    /// The earlier attempts, which consensus went past.
+    public var missedAttempts: [InjectionOutcome] {
+        injection.repeats ? [] : turns.filter { $0.injection.height < injection.height && $0.miss?.cause == .timing }
     }
 
     /// One for each injection, the unresolved ones first and otherwise the latest first.

@@ -198,6 +198,7 @@ extension ByzantineNode {
 
     /// Withdraws every order that has not begun. Returns what the host must do, in this order.
     public mutating func callOff(at now: Duration) -> [Action] {
+        orders.cancelRetries()
         withdraw(because: "the injection was cancelled") { _ in true }
         return act(at: now)
     }
@@ -217,7 +218,9 @@ extension ByzantineNode {
         let fault = order.fault.rawValue
         switch status {
         case .applied(let height, let round): remark("fault injected: \(fault) at height \(height), round \(round)")
-        case .missed(let why): remark("fault not injected: \(fault): \(why)")
+        case .missed(let why):
+            remark("fault not injected: \(fault): \(why)")
+            if cause == .timing { retry(order) }
         case .waiting, .bystander: break
         }
     }

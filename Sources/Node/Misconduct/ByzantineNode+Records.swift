@@ -22,6 +22,8 @@ extension ByzantineNode {
                 case .waiting: .waiting
                 case .bystander: .bystander
                 case .applied: .applied
+                // A client must not take it for the final result.
+                case .missed where missedTurns.contains(injection): .waiting
                 case .missed(let reason): .missed(reason, report.missCause)
                 }
             var record: InjectionRecord = InjectionRecord(

@@ -38,6 +38,8 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
     var slander: Slander?
     /// The edited proposals that this node is validating, with their injections.
     var ownProposals: [SignedVote: Injection] = [:]
+    /// The injections that this node has missed and is about to try again.
+    var missedTurns: [Injection] = []
     var now: Duration = .zero
 
     private let sign: @Sendable (Vote) -> SignedVote
@@ -73,6 +75,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
 
     /// Applies `event` and returns what the host must do, in this order.
     public mutating func handle(_ event: Event, at now: Duration) -> [Action] {
+        if takesRetry(from: event) { return act(at: now) }
         guard isUpToSomething else {
             let actions = node.handle(event, at: now)
             for case .append(let block) in actions { remember(block) }
@@ -93,7 +96,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
 
     private var isUpToSomething: Bool {
         !orders.ahead.isEmpty || fork != nil || parted != nil || laxHeight != nil || habit != nil || !early.isEmpty
-            || drill != nil || slander != nil || !activeRules.isEmpty || !ownProposals.isEmpty
+            || drill != nil || slander != nil || !activeRules.isEmpty || !ownProposals.isEmpty || !missedTurns.isEmpty
     }
 
     /// Shows the node what has happened, as far as it is to know, and rewrites what it wants done.
@@ -112,6 +115,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
         events = []
         spreadSlander()
         reviewRules()
+        beginRetries()
         defer { out = [] }
         return out
     }
@@ -137,6 +141,9 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
             return isTooEarly(fault) && postpone(event) ? nil : event
         case .examined(let proposal, let result): return finishExaminingOwn(proposal, result) ? nil : event
         case .timer(.round): return extendsRound() ? nil : event
+        case .timer(.maintenance) where !missedTurns.isEmpty:
+            show(.survey)
+            return event
         default: return event
         }
     }

@@ -19,7 +19,7 @@ extension Injection: RLPEncodable, RLPDecodable {
             list.append(actor?.bytes ?? [])
             list.append(Bytes(Self.scheduleKey.utf8))
             list.list { schedule in
-                for number in [id, slack] { schedule.append(number) }
+                for number in [id, slack, UInt64(retriesMax)] { schedule.append(number) }
                 schedule.append(repeats)
                 for validator in absent { schedule.append(validator.bytes) }
             }
@@ -47,7 +47,8 @@ extension Injection: RLPEncodable, RLPDecodable {
                 continue
             }
             var schedule: RLPDecoder = try list.list()
-            (id, slack, repeats) = try (schedule.uint64(), schedule.uint64(), schedule.bool())
+            (id, slack) = try (schedule.uint64(), schedule.uint64())
+            (retriesMax, repeats) = try (Int(clamping: schedule.uint64()), schedule.bool())
             while !schedule.isAtEnd { absent.append(try Address(from: &schedule)) }
         }
         do { custom = settings.isEmpty ? nil : try FaultDefinition(settings) } catch {

@@ -68,9 +68,12 @@ public struct Injection: Sendable, Hashable {
     public internal(set) var slack: Height = 0
     /// Whether it occurs at every turn until it is cancelled.
     public internal(set) var repeats: Bool = false
+    /// How often it is tried again if consensus goes past its turn.
+    var retriesMax: Int = 0
 
     /// A validator of the largest council is the proposer about once in 100 heights.
     static let slackMax: Height = 2_000
+    private static let attemptsMax: Int = 4
     public static let clockSkewMax: Duration = .seconds(86_400)
 
     /// Later rounds are not worth waiting for: each takes twice as long as the one before.
@@ -101,6 +104,7 @@ public struct Injection: Sendable, Hashable {
     public mutating func setTiming(isFlexible: Bool, repeats: Bool) {
         let waitsForTurn: Bool = id != 0 && actor != nil && fault.isByProposer
         (slack, self.repeats) = (repeats ? .max : isFlexible || waitsForTurn ? Self.slackMax : 0, repeats)
+        retriesMax = isFlexible && !repeats && id != 0 ? Self.attemptsMax - 1 : 0
     }
 }
 
@@ -129,9 +133,12 @@ public struct InjectionReport: Sendable, Hashable {
     var culprits: [Address]?
     var blocks: [Hash32] = []
     var isHarmless: Bool = false
+    /// Cancelling sets it to zero, even if the turn has begun.
+    var retriesLeft: Int
 
     public init(_ injection: Injection, _ status: Status = .waiting) {
         self.injection = injection
         self.status = status
+        retriesLeft = injection.retriesMax
     }
 }

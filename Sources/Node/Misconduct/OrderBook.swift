@@ -79,6 +79,10 @@ struct OrderBook: Sendable {
         return true
     }
 
+    mutating func cancelRetries() {
+        for index in reports.indices { reports[index].retriesLeft = 0 }
+    }
+
     mutating func setMatches(_ matches: [String: Int], of order: Injection) {
         if let index = reports.lastIndex(where: { $0.injection == order }) { reports[index].matches = matches }
     }

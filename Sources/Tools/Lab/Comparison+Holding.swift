@@ -80,6 +80,8 @@ extension Comparison {
     static let readingGrace = Duration.seconds(5)
     /// A fault can be detected before the faulty nodes confirm it. They have this long to do so.
     static let confirmationGrace = Duration.seconds(1)
+    /// After the start of its turn, an injection has this long to be missed and tried again. Colluders wait 3 seconds.
+    static let retryGrace: Duration = .seconds(6)
 
     // MARK: Flags
 

@@ -7,12 +7,15 @@ extension Comparison {
     }
 
     private func finding(_ expectation: Expectation, at index: Int, ofStep step: Int) -> Finding {
-        let answer: Answer
+        var answer: Answer
         if let act = seen.act(of: step) {
             if let refusal = act.refusal {
                 answer = Answer(.failed(refusal))
             } else if let effect = act.effect {
                 answer = self.answer(expectation, at: index, act, from: effect)
+                if case .failed(let why) = answer.outcome, act.mayBeRetried, seen.now < effect + Self.retryGrace {
+                    answer.outcome = .open(why)
+                }
             } else {
                 answer = Answer(
                     act.missed == nil ? .open("the step had no effect") : .failed("the fault did not occur"))

@@ -22,7 +22,7 @@ extension Observations {
     /// A node has begun this round, or has the sealed block if `round` is nil.
     public mutating func tellProgress(to height: Height, round: UInt64?) {
         let sighting: Sighting = Sighting(height: height, round: round ?? .max, at: now)
-        for (index, act) in acts.enumerated() where act.fault != nil && act.effect == nil && height >= act.earliest {
+        for (index, act) in acts.enumerated() where act.isUnplaced && height >= act.earliest {
             if let last = act.sightings.last, (last.height, last.round) >= (height, sighting.round) { continue }
             if act.sightings.count < Self.entriesMax { acts[index].sightings.append(sighting) }
             followInjections()
@@ -35,8 +35,14 @@ extension Observations {
 
     mutating func followInjections() {
         for (index, var act) in acts.enumerated() where act.fault != nil {
-            guard let outcome = outcome(of: act), outcome.isPlaced else { continue }
+            guard let outcome = outcome(of: act) else { continue }
             let height: Height = outcome.injection.height
+            // Deadlines count from the next attempt.
+            if outcome.missedAttempts.contains(where: { $0.injection.height == act.height }) {
+                (act.height, act.effect, act.missed) = (height, nil, nil)
+                acts[index] = act
+            }
+            guard outcome.isPlaced else { continue }
             (act.height, act.culprits, act.isConfirmed) = (
                 height, outcome.culprits.compactMap(name), outcome.hasOccurred
             )
@@ -68,10 +74,18 @@ extension Observations {
 
 extension Observations.Act {
     /// Makes it the act of an injection that nodes have accepted.
-    public mutating func arm(_ fault: String, id: UInt64, height: Height, round: UInt64, actor: Address?) {
+    public mutating func arm(
+        _ fault: String, id: UInt64, height: Height, round: UInt64, actor: Address?, isFlexible: Bool = false
+    ) {
         (self.fault, injectionID, self.actor, isConfirmed) = (fault, id, actor, false)
-        (earliest, self.height, self.round) = (height, height, round)
+        (earliest, self.height, self.round, self.isFlexible) = (height, height, round, isFlexible && id != 0)
     }
+
+    /// Whether nodes have not yet said what came of its turn, and may try it again.
+    var mayBeRetried: Bool { isFlexible && !isConfirmed && missed == nil }
+
+    /// Whether it is an injection whose turn may still be ahead.
+    public var isUnplaced: Bool { fault != nil && (effect == nil || mayBeRetried) }
 
     /// An attempt that came too late has the same id, and a lower height. Nodes of earlier releases have no ids.
     public func isMeant(by record: InjectionRecord) -> Bool {

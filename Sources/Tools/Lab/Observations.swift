@@ -20,8 +20,8 @@ public struct Observations: Sendable, Hashable {
     /// A disruption that was attempted.
     public struct Act: Sendable, Hashable {
         public let step: Int
-        /// When it was done, or ordered.
-        public let at: Duration
+        /// When it was done, or ordered. For a vote: when it has passed.
+        public var at: Duration
         /// Why it could not be done; nil if it was.
         public var refusal: String?
         /// For faults inside nodes: which one.
@@ -29,6 +29,8 @@ public struct Observations: Sendable, Hashable {
         /// The id of that injection, and the height for which it was armed.
         var injectionID: UInt64 = 0
         var earliest: Height = 0
+        /// Whether nodes try it again if consensus goes past its turn.
+        var isFlexible: Bool = false
         /// How the chain has advanced from that height on, while it was unknown where the fault would occur.
         var sightings: [Sighting] = []
         /// For faults inside nodes: where it happens.

@@ -22,8 +22,8 @@ public struct FaultAnswer: Sendable {
     public let verdict: InjectionVerdict
     /// Where it has occurred, or was to.
     public let height: Height
-    /// The attempts that consensus went past.
-    var earlier: [FaultAnswer] = []
+    /// A proposer can also be convicted for an attempt that its quorum has failed to seal.
+    private let convicted: [String]
     private let outcome: InjectionOutcome?
     /// The verified proofs about what it has sent, whether or not they were expected.
     private let ownFlags: [Observations.Flag]
@@ -56,9 +56,14 @@ public struct FaultAnswer: Sendable {
         let act = seen.act(of: 0)
         let outcome: InjectionOutcome? = seen.trialOutcome
         (self.outcome, height) = (outcome, act?.height ?? scheduled.height)
-        ownFlags = seen.flags.filter { flag in
-            outcome?.covers(flag.summary) == true && seen.proofs.contains { $0.id == flag.id && $0.refusal == nil }
+        let verified: [Observations.Flag] = seen.flags.filter { flag in
+            seen.proofs.contains { $0.id == flag.id && $0.refusal == nil }
         }
+        ownFlags = verified.filter { outcome?.covers($0.summary) == true }
+        let earlier: [Address] = (outcome?.missedAttempts ?? []).flatMap { attempt in
+            verified.filter { attempt.covers($0.summary) }.flatMap(\.guilty)
+        }
+        convicted = (assessment.convicted + earlier.compactMap(seen.name)).distinct.sorted()
         accused = ownFlags.flatMap(\.guilty).compactMap(seen.name).distinct.sorted()
         unmatchedRules = act.map(seen.unmatchedRules) ?? []
         (expectsNothing, hasOccurred) = (
@@ -93,14 +98,6 @@ public struct FaultAnswer: Sendable {
         verdict = outcome?.verdict(given: ownFlags.map(\.summary), after: detection) ?? .armed
     }
 
-    var isWorthRetrying: Bool {
-        verdict == .missed && outcome?.miss?.cause == .timing && !isInterrupted && unmatchedRules.isEmpty
-            && assessment.wrongAccusations.isEmpty
-    }
-
-    /// A proposer can also be convicted for an attempt that its quorum has failed to seal.
-    private var convicted: [String] { (assessment.convicted + earlier.flatMap(\.accused)).distinct.sorted() }
-
     /// Whether the required nodes detected the fault, and no honest node was accused.
     public var isNoticed: Bool { isRequirementMet && assessment.wrongAccusations.isEmpty }
 
@@ -116,7 +113,12 @@ public struct FaultAnswer: Sendable {
     /// What to print.
     public func lines(in network: LocalNetwork) -> [String] {
         var lines: [String] = unmatchedRules.map { "The rule \($0) never matched." }
-        lines += earlier.map { "An attempt at block \($0.height) did not occur: \($0.absence ?? "it was missed")." }
+        for attempt in outcome?.missedAttempts ?? [] {
+            let reason: String = attempt.miss.map { "\($0.node.short): \($0.reason)" } ?? "it was missed"
+            lines.append(
+                "An attempt at block \(attempt.injection.height) did not occur: \(network.record.nodes.naming(reason))."
+            )
+        }
         if hasOccurred, height != scheduled.height { lines.append("It occurred at block \(height).") }
         if expectsNothing, isAsExpected { return ["As expected, nobody was accused within \(patience.text)."] }
         if expectsNothing, !detections.isEmpty { lines.append("The fault file expects that nobody is accused.") }
@@ -183,7 +185,8 @@ public struct FaultAnswer: Sendable {
             "proofs": .array(assessment.proofs.map(LabReport.json)),
             "convicted": .texts(convicted),
             "id": .count(scheduled.id), "verdict": .string(verdict.rawValue), "culprits": .texts(culprits),
-            "blocks": .texts((outcome?.blocks ?? []).map(\.hex)), "attempts": .count(earlier.count + 1),
+            "blocks": .texts((outcome?.blocks ?? []).map(\.hex)),
+            "attempts": .count((outcome?.missedAttempts.count ?? 0) + 1),
             "wrongAccusations": .array(assessment.wrongAccusations.map { .string($0) }),
             "didNotHappen": absence.map { .string($0) } ?? .null,
         ]

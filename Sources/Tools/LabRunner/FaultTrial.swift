@@ -38,8 +38,6 @@ public struct FaultTrial: Sendable {
     /// Nodes have so long to answer for the first time, and to say at the end who took part.
     private static let readingDeadline = Duration.seconds(3)
     private static let lookInterval = Duration.milliseconds(20)
-    /// For a fault without an absolute height, if consensus goes past its turn.
-    private static let attemptsMax: Int = 4
 
     private var needsCounts: Bool {
         observers.flatMap(\.signs).contains { sign in
@@ -52,28 +50,11 @@ public struct FaultTrial: Sendable {
 
     /// Orders the fault and watches until everybody who can has noticed, or it is too late for that.
     ///
-    /// - Parameter ordered: Is told where the fault is going to happen, once for each attempt.
+    /// - Parameter ordered: Is told where the fault is going to happen.
     /// - Throws: Where the fault could not be ordered: then nothing has happened.
     public func run(
         in network: LocalNetwork, check: @escaping ProofCheck,
         ordered: @Sendable @escaping (FaultLab.Scheduled) -> Void
-    ) async throws(TestnetError) -> FaultAnswer {
-        var answer: FaultAnswer = try await attempt(in: network, check: check, ordered: ordered)
-        for _ in 1..<Self.attemptsMax where order.height.isFlexible && !order.repeats && answer.isWorthRetrying {
-            do throws(TestnetError) {
-                let earlier: [FaultAnswer] = answer.earlier + [answer]
-                answer = try await attempt(in: network, check: check, ordered: ordered)
-                answer.earlier = earlier
-            } catch {
-                Console.complain("cannot try again: \(error)\n")
-                break
-            }
-        }
-        return answer
-    }
-
-    private func attempt(
-        in network: LocalNetwork, check: @escaping ProofCheck, ordered: @Sendable @escaping (FaultLab.Scheduled) -> Void
     ) async throws(TestnetError) -> FaultAnswer {
         let nodes = network.record.nodes.filter { network.isRunning($0) }
         let notebook = LabNotebook(

@@ -10,7 +10,9 @@ import Primitives
 
 extension Observations.Act {
     mutating func arm(_ order: FaultOrder, as scheduled: FaultLab.Scheduled) {
-        arm(order.fault, id: scheduled.id, height: scheduled.height, round: scheduled.round, actor: scheduled.actor)
+        arm(
+            order.fault, id: scheduled.id, height: scheduled.height, round: scheduled.round, actor: scheduled.actor,
+            isFlexible: order.height.isFlexible)
         isAtAnyHeight = order.custom?.forgesHeights == true
         // A ranger needs no turn: it lies at once.
         if scheduled.isAtOnce { effect = at }

@@ -64,6 +64,6 @@ final class LabNotebook: Sendable {
 
     /// Where a fault that was ordered has not yet happened.
     var awaited: [Observations.Act] {
-        contents.withLock { $0.seen.acts.filter { $0.effect == nil && $0.refusal == nil } }
+        contents.withLock { $0.seen.acts.filter { ($0.effect == nil || $0.isUnplaced) && $0.refusal == nil } }
     }
 }

@@ -1,3 +1,4 @@
+import Incidents
 package import Misconduct
 import Node
 import Primitives
@@ -72,14 +73,20 @@ extension World {
 
     /// Hands an order to misbehave to every machine, which finds its part in it.
     package mutating func order(_ injection: Injection) {
-        if injection.level == .sealed { oracle.laxHeights.insert(injection.height) }
         if injection.level == .fork { oracle.expectsForks = true }
-        for turn in 0..<Height(injection.repeats ? scenario.council : 1) {
-            oracle.liars.formUnion(actors(of: injection.moved(to: injection.height + turn)))
-        }
+        followsRecords = true
         for index in machines.indices where machines[index].isOn && !injection.absent.contains(machines[index].address)
         {
             agenda.plan(.order(injection, machine: index, life: machines[index].life), at: now)
+        }
+    }
+
+    /// Tells the oracle who may be accused. A node records that before it sends anything.
+    mutating func readCulprits(at index: Int) {
+        for record in machines[index].byzantine?.injectionRecords ?? [] {
+            guard let culprits = record.culprits else { continue }
+            oracle.liars.formUnion(culprits)
+            if record.level == Injection.Level.sealed.rawValue { oracle.laxHeights.insert(record.height) }
         }
     }
 }

@@ -51,19 +51,16 @@ extension LabRun {
                 block: fault.block, guilty: fault.guilty)
             flag.era = fault.era
             seen.tell(flag)
-            check(id)
+            check(id, of: fault, at: index)
         }
         progress[place].faults = faults.count
     }
 
-    private mutating func check(_ id: Hash32) {
+    private mutating func check(_ id: Hash32, of fault: ProvenFault, at index: Int) {
         guard let proof = world.proofs[id], !seen.proofs.contains(where: { $0.id == id }) else { return }
-        var refusal: String?
-        do {
-            _ = try verify(proof, on: world.origin.spec, scheme: SimulatedScheme())
-        } catch {
-            refusal = "\(error)"
-        }
+        let outcome: ProofOutcome = .init(
+            of: proof, history: fault.history, on: world.spec(of: index), councils: nil, scheme: SimulatedScheme())
+        let refusal: String? = if case .refused(let reason) = outcome { reason } else { nil }
         seen.tell(Observations.Proof(id: id, byteCount: proof.rlp.count, verifying: nil, refusal: refusal))
     }
 
@@ -128,7 +125,7 @@ extension LabRun {
             progress[place].records = records
             seen.tell(records, of: node.address)
         }
-        guard seen.acts.contains(where: { $0.effect == nil }) else { return }
+        guard seen.acts.contains(where: \.isUnplaced) else { return }
         seen.tellProgress(to: node.followedHead, round: nil)
         // A round has begun for a validator that has its proposal or has left the one before.
         if !node.isRanger, case let summary = node.consensus.summary, summary.round > 0 || summary.proposed != nil {

@@ -52,6 +52,8 @@ public struct World: Sendable {
     var held: [Happening] = []
     /// The proofs that machines recorded, where somebody wants to look at them.
     var keepsProofs = false
+    /// Whether the oracle learns the culprits from the nodes' injection records, because their turns cannot be predicted.
+    var followsRecords: Bool = false
     var proofs: [Hash32: FaultProof] = [:]
     var plot: Plot?
     var evidence: Evidence?
@@ -279,6 +281,7 @@ public struct World: Sendable {
     }
 
     mutating func perform(_ actions: [Action], of index: Int) {
+        if followsRecords { readCulprits(at: index) }
         for (position, action) in actions.enumerated() {
             if let crash = machines[index].crash {
                 guard crash.actions > 0 else {

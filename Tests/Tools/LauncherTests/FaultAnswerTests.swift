@@ -92,12 +92,13 @@ struct `The answer to a fault` {
         }
     }
 
-    @Test(arguments: [(InjectionRecord.MissCause.timing, true), (.impossible, false), (.cancelled, false)])
-    func `is tried again only if consensus went past the turn`(cause: InjectionRecord.MissCause, isRetried: Bool) {
+    @Test(arguments: [InjectionRecord.MissCause.timing, .impossible, .cancelled])
+    func `tells a missed turn from a cancelled one`(cause: InjectionRecord.MissCause) {
         let answer = answer(noticed: []) {
             $0.tell([Self.record("cn1", .missed("why", cause))], of: Self.address("cn1"))
         }
-        #expect(answer.isWorthRetrying == isRetried && answer.verdict == (cause == .cancelled ? .cancelled : .missed))
+        #expect(
+            answer.verdict == (cause == .cancelled ? .cancelled : .missed) && answer.json["attempts"] == .integer(1))
     }
 
     @Test
