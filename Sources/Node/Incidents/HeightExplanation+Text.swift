@@ -58,6 +58,14 @@ extension HeightExplanation {
         }
         var lines: [String] = ["\(title) \(round.proposer) proposed \(round.blocks.map(\.short).enumeration)."]
         lines += round.rejections.map { "  \($0.nodes.enumeration) rejected it: \($0.reason)" }
+        // The votes of a fork were split between two blocks.
+        guard ending != .forked else { return lines + seals }
+        if round.rejections.isEmpty, sealed.isEmpty,
+            let proof = proofs.first(where: { $0.refutesBlock && round.blocks.contains($0.block) })
+        {
+            // Nodes forget their rejections when they restart.
+            return lines + ["  It is invalid, as proof \(proof.id.hex.prefix(10)) shows."]
+        }
         let hasPrepared: Bool = !sealed.isEmpty || round.prepares >= quorum ?? 0
         let (kind, count, missing): (String, Int, [String]) =
             hasPrepared

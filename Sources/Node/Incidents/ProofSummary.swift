@@ -8,6 +8,8 @@ public struct ProofSummary: Sendable, Hashable {
     public let height: Height
     public let block: Hash32
     public let guilty: [Address]
+    /// Whether it shows that the block itself is invalid, rather than votes or a fork.
+    public var refutesBlock: Bool = false
     public var headline: String = ""
     public var expected: String = ""
     public var found: String = ""

@@ -143,6 +143,8 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         next.ranger = RangerState(
             desk: ranger.desk, seals: RecentSeals(ranger.seals.headers.filter { $0.height <= memory.tail.height }))
         next.ranger.desk.stopWaiting()
+        // They explain the failed rounds of the heights that are kept.
+        for entry in badBlocks.entries { next.investigations.record(entry) }
         next.ranger.archive = ranger.archive
         // A node that lags also keeps the votes of heights that it has yet to reach, and that both eras share.
         var kept: Height = memory.tail.height

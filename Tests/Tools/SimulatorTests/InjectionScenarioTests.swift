@@ -71,6 +71,30 @@ struct InjectionScenarioTests {
         #expect(result.heightInQuestion(run.seen) == 8)
     }
 
+    /// cn1 sleeps through its turn at height 4, and is far behind when it resumes.
+    @Test(arguments: [Lab.Level.proposal, .sealed], [true, false])
+    func `a missed turn is tried again, unless its height was given`(level: Lab.Level, isFlexible: Bool) throws {
+        let (run, result) = try run([
+            Self.overspend(level, at: isFlexible ? .afterwards() : .height(4), expecting: []),
+            Self.then(.pause(["cn1"])),
+            .init(.height(12), .resume(["cn1"]), expecting: []),
+            .init(.height(20), .nothing, expecting: [Self.progress]),
+        ])
+        let outcome = try #require(run.seen.outcome(of: run.seen.acts[0]))
+        #expect(outcome.missedAttempts.map(\.injection.height) == (isFlexible ? [4] : []))
+        #expect(outcome.verdict(given: run.seen.flags.map(\.summary)) == (isFlexible ? .proven : .missed))
+        #expect(result.isGreen == isFlexible, "\(result.reasons)")
+    }
+
+    @Test func `a rollback keeps the rejections of the heights below it`() throws {
+        let (run, result) = try run([
+            Self.overspend(.proposal, at: .height(5)), .init(.height(8), .rewind(to: 7), expecting: [Self.progress]),
+        ])
+        #expect(
+            result.reasons == []
+                && run.explanation(of: 5).rounds[0].rejections.flatMap(\.nodes) == ["cn1", "cn3", "cn4"])
+    }
+
     @Test func `a repeating fault occurs at each turn, also after a restart, until it is cancelled`() throws {
         var step = Scenario.Step(
             .height(4), .inject(fault: "overspend", level: .proposal, by: .node("cn1")), expecting: [])
