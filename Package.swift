@@ -292,17 +292,19 @@ let featureServices: [Target] = [
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
 let tools: [Target] = [
     // What is done to a network on purpose, and what must be seen then.
-    pure("Lab", uses: ["Primitives", "Incidents"]),
+    pure("Lab", uses: ["Primitives", "Chain", "Incidents"]),
     pure(
         "Simulator",
         uses: [
             "Primitives", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs",
-            "ChainAccess", "OffChain", "NativeCalls", "EconomyContracts", "EconomyAgents", "ChildChainContracts",
-            "ShardContracts", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node", "Incidents",
-            "Misconduct", "Lab",
+            "ChainAccess", "OffChain", "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents",
+            "ChildChainContracts", "ShardContracts", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node",
+            "Incidents", "Misconduct", "Lab",
         ]),
     // Reads the scenario files of the lab.
-    shell("Scenarios", uses: ["Platform", "Primitives", "JSON", "FaultProofs", "Misconduct", "Configuration", "Lab"]),
+    shell(
+        "Scenarios",
+        uses: ["Platform", "Primitives", "JSON", "Chain", "FaultProofs", "Misconduct", "Configuration", "Lab"]),
     // What Besu, GoQuorum and geth each mean by a genesis file, and the state dumps that they write.
     shell(
         "ClientProfiles",
@@ -314,8 +316,8 @@ let tools: [Target] = [
         "Launcher",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess",
-            "NativeCalls", "Governance", "CourtAgents", "Coordination", "Misconduct", "ToolProfiles", "Providers",
-            "Configuration", "ChainClient", "IncidentClient",
+            "NativeCalls", "Governance", "CourtAgents", "Coordination", "Incidents", "Misconduct", "ToolProfiles",
+            "Providers", "Configuration", "ChainClient", "IncidentClient",
         ]),
     // The load generator: signs and sends thousands of transactions a second, and measures their inclusion.
     shell(
@@ -680,7 +682,7 @@ let processTests: [Target] = [
 ]
 
 let toolsTests: [Target] = [
-    tests("LabTests", uses: ["Primitives", "JSON", "Incidents", "Configuration", "Lab", "Scenarios"]),
+    tests("LabTests", uses: ["Primitives", "JSON", "Chain", "Incidents", "Configuration", "Lab", "Scenarios"]),
     tests(
         "SimulatorTests",
         uses: [

@@ -18,6 +18,7 @@ FEATURES = {
     "coordination": ["SimulatorTests.CoordinationTests", "NodeTests.NetworkOperationTests", "barriers"],
     "consensus": [
         "ConsensusTests", "NodeTests", "SimulatorTests.ChangingCouncilTests", "SimulatorTests.HealingTests",
+        "SimulatorTests.AnnouncementTests",
         "ProcessTests.Processes/`A council that votes`", "ProcessTests.Processes/`A network that goes back`",
     ],
     "client": [
@@ -62,7 +63,7 @@ FEATURES = {
         "RPCTests", "ProcessTests.Processes/`A node over WebSocket`", "rpc-conversations", "klaytn-rpc",
         "web3-basics",
     ],
-    "scenarios": ["ProcessTests.Processes/FeatureScenarioTests"],
+    "scenarios": ["ProcessTests.Processes/FeatureScenarioTests", "SimulatorTests.CouncilScenarioTests", "incident-scenarios"],
     "simulator": ["SimulatorTests"],
     "storage": [
         "history", "stored-network",

@@ -240,6 +240,7 @@ class Plan:
             client("upkeep", *with_program("Tests/Clients/upkeep.py")),
             client("custom-faults", *with_program("Tests/Clients/custom_faults.py")),
             client("injections", *with_program("Tests/Clients/injections.py")),
+            client("incident-scenarios", *with_program("Tests/Clients/incident_scenarios.py")),
             client("random-faults", *with_program("Tests/Clients/random_faults.py")),
             client("history", *with_program("Tests/Clients/history.py")),
             client("overrides", *with_program("Tests/Clients/overrides.py")),

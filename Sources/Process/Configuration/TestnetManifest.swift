@@ -116,14 +116,16 @@ public struct TestnetManifest: Hashable, Sendable {
     /// Ports reach from the base port to 2,000 plus the number of nodes above it.
     public static let basePortMax = 65_535 - 2000 - councilMax - rangersMax
 
-    private static let keys = [
-        "council", "rangers", "blockTime", "idlePeriod", "basePort", "chainId", "gasLimit", "baseFeePerGas",
-        "mnemonic", "accounts", "accountBalance", "alloc", "blockReward", "rewardSplit", "committeeSizeMax",
-        "logLevel", "allowFaultInjection", "limits", "rpcHost", "rpcHostNames", "rpcOrigins", "unlockAccounts",
-        "allowUnprotected", "recoverByItself", "rulesChange", "hosts", "development", "codeBytesMax",
-        "economy", "children", "parent", "parentNode", "klaytnTransactions", "court", "rangersChallenge", "features",
-        "shards", "validators", "hardfork", "timestamp", "fork", "pruneHistory",
-    ]
+    package static let keys: [String] =
+        [
+            "council", "rangers", "blockTime", "idlePeriod", "basePort", "chainId", "gasLimit", "baseFeePerGas",
+            "mnemonic", "accounts", "accountBalance", "alloc", "blockReward", "rewardSplit", "committeeSizeMax",
+            "logLevel", "allowFaultInjection", "limits", "rpcHost", "rpcHostNames", "rpcOrigins", "unlockAccounts",
+            "allowUnprotected", "recoverByItself", "rulesChange", "hosts", "development", "codeBytesMax",
+            "economy", "children", "parent", "parentNode", "klaytnTransactions", "court", "rangersChallenge",
+            "features",
+            "shards", "validators", "hardfork", "timestamp", "fork", "pruneHistory",
+        ] + ToolEmulation.keys
 
     /// Reads `file` over the defaults.
     public init(file: String) throws(ConfigurationError) {
@@ -136,7 +138,7 @@ public struct TestnetManifest: Hashable, Sendable {
     public init(document: JSONTree, file: String) throws(ConfigurationError) {
         self.init()
         let root = JSONField(document, file: file)
-        try root.object(Self.keys + ToolEmulation.keys)
+        try root.object(Self.keys)
         if case .object(let members) = document { self.document = members }
         emulation = try ToolEmulation(root)
         if let tool = emulation.tool { emulate(tool) }

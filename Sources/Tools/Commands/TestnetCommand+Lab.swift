@@ -31,10 +31,10 @@ struct RunScenarioCommand: AsyncParsableCommand {
     @OptionGroup var program: ExecutableOptions
 
     func run() async throws {
+        if json { Console.reserveOutput() }
         let scenario = try Scenario(at: file, vocabulary: Feature.scenarioVocabulary)
         if !json { say("\(scenario.name): \(scenario.summary)") }
-        let session = LabSession(
-            [scenario], executable: try program.path(), keeps: keep, check: LabProofs.check)
+        let session = LabSession([scenario], executable: try program.path(), keeps: keep)
         let isQuiet = json
         let report = await session.run { if !isQuiet { say($0) } }
         if json {
@@ -78,11 +78,12 @@ struct LabCommand: AsyncParsableCommand {
     @OptionGroup var program: ExecutableOptions
 
     func run() async throws {
+        if json { Console.reserveOutput() }
         let folder = scenarios ?? (FileManager.default.fileExists(atPath: Self.usualFolder) ? Self.usualFolder : nil)
         let all =
             try folder.map { try Scenario.all(in: $0, vocabulary: Feature.scenarioVocabulary) } ?? Scenario.shipped()
         let chosen = try choose(from: all)
-        let session = LabSession(chosen, executable: try program.path(), keeps: keep, check: LabProofs.check)
+        let session = LabSession(chosen, executable: try program.path(), keeps: keep)
         let isQuiet = json
         let report = await session.run { if !isQuiet { say($0) } }
         if json {
@@ -108,6 +109,16 @@ struct LabCommand: AsyncParsableCommand {
             throw ValidationError("--only: unknown scenario \(stranger); the scenarios are \(known)")
         }
         return all.filter { scenario in only.contains { matches(scenario, $0) } }
+    }
+}
+
+extension LabSession {
+    fileprivate init(_ scenarios: [Scenario], executable: String, keeps: Bool) {
+        let hooks: ScenarioHooks = .init(membership: Feature.installed.compactMap(\.membership)) { network in
+            for hook in Feature.installed.compactMap(\.afterUp) { try await hook(network, true) }
+            try await ChildStarter(executable: executable).start(below: network) { _ in }
+        }
+        self.init(scenarios, executable: executable, keeps: keeps, check: LabProofs.check, hooks: hooks)
     }
 }
 

@@ -51,6 +51,8 @@ public enum Disruption: Sendable, Hashable {
     case snapshot
     /// Sends a transaction from a development account and waits until it has succeeded. No recipient creates a contract.
     case send(to: Address?, value: UInt256, data: Bytes)
+    /// Has the council vote, and waits until the result is in force.
+    case vote(CouncilMotion)
     case feature(FeatureTerm)
 
     /// Links between nodes, by name.
@@ -98,6 +100,9 @@ public enum Disruption: Sendable, Hashable {
         case rewind
         case snapshot
         case send
+        case add
+        case remove
+        case vote
     }
 
     /// Nil for an action of a feature.
@@ -126,9 +131,15 @@ public enum Disruption: Sendable, Hashable {
         case .rewind: .rewind
         case .snapshot: .snapshot
         case .send: .send
+        case .vote(.addNew), .vote(.add): .add
+        case .vote(.remove): .remove
+        case .vote(.set): .vote
         case .feature: nil
         }
     }
+
+    public var motion: CouncilMotion? { if case .vote(let motion) = self { motion } else { nil } }
+    public var newcomer: String? { if case .addNew(let name) = motion { name } else { nil } }
 
     /// Whether nodes stop responding, or forget the faults that they have committed.
     public var interruptsNodes: Bool { [.kill, .pause, .restart].contains(kind) || rollsBack }
@@ -148,6 +159,7 @@ public enum Disruption: Sendable, Hashable {
             [name]
         case .kill(let names), .start(let names), .pause(let names), .resume(let names), .restart(let names): names
         case .partition(let sides): sides.flatMap(\.self)
+        case .vote(let motion): motion.node.map { [$0] } ?? []
         case .delay(.between(let one, let other), _, _), .lose(.between(let one, let other), _): [one, other]
         }
     }
@@ -189,6 +201,7 @@ extension Disruption: CustomStringConvertible {
         case .recover(let keepsValidators): keepsValidators ? "recover and keep all validators" : "recover"
         case .rewind(let height): height.map { "rewind to block \($0)" } ?? "revert to the snapshot"
         case .snapshot: "take a snapshot"
+        case .vote(let motion): motion.description
         case .feature(let term): term.summary
         case .send(let recipient, _, _): recipient.map { "send a transaction to \($0)" } ?? "create a contract"
         }

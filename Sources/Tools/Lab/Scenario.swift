@@ -12,6 +12,7 @@ public struct Scenario: Sendable, Hashable {
     /// The fault of the catalogue that is shown, and at which of its levels. Nil if it is about no single fault.
     public var fault: String?
     public var level: Level?
+    /// The validators of the genesis.
     public var council: Int
     public var rangers: Int
     /// The least time between two blocks.
@@ -23,8 +24,8 @@ public struct Scenario: Sendable, Hashable {
     public var steps: [Step]
     /// A run that takes longer, from the network's first block on, is red.
     public var patience: Duration
-    /// Further settings of the network, as a manifest in JSON. Nil if there are none.
-    public var manifest: Bytes?
+    /// Nil if the network has the defaults.
+    public var settings: NetworkSettings?
 
     public init(
         name: String, summary: String, fault: String?, level: Level?, council: Int = 4, rangers: Int = 2,
@@ -114,6 +115,8 @@ public struct Scenario: Sendable, Hashable {
 
     /// The names of all nodes, the council first.
     public var nodeNames: [String] { councilNames + rangerNames }
-    public var councilNames: [String] { (0..<council).map { "cn\($0 + 1)" } }
+    public var councilNames: [String] { (0..<council).map { "cn\($0 + 1)" } + newcomers }
+    /// The validators that steps add. They run from the start, so that their turns are the same in both runners.
+    public var newcomers: [String] { steps.compactMap(\.disruption.newcomer) }
     public var rangerNames: [String] { (0..<rangers).map { "rn\($0 + 1)" } }
 }

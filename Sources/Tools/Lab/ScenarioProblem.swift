@@ -45,7 +45,7 @@ extension Scenario {
             }
         }
         for (what, range, found) in [
-            ("council", 1...Self.councilMax, council), ("rangers", 1...Self.rangersMax, rangers),
+            ("council", 1...Self.councilMax, councilNames.count), ("rangers", 1...Self.rangersMax, rangers),
             ("steps", 1...Self.stepsMax, steps.count),
             ("expectations", 0...Self.expectationsMax, steps.map(\.expectations.count).max() ?? 0),
         ] where !range.contains(found) {
@@ -64,6 +64,9 @@ extension Scenario {
             }
         }
         for index in steps.indices {
+            if let name = steps[index].disruption.motion?.node, !councilNames.contains(name) {
+                return .impossibleStep(index, reason: "\(name) is a ranger; to add a new validator, leave out \"node\"")
+            }
             if let reason = rollbackProblem(atStep: index) { return .impossibleStep(index, reason: reason) }
         }
         return nil
@@ -88,10 +91,7 @@ extension Scenario {
         }
         guard step.disruption.kind == .inject, let rollback = earlier.lastIndex(where: \.disruption.rollsBack)
         else { return nil }
-        // Faulty nodes are derived from the initial council, and faults are told apart by their height.
-        if earlier.contains(where: { $0.disruption == .recover(keepsValidators: false) }) {
-            return "a fault cannot be injected after validators were removed: recover with \"keep\": true"
-        }
+        // Faults are told apart by their height.
         guard case .height(let height, _) = step.moment else { return nil }
         for before in earlier[..<rollback] where before.disruption.kind == .inject {
             guard case .height(let other, _) = before.moment else {

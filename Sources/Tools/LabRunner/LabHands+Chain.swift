@@ -1,3 +1,4 @@
+internal import Chain
 internal import ChainAccess
 internal import ChainClient
 internal import Configuration
@@ -66,6 +67,19 @@ extension LabHands {
         if let failure = await failure(of: { try await chain.send(call, from: key) }) {
             throw .operation("the transaction did not succeed", reason: failure)
         }
+    }
+
+    /// Returns when the result is in force.
+    func vote(for motion: CouncilMotion) async throws(TestnetError) {
+        let failure: String? = await failure {
+            var membership: Membership = .init(network, executable: executable, hooks: hooks.membership) { _ in }
+            switch motion {
+            case .addNew(let name), .add(let name): _ = try await membership.join(name)
+            case .remove(let name): try await membership.leave(name)
+            case .set(let parameter, let values): try await membership.set(parameter, to: values, from: nil)
+            }
+        }
+        if let failure { throw .operation("the vote did not pass", reason: failure) }
     }
 
     /// Runs `work` until the scenario's timeout.

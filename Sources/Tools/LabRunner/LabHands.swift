@@ -15,6 +15,7 @@ struct LabHands: Sendable {
     let notebook: LabNotebook
     /// What the steps share with the actions and conditions of features.
     let shared: ScenarioNetwork
+    let hooks: ScenarioHooks
 
     /// Nodes have so long to answer after a start.
     private static let startDeadline = Duration.seconds(20)
@@ -68,6 +69,9 @@ struct LabHands: Sendable {
         case .snapshot: act.head = try await head()
         case .feature(let term): try await perform(term, &act, &background)
         case .send(let recipient, let value, let data): try await send(to: recipient, value: value, data: data)
+        case .vote(let motion):
+            try await vote(for: motion)
+            act.at = notebook.now
         case .nothing: break
         default: try await process(step.disruption, number)
         }

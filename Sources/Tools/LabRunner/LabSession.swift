@@ -1,27 +1,31 @@
 internal import Configuration
-public import Lab
+package import Lab
 internal import Launcher
 internal import Platform
 internal import Primitives
 internal import Synchronization
 
 /// Runs scenarios one after the other, each on a network of its own, until all are assessed or Ctrl-C.
-public struct LabSession: Sendable {
+package struct LabSession: Sendable {
     let scenarios: [Scenario]
     let executable: String
     let keeps: Bool
     let check: ProofCheck
+    let hooks: ScenarioHooks
 
     /// - Parameters:
     ///   - executable: The program that nodes run.
     ///   - keeps: Whether the networks' folders stay, for a look at logs and databases.
-    public init(_ scenarios: [Scenario], executable: String, keeps: Bool, check: @escaping ProofCheck) {
+    package init(
+        _ scenarios: [Scenario], executable: String, keeps: Bool, check: @escaping ProofCheck, hooks: ScenarioHooks
+    ) {
         (self.scenarios, self.executable, self.keeps, self.check) = (scenarios, executable, keeps, check)
+        self.hooks = hooks
     }
 
     /// - Parameter report: Is given lines of progress as they come.
     /// - Returns: What came of every scenario that was begun; all processes have ended.
-    public func run(report: @Sendable @escaping (String) -> Void) async -> LabReport {
+    package func run(report: @Sendable @escaping (String) -> Void) async -> LabReport {
         let results = Results()
         await untilInterrupted {
             for (index, scenario) in scenarios.enumerated() {
@@ -49,7 +53,8 @@ public struct LabSession: Sendable {
         let directory = Self.directory(of: scenario)
         let begin = ContinuousClock.now
         do throws(TestnetError) {
-            let runner = ScenarioRunner(scenario, executable: executable, directory: directory, check: check)
+            let runner = ScenarioRunner(
+                scenario, executable: executable, directory: directory, check: check, hooks: hooks)
             let outcome = try await runner.run(keeps: keeps, report: report)
             if keeps { report("kept the network in \(directory)") }
             return LabReport.Row(scenario, assessment: outcome.assessment, failure: nil, took: outcome.took)

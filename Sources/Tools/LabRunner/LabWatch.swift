@@ -1,3 +1,4 @@
+internal import Chain
 internal import ChainAccess
 internal import ChainClient
 internal import Configuration
@@ -49,8 +50,13 @@ struct LabWatch: Sendable {
     func run() async {
         let era: UInt64? =
             skipsPast ? await network.positions(of: nodes, timeout: Self.patience).compactMap { $0?.era }.max() : nil
+        // The blocks of a fork's origin are not watched.
+        let first: Height
+        do throws(TestnetError) { first = skipsPast ? 0 : try network.genesis().height } catch {
+            return notebook.tell { $0.trouble("\(error)") }
+        }
         await withTaskGroup(of: Void.self) { group in
-            for node in nodes { group.addTask { await self.watch(node, from: era) } }
+            for node in nodes { group.addTask { await self.watch(node, from: era, after: first) } }
         }
     }
 
@@ -73,10 +79,10 @@ struct LabWatch: Sendable {
         var injections: UInt64?
     }
 
-    private func watch(_ node: NodeRecord, from era: UInt64?) async {
+    private func watch(_ node: NodeRecord, from era: UInt64?, after first: Height) async {
         let client = RPCClient(node.rpc, timeout: Self.patience)
         defer { client.close() }
-        var known = Known()
+        var known = Known(head: first)
         var isBegun = !skipsPast
         var countsDue: ContinuousClock.Instant = .now
         while !Task.isCancelled {

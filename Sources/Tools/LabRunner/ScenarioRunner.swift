@@ -17,10 +17,13 @@ public struct ScenarioRunner: Sendable {
     /// The network's folder; it must not exist.
     public let directory: String
     let check: ProofCheck
+    let hooks: ScenarioHooks
 
-    public init(_ scenario: Scenario, executable: String, directory: String, check: @escaping ProofCheck) {
+    init(
+        _ scenario: Scenario, executable: String, directory: String, check: @escaping ProofCheck, hooks: ScenarioHooks
+    ) {
         (self.scenario, self.executable, self.directory) = (scenario, executable, directory)
-        self.check = check
+        (self.check, self.hooks) = (check, hooks)
     }
 
     /// What came of a run.
@@ -56,30 +59,42 @@ public struct ScenarioRunner: Sendable {
         return Outcome(assessment: try result.get(), took: ContinuousClock.now - begin)
     }
 
-    private func runSteps(
-        in folder: NetworkFolder, _ report: @Sendable @escaping (String) -> Void
-    ) async throws(TestnetError) -> Assessment {
-        var wishes = Up.Wishes()
-        if let settings = scenario.manifest {
-            wishes.manifest = try configured { () throws(ConfigurationError) in
+    private func startNetwork(in folder: NetworkFolder) async throws(TestnetError) -> LocalNetwork {
+        var manifest: TestnetManifest = .init()
+        if let settings = scenario.settings?.manifest {
+            manifest = try configured { () throws(ConfigurationError) in
                 try TestnetManifest(document: JSONTree(parsing: settings, file: scenario.name), file: scenario.name)
             }
         }
-        (wishes.council, wishes.rangers) = (scenario.council, scenario.rangers)
-        wishes.blockTime = scenario.blockTime
+        manifest.standbyValidators = scenario.newcomers.count
+        var wishes = Up.Wishes()
+        (wishes.council, wishes.rangers) = (scenario.councilNames.count, scenario.rangers)
+        (wishes.manifest, wishes.blockTime) = (manifest, scenario.blockTime)
         // One more for a twin.
-        wishes.basePort = try Ports.freeBase(nodes: scenario.council + scenario.rangers + 1)
+        if !manifest.isChosen("basePort") { wishes.basePort = try Ports.freeBase(nodes: scenario.nodeNames.count + 1) }
         let (network, _) = try await Up(folder, executable: executable, deadline: Self.upDeadline).run(wishes) { _ in }
+        do { try await hooks.afterUp(network) } catch {
+            throw .operation("cannot start the network", reason: error.readableDescription)
+        }
+        return network
+    }
+
+    private func runSteps(
+        in folder: NetworkFolder, _ report: @Sendable @escaping (String) -> Void
+    ) async throws(TestnetError) -> Assessment {
+        let network: LocalNetwork = try await startNetwork(in: folder)
+        let needsMining: Bool = try await network.needsMining()
         let notebook = LabNotebook(
             nodes: network.record.nodes.map {
                 Observations.Node(name: $0.name, isRanger: $0.role == .ranger, address: $0.address)
             })
         let hands = LabHands(
             network: network, executable: executable, scenario: scenario, notebook: notebook,
-            shared: ScenarioNetwork(network, executable: executable, notebook: notebook))
+            shared: ScenarioNetwork(network, executable: executable, notebook: notebook), hooks: hooks)
         let proofs = ProofReader(network: network, notebook: notebook, check: check)
         await withTaskGroup(of: Void.self) { group in
             group.addTask { await LabWatch(network, notebook).run() }
+            if needsMining { group.addTask { await network.keepMining(every: scenario.blockTime) } }
             group.addTask {
                 await LabTraffic(network: network, kind: scenario.traffic, notebook: notebook).run()
             }

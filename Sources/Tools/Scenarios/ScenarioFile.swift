@@ -7,13 +7,8 @@ internal import Primitives
 
 // Scenarios of the lab as files: `configs/scenarios/*.json`.
 extension Scenario {
-    /// The keys that mean the same as in a manifest.
-    private static let manifestKeys = ["economy", "rangersChallenge"]
-    private static let keys =
-        [
-            "name", "summary", "fault", "level", "council", "rangers", "blockTime", "seed", "traffic", "timeout",
-            "patience", "steps",
-        ] + manifestKeys
+    private static let keys: [String] =
+        ["name", "summary", "fault", "level", "seed", "traffic", "timeout", "patience", "steps"] + TestnetManifest.keys
 
     /// Reads `file`, whose name must be the scenario's.
     package init(file: String, vocabulary: ScenarioVocabulary = .init()) throws(ConfigurationError) {
@@ -64,11 +59,9 @@ extension Scenario {
             throw .senseless(file: file, reason: "timeout and patience are two names for one setting: set only timeout")
         }
         var settings: [String: JSONTree] = [:]
-        for key in Self.manifestKeys { settings[key] = root[key].value }
-        var manifest = try TestnetManifest(document: .object(settings), file: file)
-        manifest.council = try root["council"].present?.integer(1...Self.councilMax) ?? 4
-        manifest.rangers = try root["rangers"].present?.integer(1...Self.rangersMax) ?? 2
-        manifest.blockTime = try root["blockTime"].present?.duration() ?? .seconds(1)
+        for key in TestnetManifest.keys { settings[key] = root[key].value }
+        let manifest: TestnetManifest = try .init(document: .object(settings), file: file)
+        _ = try root["rangers"].present?.integer(1...Self.rangersMax)
         var outline = ScenarioOutline(file: file, manifest: manifest, vocabulary: vocabulary)
         var steps: [Step] = []
         for field in try root["steps"].array(max: Self.stepsMax) {
@@ -80,7 +73,7 @@ extension Scenario {
             seed: try root["seed"].present?.unsigned() ?? 1,
             traffic: try root["traffic"].present?.choice(Traffic.self) ?? .none, steps: steps,
             patience: try (root["timeout"].present ?? root["patience"].present)?.duration() ?? Self.usualPatience)
-        if !settings.isEmpty { self.manifest = JSONTree.object(settings).json() }
+        self.settings = try NetworkSettings(settings, as: manifest, in: root)
     }
 
     /// Every scenario in a folder's files, in the order of the catalogue.
@@ -155,12 +148,12 @@ extension JSONField {
     private func faultDefinition(in outline: ScenarioOutline) throws(ConfigurationError) -> FaultDefinition {
         do throws(FaultFileError) {
             let definition: FaultDefinition = try FaultDefinition(value?.valuesByPath ?? [:])
-            let validators: [String] = (0..<outline.manifest.council).map { "cn\($0 + 1)" }
             // The nodes have no addresses yet, so this only checks the names.
             _ = try definition.resolved(
-                among: (validators + (0..<outline.manifest.rangers).map { "rn\($0 + 1)" }).map {
-                    ($0, .zero, validators.contains($0), .zero)
-                })
+                among: (outline.validators + outline.rangers).map {
+                    ($0, .zero, outline.validators.contains($0), .zero)
+                }
+            )
             return definition
         } catch {
             throw fault("a valid fault (\(error))")
@@ -177,12 +170,12 @@ extension JSONField {
         if let term { return .feature(term) }
         let kind = try self["do"].choice(Disruption.Kind.self, aliases: Self.actionAliases)
         try object(Self.momentKeys + kind.keys)
-        return try disruption(kind, fault: fault, level: level)
+        return try disruption(kind, fault: fault, level: level, in: outline)
     }
 
-    private func disruption(_ kind: Disruption.Kind, fault: String?, level: Level?) throws(ConfigurationError)
-        -> Disruption
-    {
+    private func disruption(
+        _ kind: Disruption.Kind, fault: String?, level: Level?, in outline: ScenarioOutline
+    ) throws(ConfigurationError) -> Disruption {
         switch kind {
         case .nothing: return .nothing
         case .inject:
@@ -228,6 +221,9 @@ extension JSONField {
         case .recover: return .recover(keepsValidators: try self["keep"].present?.bool() ?? false)
         case .rewind: return .rewind(to: try self["to"].present?.unsigned(0...(1 << 32)))
         case .snapshot: return .snapshot
+        case .add: return .vote(try addition(in: outline))
+        case .remove: return .vote(.remove(try self["node"].string()))
+        case .vote: return .vote(try parameterMotion())
         case .send:
             return .send(
                 to: try self["to"].present?.address(), value: try self["value"].present?.amount() ?? 0,
@@ -299,7 +295,9 @@ extension Disruption.Kind {
         case .partition: ["sides"]
         case .delay: ["links", "by", "jitter"]
         case .lose: ["links", "percent"]
-        case .tearVoteLog, .twin: ["node"]
+        case .tearVoteLog, .twin, .remove: ["node"]
+        case .add: ["role", "node"]
+        case .vote: ["parameter", "value"]
         case .garbageFrames: ["node", "connections"]
         case .oversizeFrame: ["node", "bytes", "connections"]
         case .flood: ["node", "connections", "lasting"]

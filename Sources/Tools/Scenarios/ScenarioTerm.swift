@@ -36,7 +36,9 @@ package struct ScenarioOutline {
     }
 
     package var hasInjectedFault: Bool { disruptions.contains { $0.kind == .inject } }
-    package var validators: [String] { (0..<manifest.council).map(manifest.nodeName) }
+    package var validators: [String] {
+        (0..<manifest.council).map(manifest.nodeName) + disruptions.compactMap(\.newcomer)
+    }
     package var rangers: [String] { (0..<manifest.rangers).map { manifest.nodeName(manifest.council + $0) } }
 
     /// Reads the term that `field[key]` names. Nil if that is one of `builtIn`.

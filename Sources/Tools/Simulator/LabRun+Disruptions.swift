@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import Crypto
 import Incidents
 import Lab
 import Misconduct
@@ -56,6 +57,9 @@ extension LabRun {
         case .rewind(let height):
             guard let height = height ?? seen.snapshotHeight else { return "there is no snapshot" }
             if let refusal = rollBack(to: height, by: indices[0], act.step) { return refusal }
+        case .vote(let motion):
+            if let refusal = vote(for: motion) { return refusal }
+            act.at = seen.now
         case .nothing: break
         case .twin, .garbageFrames, .oversizeFrame, .flood, .hugeRequest, .send, .feature:
             return "the simulator cannot run it"
@@ -160,7 +164,7 @@ extension LabRun {
                     among: world.machines.map {
                         (
                             $0.name, $0.address, !world.isRanger($0.index),
-                            world.genesis.council.member($0.address)?.rewardAddress
+                            rewardAddress(of: $0.index)
                         )
                     })
             }
@@ -168,15 +172,23 @@ extension LabRun {
         var injection = Injection(
             fault: kind, level: place, height: height, round: round, actor: actor, seed: scenario.seed, custom: custom)
         injection.id = UInt64(act.step + 1)
-        injection.setTiming(
-            isFlexible: moment != .height(height, round: round), repeats: scenario.steps[act.step].repeats)
+        let isFlexible: Bool = moment != .height(height, round: round)
+        injection.setTiming(isFlexible: isFlexible, repeats: scenario.steps[act.step].repeats)
         if let refusal = schedule(&injection) { return views(of: nil).naming(refusal) }
         world.order(injection)
-        act.arm(fault, id: injection.id, height: injection.height, round: injection.round, actor: actor)
+        act.arm(
+            fault, id: injection.id, height: injection.height, round: injection.round, actor: actor,
+            isFlexible: isFlexible)
         act.isAtAnyHeight = custom?.forgesHeights == true
         // A ranger needs no turn: it lies at once.
         if kind == .lyingRanger { act.effect = seen.now }
         return nil
+    }
+
+    private func rewardAddress(of machine: Int) -> Address? {
+        guard !world.isRanger(machine) else { return nil }
+        return world.genesis.council.member(world.machines[machine].address)?.rewardAddress
+            ?? Self.voter(of: machine).address
     }
 
     func isCut(_ one: String, _ other: String) -> Bool { sides.count { $0.contains(one) || $0.contains(other) } == 2 }

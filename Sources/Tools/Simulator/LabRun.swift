@@ -20,6 +20,8 @@ public enum LabRefusal: Error, Hashable, Sendable, CustomStringConvertible {
     case feature(String)
     /// The nodes know no such fault.
     case unknownFault(String)
+    /// The settings make no valid genesis.
+    case genesis(String)
 
     public var description: String {
         switch self {
@@ -29,6 +31,7 @@ public enum LabRefusal: Error, Hashable, Sendable, CustomStringConvertible {
         case .expectation(let what): "the simulator has no sockets or processes, so it cannot check that \(what)"
         case .feature(let what): "the simulator does not support \(what); run the scenario with run-scenario"
         case .unknownFault(let name): "the fault \(name) cannot be injected into a node"
+        case .genesis(let reason): "cannot create a genesis from the scenario's settings: \(reason)"
         }
     }
 }
@@ -84,20 +87,21 @@ struct LabRun {
     init(_ scenario: Scenario) throws(LabRefusal) {
         if let problem = scenario.problem { throw .problem(problem) }
         for step in scenario.steps { try Self.check(step) }
-        guard scenario.manifest == nil else { throw .feature("the keys economy and rangersChallenge") }
+        if let key = scenario.settings?.processKeys.first { throw .feature("the setting \(key)") }
         self.scenario = scenario
         var setting = SimulatedScenario(seed: Seed(scenario.seed))
-        (setting.council, setting.rangers) = (scenario.council, scenario.rangers)
+        (setting.council, setting.rangers) = (scenario.councilNames.count, scenario.rangers)
         (setting.blockTime, setting.delay, setting.transfers) = (scenario.blockTime, 1...3, 0)
         setting.safetyPhase = scenario.patience + Self.startPatience
         // The launcher numbers validators by address, and turns follow that order.
-        let addresses: [Address] = (0..<scenario.council).map { SimulatedNetwork.nodeKey($0).address }
+        let addresses: [Address] = (0..<setting.council).map { SimulatedNetwork.nodeKey($0).address }
         setting.councilNames = addresses.map { own in "cn\(addresses.count { $0 <= own })" }
-        var world = World(setting)
+        var world =
+            try Self.origin(of: scenario, names: setting.councilNames).map { World(setting, on: $0) } ?? World(setting)
         world.keepsProofs = true
         let machines = world.machines
         let places: [Int] = scenario.nodeNames.compactMap { name in machines.firstIndex { $0.name == name } }
-        let isRanger = (0..<places.count).map { $0 >= scenario.council }
+        let isRanger = (0..<places.count).map { $0 >= setting.council }
         seen = Observations(
             nodes: places.indices.map { place in
                 Observations.Node(
@@ -113,6 +117,8 @@ struct LabRun {
         case .twin, .garbageFrames, .oversizeFrame, .flood, .hugeRequest, .send:
             if let kind = step.disruption.kind { throw .disruption(kind) }
         case .feature(let term): throw .feature("the action \(term.name)")
+        case .vote(.set(let parameter, _)) where parameter.rawValue > ChainParameter.committeeSize.rawValue:
+            throw .feature("a vote on \(parameter.name)")
         case .inject(let fault, let level, _):
             guard Injection.Fault(rawValue: fault) != nil, Injection.Level(rawValue: level.rawValue) != nil else {
                 throw .unknownFault(fault)

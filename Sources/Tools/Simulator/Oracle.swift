@@ -131,7 +131,9 @@ public struct Oracle: Sendable {
         _ block: SealedBlock, in eras: Eras, council: Council, executing executions: ExecutionCache
     ) {
         // Each machine may have been given other seals. Counted apart from the rule that all nodes share.
-        let (seals, seats) = (Set(block.certificate.signers).count, council.members.count)
+        let committee: Committee = council.committee(
+            at: block.number, parent: block.block.header.parentHash, sizeMax: origin.spec.rules.committeeSizeMax)
+        let (seals, seats) = (Set(block.certificate.signers).count, committee.count)
         guard seats < 4 ? seals == seats : 3 * seals >= 2 * seats else {
             return report(
                 .invalidBlock(
@@ -146,7 +148,7 @@ public struct Oracle: Sendable {
         do {
             // Whoever has left, or is still to come, has no say.
             try block.certificate.verify(
-                committee: council.whole, chain: eras.identity(at: block.number), scheme: SimulatedScheme())
+                committee: committee, chain: eras.identity(at: block.number), scheme: SimulatedScheme())
             let validated = try executions.validate(
                 block.block, after: Ancestry(after: parent.block, council: council, under: spec.rules),
                 reading: parent.ledger, on: spec, round: .sealed(block.certificate.round))

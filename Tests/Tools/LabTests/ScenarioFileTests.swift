@@ -1,3 +1,4 @@
+import Chain
 import Configuration
 import Fixtures
 import Foundation
@@ -45,6 +46,38 @@ struct ScenarioFileTests {
         #expect(scenario.council == 4 && scenario.rangers == 2 && scenario.blockTime == .seconds(1))
         #expect(scenario.seed == 1 && scenario.traffic == .none && scenario.patience == Scenario.usualPatience)
         #expect(scenario.steps[0].disruption == .kill(["cn4"]) && scenario.steps[0].moment == .height(2))
+    }
+
+    @Test
+    func `a scenario file takes the keys of a manifest`() throws {
+        let scenario = try parse { ($0["validators"], $0["committeeSizeMax"], $0["pruneHistory"]) = (7, 4, 200) }
+        #expect(scenario.council == 7 && scenario.settings?.committeeSizeMax == 4)
+        #expect(scenario.settings?.processKeys == ["pruneHistory"])
+        #expect(try parse { $0["validators"] = 5 }.settings == nil)
+        for (key, value) in [("hosts", "{node}.example.org"), ("accounts", 2), ("rangers", 0)] as [(String, JSONTree)] {
+            #expect(throws: ConfigurationError.self) { try parse { $0[key] = value } }
+        }
+    }
+
+    @Test
+    func `steps name the validators that earlier steps have added`() throws {
+        let quiet: JSONTree = [["see": "nothing-flagged", "for": "1s"]]
+        let scenario = try parse {
+            $0["steps"] = [
+                ["do": "add", "role": "validator"], ["do": "add"], ["do": "remove", "node": "cn6"],
+                ["do": "add", "node": "cn6"],
+                ["do": "vote", "parameter": "istanbul.committeesize", "value": 4, "expect": quiet],
+            ]
+        }
+        #expect(
+            scenario.steps.map(\.disruption.motion) == [
+                .addNew("cn5"), .addNew("cn6"), .remove("cn6"), .add("cn6"), .set(.committeeSize, [4]),
+            ])
+        for step in [["do": "add", "node": "rn1", "expect": quiet], ["do": "remove", "node": "cn5", "expect": quiet]]
+            as [JSONTree]
+        {
+            #expect(throws: ConfigurationError.self) { try parse { $0["steps"] = [step] } }
+        }
     }
 
     @Test

@@ -178,6 +178,7 @@ private typealias Expectation = Lab.Expectation
         ],
         [sealedFault(at: 4), then(.recover(keepsValidators: false), progress, quiet)],
         [sealedFault(at: 4), then(.recover(keepsValidators: true), progress, quiet), sealedFault(at: 12)],
+        [sealedFault(at: 4), then(.recover(keepsValidators: false)), sealedFault(at: 12)],
         [Scenario.Step(.height(30), .rewind(to: 2), expecting: [progress, quiet])],
     ])
     func `blocks after a rollback are progress, and not a fork`(steps: [Scenario.Step]) throws {
@@ -201,7 +202,6 @@ private typealias Expectation = Lab.Expectation
     @Test(arguments: [
         [then(.kill(["rn1"])), then(.rewind(to: 1), progress)],
         [then(.partition([["cn1"], ["cn2"]])), then(.rewind(to: 1), progress)],
-        [sealedFault(at: 4), then(.recover(keepsValidators: false)), sealedFault(at: 12)],
         [sealedFault(at: 8), then(.rewind(to: 1)), sealedFault(at: 8)],
         [faultWithoutHeight, then(.rewind(to: 1)), sealedFault(at: 8)],
         [then(.snapshot), then(.rewind(to: 0)), then(.rewind(to: nil), progress)],
@@ -231,7 +231,8 @@ private typealias Expectation = Lab.Expectation
         var (action, condition, setting) = (Self.faults[0], Self.faults[0], Self.faults[0])
         action.steps.append(Self.then(.feature(term)))
         condition.steps.append(Self.then(.nothing, Expectation(.feature(term, isHolding: true), within: .zero)))
-        setting.manifest = Array(#"{"economy": true}"#.utf8)
+        setting.settings = NetworkSettings(manifest: Array(#"{"economy": true}"#.utf8))
+        setting.settings?.processKeys = ["economy"]
         for scenario in [action, condition, setting] {
             let refusal = #expect(throws: LabRefusal.self) { try Simulation.run(scenario) }
             let isAboutFeature = if case .feature = refusal { true } else { false }

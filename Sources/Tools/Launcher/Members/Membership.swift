@@ -91,6 +91,12 @@ public struct Membership: Sendable {
         return node
     }
 
+    /// Votes a validator out of the council. Its node keeps running, and follows the chain.
+    public func leave(_ name: String) async throws(TestnetError) {
+        let node: NodeRecord = try network.record.node(name)
+        try await voteOut(node.address, named: name, through: voice(except: node, else: "remove it from the council"))
+    }
+
     /// Refuses names that mean nobody.
     public func check(_ names: [String]) throws(TestnetError) {
         for name in names where stranger(name) == nil { _ = try network.record.node(name) }
