@@ -21,8 +21,7 @@ class Case(unittest.TestCase):
         return self.network.json("inject", *words, "--wait", wait, code=code)
 
     def status(self):
-        """Without the attempts that `--wait` has repeated, as it may have to on a busy machine."""
-        return [one for one in self.network.json("inject", "--status") if one["verdict"] != "missed"]
+        return self.network.json("inject", "--status")
 
     def head(self):
         return int(self.ranger("eth_blockNumber"), 16)
@@ -123,6 +122,25 @@ class Occurrence(Case):
         self.mine(2)
         self.network.run("faults", "--expect", "double-commit")
         self.assertEqual({int(fault["height"], 16) for fault in self.network.faults()}, set(range(first, first + 4)))
+        self.assertEqual([one["occurrences"] for one in self.status()], [list(range(first, first + 4))])
+        self.assertEqual(sum(line.startswith("0x") for line in self.network.run("faults").splitlines()), 1)
+
+    def test_a_missed_turn_is_tried_again_after_the_command_has_ended(self):
+        self.start(automine=False)
+        armed = self.network.json("inject", "overspend", "--level", "proposal", "--node", "cn3")
+        self.network.run("pause", "cn3")
+        self.mine(armed["height"] + 4 - self.head())
+        self.network.run("resume", "cn3")
+        wait_until("it is armed again", lambda: self.status()[0]["height"] > armed["height"])
+        self.mine(8)
+        self.network.run("faults", "--expect", "overspend")
+        self.assertEqual([(one["id"], one["verdict"], one["culprits"]) for one in self.status()], [(armed["id"], "proven", ["cn3"])])
+
+    def test_a_recovery_without_a_new_block_names_the_head(self):
+        self.start()
+        kept = self.inject("fork")["height"] - 1
+        self.assertNotIn(f"block {kept + 1} reached", self.network.run("recover", "--keep"))
+        self.assertEqual(self.head(), kept)
 
     def test_the_blocks_of_a_validator_with_a_fast_clock_are_rejected(self):
         self.start()
@@ -134,6 +152,8 @@ class Occurrence(Case):
 
         self.network.run("skew", "cn2", "--ahead", "60s")
         self.assertEqual(rejected_proposers(), {"cn2"})
+        self.assertEqual([node("testnet_clockSkew") for node in self.network.clients[:2]], [0, 60_000])
+        self.assertIn("cn2", self.network.run("inject", "--status"))
         self.network.run("inject", "--cancel")
         self.assertEqual(rejected_proposers(), set())
         self.assertEqual(self.network.faults(), [])

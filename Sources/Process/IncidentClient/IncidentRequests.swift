@@ -16,6 +16,8 @@ extension RPCRequest {
         RPCRequest("testnet_setClockSkew", .integer(skew.milliseconds))
     }
 
+    static let clockSkew: RPCRequest = RPCRequest("testnet_clockSkew")
+
     static func members(at height: Height) -> RPCRequest { RPCRequest("council_members", .quantity(height)) }
 }
 

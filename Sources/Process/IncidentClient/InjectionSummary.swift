@@ -11,12 +11,21 @@ package struct InjectionSummary: Sendable {
     package let reason: String?
     private let proofs: [ProofSummary]
     private let holders: [String]
+    /// The turns in which it has occurred, as far as nodes keep them.
+    private let occurrences: [InjectionOutcome]
 
     init(_ outcome: InjectionOutcome, _ views: [HeightView]) {
-        proofs = views.flatMap(\.proofs).filter(outcome.covers)
-        (self.outcome, verdict, culprits) = (outcome, outcome.verdict(given: proofs), outcome.culprits.map(views.name))
+        occurrences = outcome.injection.repeats ? outcome.turns.filter(\.hasOccurred) : [outcome].filter(\.hasOccurred)
+        let covers: (ProofSummary) -> Bool = { [occurrences] proof in
+            outcome.covers(proof) || occurrences.contains { $0.covers(proof) }
+        }
+        proofs = views.flatMap(\.proofs).filter(covers)
+        (self.outcome, verdict, culprits) = (
+            outcome, outcome.verdict(given: proofs),
+            (outcome.culprits + occurrences.flatMap(\.culprits)).distinct.map(views.name)
+        )
         reason = outcome.miss.map { views.naming("\(views.name(of: $0.node)): \($0.reason)") }
-        holders = views.filter { $0.proofs.contains(where: outcome.covers) }.map(\.name)
+        holders = views.filter { $0.proofs.contains(where: covers) }.map(\.name)
     }
 
     package var text: String {
@@ -32,7 +41,9 @@ package struct InjectionSummary: Sendable {
             }
         if outcome.needsRecovery { return "\(state); not recovered" }
         if outcome.hasOccurred, outcome.isDiscarded { return "\(state); rolled back" }
-        return outcome.injection.repeats && outcome.isArmed ? "\(state); repeats" : state
+        let later: [String] = occurrences.dropFirst().map { "\($0.injection.height)" }
+        return state + (later.isEmpty ? "" : "; again at \(later.enumeration)")
+            + (outcome.injection.repeats && outcome.isArmed ? "; repeats" : "")
     }
 
     package var json: JSONTree {
@@ -43,7 +54,9 @@ package struct InjectionSummary: Sendable {
             "round": .count(injection.round),
             "verdict": .string(verdict.rawValue), "armed": .bool(outcome.isArmed),
             "discarded": .bool(outcome.isDiscarded),
-            "culprits": .texts(culprits), "blocks": .texts(outcome.blocks.map(\.hex)),
+            "culprits": .texts(culprits),
+            "blocks": .texts((outcome.blocks + occurrences.flatMap(\.blocks)).distinct.map(\.hex)),
+            "occurrences": .array(occurrences.map { .count($0.injection.height) }),
             "proofs": .texts(proofs.map(\.id.hex).distinct), "knownTo": .texts(holders),
             "reason": reason.map { .string($0) } ?? .null, "text": .string(text),
         ]

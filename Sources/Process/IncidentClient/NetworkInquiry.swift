@@ -19,7 +19,7 @@ package struct NetworkInquiry: Sendable {
         }
     }
 
-    private typealias Answer = (view: HeightView, records: [InjectionRecord])
+    private typealias Answer = (view: HeightView, records: [InjectionRecord], skew: Duration)
 
     private static let timeout: Duration = .seconds(5)
 
@@ -53,6 +53,31 @@ package struct NetworkInquiry: Sendable {
         return InjectionOutcome.all(in: answers.flatMap(\.records)).map { InjectionSummary($0, answers.map(\.view)) }
     }
 
+    /// The same without their proofs. Nodes that allow no fault injection have none.
+    package func outcomes() async throws(ChainError) -> [InjectionOutcome] {
+        let answers: [Answer] = try await ask { client, answer throws(ChainError) in
+            do throws(ChainError) { answer.records = try await client.injectionRecords(of: answer.view.address) } catch
+            {
+                guard error.rejection == .unknownMethod else { throw error }
+            }
+        }
+        return InjectionOutcome.all(in: answers.flatMap(\.records))
+    }
+
+    /// The nodes whose clocks are skewed. Nodes of earlier releases cannot do that.
+    package func skews() async throws(ChainError) -> [(node: String, skew: Duration)] {
+        try await ask { client, answer throws(ChainError) in
+            do throws(ChainError) {
+                guard case .integer(let skew) = try await client.result(of: .clockSkew) else {
+                    throw .malformed("the clock skew is no number")
+                }
+                answer.skew = .milliseconds(skew)
+            } catch {
+                guard error.rejection == .unknownMethod else { throw error }
+            }
+        }.filter { $0.skew != .zero }.map { ($0.view.name, $0.skew) }
+    }
+
     /// Whether one injection has occurred. Its summary has no proofs.
     package func injection(_ id: UInt64, from height: Height) async throws(ChainError) -> InjectionSummary? {
         let answers: [Answer] = try await ask { client, answer throws(ChainError) in
@@ -68,7 +93,7 @@ package struct NetworkInquiry: Sendable {
     private func ask(
         _ read: @escaping @Sendable (RPCClient, inout Answer) async throws(ChainError) -> Void
     ) async throws(ChainError) -> [Answer] {
-        var answers: [Answer] = members.map { (HeightView(name: $0.name, address: $0.address), []) }
+        var answers: [Answer] = members.map { (HeightView(name: $0.name, address: $0.address), [], .zero) }
         var failure: ChainError?
         await withTaskGroup(of: (Int, Result<Answer, ChainError>).self) { group in
             for (index, member) in members.enumerated() {
@@ -140,6 +165,7 @@ extension HeightView {
                 guilty: fault.addresses("guilty"))
             (proof.expected, proof.found) = try (fault.field("expected").string(), fault.field("found").string())
             (proof.headline, proof.isDiscarded) = (fault["summary"]?.text ?? proof.rule, fault["discarded"] == true)
+            proof.refutesBlock = !["PAIR", "FORK"].contains(try fault.field("kind").string())
             proofs.append(proof)
         }
     }

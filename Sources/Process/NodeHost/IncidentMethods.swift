@@ -59,6 +59,11 @@ extension Coordinator {
                     writer.value(JSONValue(result))
                 }),
             RPCMethod(
+                "testnet_clockSkew", "Returns by how many milliseconds this node's clock is skewed.", result: "number",
+                .asking { _, writer throws(RPCError) in
+                    writer.value(JSONValue(JSONTree.integer(await self.host.clockSkew.milliseconds)))
+                }),
+            RPCMethod(
                 "testnet_setClockSkew",
                 "Sets this node's clock ahead, or behind if the number is negative. Zero corrects it.",
                 [.required("skew", .milliseconds)], result: "null",

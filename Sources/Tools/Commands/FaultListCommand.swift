@@ -2,6 +2,8 @@ import ArgumentParser
 import ChainAccess
 import Configuration
 import FaultProofs
+import IncidentClient
+import Incidents
 import JSON
 import Launcher
 import Misconduct
@@ -77,18 +79,19 @@ struct FaultListCommand: AsyncParsableCommand {
     func run() async throws {
         guard !expect.isEmpty else { return try await show(flags(of: FaultLab(options.network()))) }
         let (verdict, flags) = try await answering { try await judge() }
-        try show(flags)
+        try await answering { try await show(flags) }
         // Beside a document, not in it.
         if json { Console.complain(verdict.text + "\n") } else { say(verdict.text) }
         guard verdict.isMet else { throw ExitCode.failure }
     }
 
-    private func show(_ flags: [FaultLab.Flag]) throws {
+    private func show(_ flags: [FaultLab.Flag]) async throws {
         let network = try options.network()
         if json {
             sayJSON(.array(flags.map { $0.json(network.record.name(of:)) }))
         } else {
-            for line in Reports.flags(flags, network) { say(line) }
+            let injections: [InjectionOutcome] = flags.isEmpty ? [] : try await FaultLab(network).inquiry().outcomes()
+            for line in Reports.flags(flags, of: injections, network) { say(line) }
         }
     }
 

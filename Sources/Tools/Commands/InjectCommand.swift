@@ -129,8 +129,12 @@ struct InjectCommand: AsyncParsableCommand {
     }
 
     private func showStatus() async throws {
-        let injections: [InjectionSummary] = try await FaultLab(options.network()).inquiry().injections()
+        let inquiry: NetworkInquiry = try FaultLab(options.network()).inquiry()
+        let injections: [InjectionSummary] = try await inquiry.injections()
         guard !json else { return sayJSON(.array(injections.map(\.json))) }
+        for (node, skew) in try await inquiry.skews() {
+            say("The clock of \(node) is \(skew < .zero ? "\((.zero - skew).text) behind" : "\(skew.text) ahead").")
+        }
         guard !injections.isEmpty else { return say("No running node knows of an injection.") }
         var table: Table = Table("FAULT", "LEVEL", "BLOCK", "CULPRITS", "RESULT")
         for summary in injections {

@@ -1,10 +1,14 @@
 import Configuration
+public import Incidents
+internal import JSON
 internal import Primitives
 
 // What commands print of faults.
 extension Reports {
     /// One line for each incident, with the id that `faults show` takes. The unresolved one comes first.
-    public static func flags(_ flags: [FaultLab.Flag], _ network: LocalNetwork) -> [String] {
+    public static func flags(
+        _ flags: [FaultLab.Flag], of injections: [InjectionOutcome], _ network: LocalNetwork
+    ) -> [String] {
         let observers = FaultLab(network).observers
         let isUnguarded = !observers.contains { $0.role == .ranger }
         let caution =
@@ -17,13 +21,16 @@ extension Reports {
             return ["No fault is known to \(observers.map(\.name).enumeration)."] + caution
         }
         var table = Table("ID", "KNOWN TO", "PROOF", "FAULT")
-        let incidents: [[FaultLab.Flag]] = incidents(flags)
+        let incidents: [[FaultLab.Flag]] = incidents(flags, of: injections)
         for proofs in incidents {
             let flag: FaultLab.Flag = proofs[0]
             let rangers: [String] = network.record.nodes.map(\.name).filter { name in
                 proofs.contains { $0.ranger == name && $0.covers(flag) }
             }
-            let words = network.record.nodes.naming(flag.summary)
+            let others: [String] = proofs.map(\.height).distinct.filter { $0 != flag.height }.sorted().map { "\($0)" }
+            let words =
+                network.record.nodes.naming(flag.summary)
+                + (others.isEmpty ? "" : " (the same injection is also proven at \(others.enumeration))")
             table.add(
                 String(flag.id.prefix(10)), rangers.joined(separator: ", "),
                 WatchFrame.cut(flag.proofName, 60), WatchFrame.cut(words, 400))
@@ -33,11 +40,18 @@ extension Reports {
     }
 
     /// Each has its most severe proof first. The conflicting votes of a fork belong to the fork.
-    private static func incidents(_ flags: [FaultLab.Flag]) -> [[FaultLab.Flag]] {
+    private static func incidents(_ flags: [FaultLab.Flag], of injections: [InjectionOutcome]) -> [[FaultLab.Flag]] {
         var incidents: [[FaultLab.Flag]] = []
+        let turns: [[InjectionOutcome]] = injections.map(\.turns)
+        var causes: [String: Int] = [:]
+        for flag in flags where causes[flag.id] == nil {
+            guard let proof = flag.proof else { continue }
+            causes[flag.id] = turns.firstIndex { $0.contains { $0.covers(proof) && !$0.culprits.isEmpty } }
+        }
         for flag in flags.ranked {
             let index: Int? = incidents.lastIndex { proofs in
                 let first: FaultLab.Flag = proofs[0]
+                if let cause = causes[flag.id], cause == causes[first.id] { return true }
                 return first.covers(flag)
                     || first.kind == "FORK" && flag.kind == "PAIR" && first.height == flag.height
                         && first.era == flag.era
@@ -79,4 +93,13 @@ extension Reports {
 
 extension FaultLab.Flag {
     var proofName: String { Reports.proofName(kind: kind, rule: rule) }
+
+    fileprivate var proof: ProofSummary? {
+        guard let id = fault["id"]?.hash, let block = fault["block"]?.hash, let era, !isDrill else { return nil }
+        var proof: ProofSummary = .init(
+            id: id, rule: rule, era: era, height: height, block: block,
+            guilty: (fault["guilty"]?.items ?? []).compactMap(\.address))
+        proof.isDiscarded = isDiscarded
+        return proof
+    }
 }
