@@ -281,7 +281,9 @@ extension Node {
         }
         if vote.height < height {
             // Too late for the height, not for the archive.
-            if let number, hear([message.signedVote], from: number) { help(number, at: vote.height) }
+            guard let number, hear([message.signedVote], from: number) else { return }
+            // Late votes are normal. A round change shows that the announcement has not been enough.
+            if vote.kind == .roundChange || table[number]?.readsAnnouncements != true { help(number, at: vote.height) }
             return
         }
         guard vote.height == height else {

@@ -246,7 +246,7 @@ extension Node {
     mutating func help(_ number: PeerNumber, at height: Height) {
         guard let peer = table[number], peer.helpedAt != height, peer.head < tail.height else { return }
         table.update(number) { $0.helpedAt = height }
-        if let certificate = tail.certificate { announce(certificate, to: [number]) }
+        if let certificate = tail.certificate { send(.sealed(certificate), to: [number]) }
     }
 
     /// Somebody says that a block is sealed. Where it is executed already, its seals are all that is missing.

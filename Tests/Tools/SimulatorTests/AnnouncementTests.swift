@@ -52,6 +52,19 @@ struct AnnouncementTests {
         #expect(node.sent.map(\.message) == [.sealed(certificate)])
     }
 
+    @Test func `a peer that times out gets the certificate, and one that only votes late does not`() throws {
+        var (node, block, peers) = try waitingValidator()
+        let certificate = Loner.certificate(block, by: peers)
+        node.hear(.sealed(certificate), from: peers[0])
+        node.node.table.update(PeerNumber(peers[1])) { $0.readsAnnouncements = true }
+        node.sent = []
+        node.hear(.vote(Loner.sign(.prepare(height: 1, round: 0, block: block.hash), by: peers[1])), from: peers[1])
+        #expect(node.sent.isEmpty)
+        let timeout = RoundChange(vote: Loner.sign(.roundChange(height: 1, to: 1), by: peers[1]), prepared: nil)
+        node.hear(.roundChange(timeout), from: peers[1])
+        #expect(node.sent.map(\.message) == [.sealed(certificate)])
+    }
+
     @Test func `a large certificate goes only to peers that may run an earlier release`() throws {
         var (node, block, peers) = try waitingValidator()
         let certificate = Loner.certificate(block, by: Array(0..<5))
