@@ -117,7 +117,10 @@ extension ByzantineNode {
         var (fixed, next): (Injection, Injection) = (order, order.moved(to: order.height + 1))
         (fixed.slack, next.slack) = (0, order.repeats ? .max : order.slack - min(1, order.slack))
         let obstacle: String? = order.obstacle(in: stage.committee)
-        if order.slack > 0, obstacle != nil || stage.parts.contains(where: { $0.order.clashes(with: order) }) {
+        let mustMove: Bool =
+            obstacle == nil
+            ? stage.parts.contains { $0.order.clashes(with: order) } : mayOccurLater(order, after: stage)
+        if order.slack > 0, mustMove {
             orders.replace(order, by: next)
             return nil
         }
@@ -134,6 +137,13 @@ extension ByzantineNode {
         orders.update(fixed) { $0.culprits = culprits }
         if order.repeats, orders.take(next, in: era) { orders.keep(next) }
         return fixed
+    }
+
+    /// False if the council has changed so that no later height can have the fault.
+    private func mayOccurLater(_ order: Injection, after stage: Stage) -> Bool {
+        let council: Committee = node.council(at: stage.height).whole
+        guard council.count == stage.committee.count else { return order.actor.map(council.contains) ?? true }
+        return (1...Height(council.count)).contains { order.moved(to: order.height + $0).obstacle(in: council) == nil }
     }
 
     /// The order to commit `fault` at the next height, if it is this validator's part.
