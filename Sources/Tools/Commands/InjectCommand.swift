@@ -159,7 +159,7 @@ struct InjectCommand: AsyncParsableCommand {
         for summary in underWay {
             say("a turn of \(summary.outcome.injection.fault) has already begun, and may still occur")
         }
-        if count > 0, !absent.isEmpty {
+        if count > 0 || !underWay.isEmpty, !absent.isEmpty {
             say("not running, so not told: \(absent.joined(separator: ", ")); cancel again after their return")
         }
     }

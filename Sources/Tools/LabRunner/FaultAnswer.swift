@@ -150,12 +150,16 @@ public struct FaultAnswer: Sendable {
     private func silence(in network: LocalNetwork) -> [String] {
         guard !isInterrupted else {
             return [
-                "Interrupted before any node detected the fault. If block \(scheduled.height) is not sealed yet, the "
-                    + "fault will still occur; cancel it with \(network.command("inject --cancel"))."
+                "Interrupted before any node detected the fault. If it has not occurred yet, it still will; "
+                    + "cancel it with \(network.command("inject --cancel"))."
             ]
         }
         let explain: String = network.command("explain \(height)")
-        if let absence { return ["The fault did not occur: \(network.record.nodes.naming(absence)). See \(explain)."] }
+        if let absence {
+            let lines: [String] = ["The fault did not occur: \(network.record.nodes.naming(absence)). See \(explain)."]
+            return verdict == .armed
+                ? lines + ["It is still armed; cancel it with \(network.command("inject --cancel"))."] : lines
+        }
         switch verdict {
         case .harmless: return ["The edit was harmless: block \(height) is valid, so there was nothing to detect."]
         case .provenOtherwise:

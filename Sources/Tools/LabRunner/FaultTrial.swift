@@ -70,7 +70,12 @@ public struct FaultTrial: Sendable {
                 let isIdle = try await network.waitsForTransactions()
                 let scheduled = try await commit(in: network, notebook)
                 ordered(scheduled)
-                if isIdle { group.addTask { await network.keepMining() } }
+                if isIdle {
+                    // A recovery would mine the blocks again that were requested after a sealed fault.
+                    group.addTask {
+                        await network.keepMining { notebook.observations.trialOutcome?.needsRecovery != true }
+                    }
+                }
                 let isStuck = await watch(scenario(scheduled, seenBy: observers[0]), network, notebook)
                 let isInterrupted = Task.isCancelled
                 var seen = await ProofReader(network: network, notebook: notebook, check: check).run()
@@ -126,8 +131,9 @@ public struct FaultTrial: Sendable {
     /// - Returns: Whether the chain stood still before the fault could happen.
     private func watch(_ scenario: Scenario, _ network: LocalNetwork, _ notebook: LabNotebook) async -> Bool {
         var progress = Patience(Self.standstill, from: .now)
-        var isStuck = false
+        var (isStuck, attempts): (Bool, Int) = (false, 0)
         await wait(notebook, atMost: nil) { seen in
+            attempts = seen.missedAttemptCount
             let findings = findings(ofStep: 0, of: scenario, seen, observers: observers[0].names)
             guard !findings.contains(where: { $0.outcome == .met }), findings.contains(where: \.isOpen) else {
                 return true
@@ -144,7 +150,9 @@ public struct FaultTrial: Sendable {
             guard !isStuck, let outcome = seen.trialOutcome else { return isStuck }
             return seen.nodes.allSatisfy { !outcome.awaitsReport(of: $0.address) || !network.exists($0.name) }
         }
-        return isStuck
+        // A culprit that has reported late may have begun another attempt, whose time is not over.
+        guard !isStuck, !Task.isCancelled, notebook.observations.missedAttemptCount > attempts else { return isStuck }
+        return await watch(scenario, network, notebook)
     }
 
     private func wait(
@@ -168,6 +176,8 @@ extension LocalNetwork {
 extension Observations {
     /// That of the trial's only step.
     var trialOutcome: InjectionOutcome? { act(of: 0).flatMap(outcome) }
+
+    fileprivate var missedAttemptCount: Int { trialOutcome?.missedAttempts.count ?? 0 }
 
     /// Whether the fault will not occur, or its block is valid and in the chain.
     fileprivate var hasNothingToDetect: Bool {

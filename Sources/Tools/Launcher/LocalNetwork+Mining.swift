@@ -36,9 +36,10 @@ extension LocalNetwork {
         try await miningMode() == "byHand" ? true : waitsForTransactions()
     }
 
-    /// Requests empty blocks until the task is cancelled.
-    package func keepMining(every interval: Duration = .zero) async {
+    /// Requests empty blocks for as long as they are needed, or until the task is cancelled.
+    package func keepMining(every interval: Duration = .zero, while isNeeded: () -> Bool = { true }) async {
         repeat {
+            guard isNeeded() else { return }
             for node in (Links(self).groups.first ?? []).filter({ $0.role == .council }) {
                 if await hasMined(at: node) { break }
             }
