@@ -223,6 +223,7 @@ struct SimulateCommand: ResultCommand {
         events.forEach { say($0) }
         for finding in assessment.findings { say(finding.summary) }
         for proof in assessment.proofs { say("proof \(proof.kind) \(proof.rule), \(proof.byteCount.counted("byte"))") }
+        if !assessment.convicted.isEmpty { say("convicted: \(assessment.convicted.joined(separator: ", "))") }
         (assessment.reasons + assessment.explanation).forEach { say($0) }
         say("\(assessment.scenario.name): \(assessment.isGreen ? "green" : "red")")
         return try verdict(

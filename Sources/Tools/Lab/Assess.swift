@@ -105,7 +105,7 @@ struct Comparison {
     var unexpectedForks: [String] {
         let isExpected = scenario.steps.contains { $0.expectations.contains { $0.what == .fork } }
         guard !isExpected, let fork = firstFork else { return [] }
-        return ["unexpected fork at height \(fork.height): two blocks were sealed"]
+        return ["unexpected fork at height \(fork.height): two blocks were sealed, and no step expects \"fork\""]
     }
 
     /// The first sight of a second block at some height, or of a proof that there is one: whoever knows of it shows neither

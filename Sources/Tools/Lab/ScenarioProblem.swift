@@ -65,7 +65,8 @@ extension Scenario {
         }
         for index in steps.indices {
             if let name = steps[index].disruption.motion?.node, !councilNames.contains(name) {
-                return .impossibleStep(index, reason: "\(name) is a ranger; to add a new validator, leave out \"node\"")
+                return .impossibleStep(
+                    index, reason: "\(name) is a ranger, and only validators join or leave the council")
             }
             if let reason = rollbackProblem(atStep: index) { return .impossibleStep(index, reason: reason) }
         }

@@ -45,8 +45,11 @@ extension JSONField {
             ?? .addNew("cn\(outline.validators.count + 1)")
     }
 
-    func parameterMotion() throws(ConfigurationError) -> CouncilMotion {
+    func parameterMotion(in outline: ScenarioOutline) throws(ConfigurationError) -> CouncilMotion {
         let parameter: ChainParameter = try self["parameter"].choice(among: ChainParameter.allCases, by: \.name)
+        guard !parameter.needsEconomy || outline.manifest.economy != nil else {
+            throw self["parameter"].fault("a parameter that exists without \"economy\"")
+        }
         let text: String? =
             if case .integer(let number) = self["value"].value { "\(number)" } else { self["value"].value?.text }
         guard let values = text.flatMap(parameter.values(named:)) else { throw self["value"].fault(parameter.meaning) }

@@ -223,7 +223,7 @@ extension JSONField {
         case .snapshot: return .snapshot
         case .add: return .vote(try addition(in: outline))
         case .remove: return .vote(.remove(try self["node"].string()))
-        case .vote: return .vote(try parameterMotion())
+        case .vote: return .vote(try parameterMotion(in: outline))
         case .send:
             return .send(
                 to: try self["to"].present?.address(), value: try self["value"].present?.amount() ?? 0,

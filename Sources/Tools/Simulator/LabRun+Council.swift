@@ -59,7 +59,7 @@ extension LabRun {
             case .remove(let name): .remove(world.machines[index(of: name)].address)
             case .set(let parameter, let values): .set(parameter, values, from: 0)
             }
-        if case .remove(let node) = decision, members == [node] { return "it is the last validator in the council" }
+        if let obstacle = motion.obstacle(inCouncilOf: members.compactMap(seen.name)) { return obstacle }
         let call: ContractCall = .init(to: SystemAddress.council, data: decision.vote(agrees: true))
         while !hasPassed(decision) {
             guard seen.now <= scenario.patience, world.oracle.violation == nil else {

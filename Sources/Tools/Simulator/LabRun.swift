@@ -117,8 +117,6 @@ struct LabRun {
         case .twin, .garbageFrames, .oversizeFrame, .flood, .hugeRequest, .send:
             if let kind = step.disruption.kind { throw .disruption(kind) }
         case .feature(let term): throw .feature("the action \(term.name)")
-        case .vote(.set(let parameter, _)) where parameter.rawValue > ChainParameter.committeeSize.rawValue:
-            throw .feature("a vote on \(parameter.name)")
         case .inject(let fault, let level, _):
             guard Injection.Fault(rawValue: fault) != nil, Injection.Level(rawValue: level.rawValue) != nil else {
                 throw .unknownFault(fault)

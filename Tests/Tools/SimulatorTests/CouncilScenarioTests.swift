@@ -52,8 +52,18 @@ struct CouncilScenarioTests {
         #expect(result.reasons == [] && result.convicted.count == 3)
     }
 
-    @Test func `the last validator cannot be removed`() throws {
-        let (run, result) = try run([Self.then(.vote(.remove("cn1")))], council: 1)
+    @Test(arguments: [CouncilMotion.remove("cn1"), .add("cn1")])
+    func `a vote that can change nothing fails`(motion: CouncilMotion) throws {
+        let (run, result) = try run([Self.then(.vote(motion))], council: 1)
         #expect(!result.isGreen && run.seen.acts[0].refusal != nil)
+    }
+
+    @Test func `a repeating fault ends when its culprit leaves the council`() throws {
+        var step = Scenario.Step(
+            .height(4), .inject(fault: "double-commit", level: .conduct, by: .node("cn1")), expecting: [])
+        step.repeats = true
+        let (run, result) = try run(
+            [step, .init(.height(5), .vote(.remove("cn1")), expecting: [Self.progress])], council: 4)
+        #expect(result.reasons == [] && run.seen.outcome(of: run.seen.acts[0])?.isArmed == false)
     }
 }
