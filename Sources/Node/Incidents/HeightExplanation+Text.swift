@@ -11,6 +11,9 @@ extension HeightExplanation {
             if rounds.count > Self.roundsShownMax + 1 { lines.append("…") }
             lines += self.lines(of: last)
         }
+        // The conflicting votes of a fork add nothing to its own proof.
+        let forks: [ProofSummary] = proofs.filter { $0.rule == "fork" }
+        let proofs: [ProofSummary] = forks.isEmpty ? proofs : forks
         let hasValues: Bool = rounds.contains { !$0.rejections.isEmpty }
         // Nodes can have different proofs of one offense.
         for headline in proofs.map(\.headline).distinct {
@@ -71,7 +74,10 @@ extension HeightExplanation {
             hasPrepared
             ? ("commit", round.commits, round.missingCommits) : ("prepare", round.prepares, round.missingPrepares)
         let silent: [String] = missing.filter { node in !round.rejections.contains { $0.nodes.contains(node) } }
-        if !silent.isEmpty { lines.append("  No \(kind) came from \(silent.enumeration).") }
+        if !silent.isEmpty {
+            let start: String = sealed.isEmpty ? "No \(kind) came" : "The quorum was complete without a commit"
+            lines.append("  \(start) from \(silent.enumeration).")
+        }
         if sealed.isEmpty, let quorum, count < quorum {
             lines.append("  No validator received more than \(count) of the \(quorum.counted(kind)) that it needs.")
         }
