@@ -43,6 +43,12 @@ struct RecoverCommand: ResultCommand {
         let guilty = keep ? [] : fault.signers
         let (rollBack, remove): (String, String) = dryRun ? ("would roll back", "remove") : ("rolling back", "removing")
         say("\(rollBack) to block \(fault.lastGood)\(guilty.isEmpty ? "" : " and \(remove) \(names) from the council")")
+        let away: [String] = network.record.council.filter { !network.isRunning($0) && !guilty.contains($0) }.map(
+            \.name)
+        if !guilty.isEmpty, !away.isEmpty {
+            Console.complain(
+                "warning: the smaller council may make no block until you start \(away.enumeration)\n")
+        }
         for (name, child) in network.folder.descendants where try !LocalNetwork(child).genesis().rules.hasTreeRules {
             Console.complain(
                 "warning: the child chain \(name) has the rules of an older version, and will receive no more "
