@@ -205,10 +205,12 @@ class ManualTests(unittest.TestCase):
         for page, heading, arguments, document in [
             (configuration, "Key", manifest, stranger),
             (configuration, "Key of `config.json`", ["run", "--config", "FILE"], stranger),
-            (scenarios, "Key", ["testnet", "run-scenario", "FILE"], stranger),
         ]:
             with self.subTest(page=page.name, heading=heading):
                 self.assertEqual(known_keys(arguments, document), keys_of_tables(page, heading))
+        self.assertEqual(
+            known_keys(["testnet", "run-scenario", "FILE"], stranger),
+            keys_of_tables(scenarios, "Key") | keys_of_tables(configuration, "Key"))
         limits = set(re.findall(r"^  (\w+) \w+ \(\w+ to \w+\):", read(COMMANDS), re.MULTILINE))
         self.assertEqual(known_keys(manifest, {"limits": stranger}), limits)
 
