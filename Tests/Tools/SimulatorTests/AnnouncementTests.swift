@@ -54,7 +54,7 @@ struct AnnouncementTests {
 
     @Test func `a peer that times out gets the certificate, and one that only votes late does not`() throws {
         var (node, block, peers) = try waitingValidator()
-        let certificate = Loner.certificate(block, by: peers)
+        let certificate = Loner.certificate(block, by: (0..<Loner.council).filter { $0 != peers[1] })
         node.hear(.sealed(certificate), from: peers[0])
         node.node.table.update(PeerNumber(peers[1])) { $0.readsAnnouncements = true }
         node.sent = []
