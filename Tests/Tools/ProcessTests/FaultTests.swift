@@ -178,15 +178,14 @@ extension Processes {
         ) async throws {
             try await TestNetwork.run(blockTime: .realTime) { network in
                 let height = try await network.inject(fault)
-                let flags = try await network.flagged(at: height)
+                // A second commit contradicts its author's prepare too (E3), and that proof may come first.
+                let flags = try await network.flagged(at: height) { $0["rule"]?.text == rule }
                 for flag in flags {
                     #expect(flag["kind"]?.text == "PAIR")
                     #expect(flag["guilty"]?.items?.count == 1)
                     #expect(flag["guilty"] == flags[0]["guilty"])
                 }
-                // A second commit contradicts its author's prepare too (E3), whichever of the two comes first.
-                let flag = try #require(flags.first { $0["rule"]?.text == rule })
-                let proof = try await FaultLab(network.network).evidence(#require(flag["id"]?.text))
+                let proof = try await FaultLab(network.network).evidence(#require(flags[0]["id"]?.text))
                 let verified = try await network.verifyFault(proof.evidence)
                 #expect(verified.succeeded, "\(verified.testDescription)")
                 try await network.reach(height + 2)
