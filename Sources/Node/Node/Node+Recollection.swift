@@ -25,7 +25,8 @@ extension Node {
 
     /// Why this validator keeps silent; nil where it votes.
     public var votingSilence: VotingSilence? {
-        guard let recollection, recollection.isNoted else { return nil }
+        // A node that has fetched blocks is silent even before a peer's response shows that votes may be lost.
+        guard let recollection, recollection.isNoted || takesPart && tail.height > genesis.height else { return nil }
         return VotingSilence(
             through: recollection.silentThrough ?? max(tail.height, recollection.head) + 1,
             waitsFor: otherMembers.filter { !recollection.hasAnswer(from: $0) })

@@ -70,6 +70,16 @@ import Testing
         #expect(world.oracle.violation == nil && world.machines[4].chain.count >= 8)
     }
 
+    @Test func `a validator that has fetched blocks reports its silence before any peer has responded`() throws {
+        let (block, tail) = (try Loner.proposal().block, ChainHead(Loner.genesis.block(), certificate: nil))
+        var node = Loner(3, memory: NodeMemory(tail: tail, lacksVotes: true))
+        node.meet(0, head: 1)
+        #expect(node.node.votingSilence == nil)
+        node.hear(
+            .blocks([CertifiedBlock(block: block, certificate: Loner.certificate(block, by: [0, 1, 2]))]), from: 0)
+        #expect(node.chain.count == 1 && node.node.votingSilence?.waitsFor.count == 3)
+    }
+
     /// What it has signed is known to the others: it says the same, or goes on in a later round.
     @Test func `a proposer that forgets its proposal does not sign a second one`() throws {
         var proposer = Loner(Loner.proposer(0))
