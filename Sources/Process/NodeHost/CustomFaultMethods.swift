@@ -108,7 +108,16 @@ extension Host {
         guard injection == nil || injection?.definition?.editsBlock == true else {
             throw .server("this fault does not edit a block")
         }
-        return try await result(of: byzantine.dryRun(of: injection?.moved(to: node.tail.height + 1))).mapError {
+        // The head can change while the request waits for the ledger.
+        let attemptsMax: Int = 8
+        var preview: Result<FaultPreview, BuildFailure>
+        var (parent, attempts): (Hash32, Int) = (.zero, 0)
+        repeat {
+            (parent, attempts) = (node.tail.hash, attempts + 1)
+            preview = await result(of: byzantine.dryRun(of: injection?.moved(to: node.tail.height + 1)))
+            if case .success = preview { break }
+        } while node.tail.hash != parent && attempts < attemptsMax
+        return try preview.mapError {
             RPCError.server("the block cannot be built\(injection?.level == .sealed ? " for sealing" : ""): \($0)")
         }.get()
     }
