@@ -195,7 +195,7 @@ public struct Links: Sendable {
     }
 
     /// The running nodes in groups that no partition divides. The group with the most validators comes first.
-    var groups: [[NodeRecord]] {
+    package var groups: [[NodeRecord]] {
         let cut: [Edge: Disturbance] = cut
         var groups: [[NodeRecord]] = []
         for node in network.record.nodes where network.isRunning(node) {

@@ -25,7 +25,9 @@ public struct LoadGenerator: Sendable {
     ///
     /// - Parameter report: Is given one line for each step.
     public func run(report: (String) -> Void) async throws(TestnetError) -> LoadReport {
-        let targets = network.record.council.filter { network.isRunning($0) }
+        // What is sent to a validator behind a partition reaches no block.
+        let connected: [NodeRecord] = Links(network).groups.first ?? []
+        let targets = network.record.council.filter(connected.contains)
         guard !targets.isEmpty else { throw .notRunning(node: "the council") }
         // The load before may have left the node with seconds of work.
         let chain = network.chainClient(timeout: LoadOptions.drainDeadline)
