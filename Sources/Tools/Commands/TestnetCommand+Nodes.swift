@@ -176,6 +176,9 @@ struct ResyncCommand: ResultCommand {
             its earlier votes. During that time the other validators must reach a quorum without it.
             """)
 
+    /// A longer sync continues after the command has ended.
+    private static let shortSyncTime: Duration = .seconds(3)
+
     @OptionGroup var program: ExecutableOptions
     @OptionGroup var target: ProcessOptions
     @OptionGroup var format: FormatOptions
@@ -187,7 +190,9 @@ struct ResyncCommand: ResultCommand {
         try await leavingRunning(in: network) {
             try await network.resync(node, executable: executable) { say($0) }
         }
-        say("\(node.name) is listening at \(node.url) and syncing from its peers")
+        // Only a node that has the chain can report whether it votes.
+        let hasChain: Bool = await network.catchesUp(node, within: Self.shortSyncTime)
+        say("\(node.name) is listening at \(node.url) and \(hasChain ? "has synced" : "syncing") from its peers")
         if node.role == .council { say("it will resume voting as soon as that is safe") }
         say("to see its progress: \(Invocation.testnet("status", in: network.folder.path))")
         return try target.json()

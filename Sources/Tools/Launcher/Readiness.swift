@@ -143,6 +143,16 @@ extension LocalNetwork {
         return positions
     }
 
+    /// Whether a node reaches the others' present block within the timeout.
+    package func catchesUp(_ node: NodeRecord, within timeout: Duration) async -> Bool {
+        let others: [NodeRecord] = record.nodes.filter { $0 != node && isRunning($0) }
+        let targets: [Position] = await positions(of: others, timeout: timeout).compactMap(\.self)
+        return await Poll(every: .milliseconds(50), atMost: timeout).until {
+            guard let own = await positions(of: [node], timeout: timeout)[0] else { return false }
+            return targets.allSatisfy { (own.era, own.height) >= ($0.era, $0.height) }
+        }
+    }
+
     /// The block that resumed nodes must reach. The head of a node that has missed a rollback does not count, because the
     /// chain may never be that long again.
     func heightToAwait(afterStarting started: [NodeRecord], newBlocks: Height) async throws(TestnetError) -> Height {
