@@ -84,6 +84,12 @@ class Occurrence(Case):
             self.inject(*words, code=2)
         self.assertEqual(self.inject("hidden-mint", "--node", "cn2")["convicted"], VALIDATORS[:3])
 
+    def test_load_avoids_a_validator_behind_a_partition(self):
+        self.start()
+        self.network.run("partition", "cn2", "/", "cn1,cn3,cn4,rn1")
+        report = self.network.json("load", "--tps", 8, "--duration", "1s", "--senders", 4)
+        self.assertEqual(report["included"], report["sent"])
+
     def test_committees_are_drawn(self):
         self.start(council=7, committeeSizeMax=4)
         for fault in ("double-commit", "wrong-transactions-root", "hidden-mint"):
@@ -141,6 +147,15 @@ class Occurrence(Case):
         kept = self.inject("fork")["height"] - 1
         self.assertNotIn(f"block {kept + 1} reached", self.network.run("recover", "--keep"))
         self.assertEqual(self.head(), kept)
+
+    def test_a_culprit_is_voted_in_again_before_any_new_block(self):
+        self.start()
+        self.network.run("fund", STRANGER, 1)
+        self.mine(8)
+        culprit = self.inject("fork")["culprits"][0]
+        self.network.run("recover")
+        self.network.run("add", "validator", culprit)
+        self.assertIn(culprit, self.network.json("explain", self.head() + 1)["committee"])
 
     def test_the_blocks_of_a_validator_with_a_fast_clock_are_rejected(self):
         self.start()

@@ -123,10 +123,11 @@ struct Ballot: Sendable {
             }
         }
         // After a recovery, the contract lists the removed validators until the next block.
-        if let objection, accepted.isEmpty, try await !isDecided(decision),
-            try await members().count == registered.count
-        {
-            throw .operation(decision.complaint, reason: objection)
+        if let objection, accepted.isEmpty, try await !isDecided(decision) {
+            guard try await members().count != registered.count else {
+                throw .operation(decision.complaint, reason: objection)
+            }
+            try await onChain { () throws(ChainError) in try await chain.mineIfIdle() }
         }
         var voters = accepted.map { TransactionSender(key: $0, fees: fees) }
         try await onChain { () throws(ChainError) in
