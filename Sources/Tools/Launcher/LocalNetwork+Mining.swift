@@ -38,6 +38,7 @@ extension LocalNetwork {
 
     /// Requests empty blocks for as long as they are needed, or until the task is cancelled.
     package func keepMining(every interval: Duration = .zero, while isNeeded: () -> Bool = { true }) async {
+        // The interval is the rate of blocks, not a wait for something to happen.
         repeat {
             guard isNeeded() else { return }
             for node in (Links(self).groups.first ?? []).filter({ $0.role == .council }) {
