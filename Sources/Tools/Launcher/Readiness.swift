@@ -147,6 +147,7 @@ extension LocalNetwork {
     package func catchesUp(_ node: NodeRecord, within timeout: Duration) async -> Bool {
         let others: [NodeRecord] = record.nodes.filter { $0 != node && isRunning($0) }
         let targets: [Position] = await positions(of: others, timeout: timeout).compactMap(\.self)
+        guard !targets.isEmpty else { return false }
         // A barrier would also wait for every other node, and fail at the timeout. A long sync is no failure here.
         return await Poll(every: .milliseconds(50), atMost: timeout).until {
             guard let own = await positions(of: [node], timeout: timeout)[0] else { return false }
