@@ -52,6 +52,9 @@ extension ChainStore {
         )
         let tables = Tables(database)
         let (head, stateHeight, stateRoot) = try readEnds(tables)
+        if genesis.rules.hardfork == .shanghai {
+            try StaleSlots(in: database, tables, height: stateHeight, root: stateRoot).delete(report: progress)
+        }
         let opened = OpenedChain(
             lock: lock, database: database, tables: tables, head: head, stateHeight: stateHeight, stateRoot: stateRoot,
             lead: try tables.trieHistory.lead(at: stateHeight), hasVoteLog: try tables.meta.text(.voteLog) != nil,

@@ -432,6 +432,8 @@ struct Overlay: ~Copyable {
         var storageChanges: [StateChanges.StorageChange] = []
         for index in 0..<cells.count {
             let cell = cells[index]
+            // An access list names a slot without reading it, so its stored value is unknown here.
+            guard cell.isLoaded else { continue }
             guard cell.original != cell.current || accounts[Int(cell.account)].lostStorage else { continue }
             storageChanges.append(
                 StateChanges.StorageChange(

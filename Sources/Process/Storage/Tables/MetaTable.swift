@@ -23,6 +23,8 @@ final class MetaTable {
         case prunedHeight = "pruned_height"
         /// 1 while a fault suspends pruning.
         case historyHeld = "history_held"
+        /// The number of slots that `StaleSlots` has deleted. Absent until it has run.
+        case staleSlots = "stale_slots"
     }
 
     private let read: Statement
