@@ -42,7 +42,6 @@ public indirect enum Message: Sendable, Hashable {
     case evidence(EvidenceMessage)
 
     public static let transactionsMax = 4_096
-    public static let transactionBytesMax = 131_072
     public static let blocksMax = 64
     public static let peersMax = 64
     public static let endpointBytesMax = 64
@@ -243,7 +242,8 @@ extension Message {
         var inner = try list.list()
         var envelopes: [Bytes] = []
         while !inner.isAtEnd, envelopes.count < transactionsMax {
-            envelopes.append(try inner.bytes(max: transactionBytesMax))
+            // A peer's pool may have a higher limit than this node's, so only the chain's limit makes it malformed.
+            envelopes.append(try inner.bytes(max: Transaction.envelopeBytesMax))
         }
         try inner.finish()
         return envelopes

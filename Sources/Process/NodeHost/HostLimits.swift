@@ -1,3 +1,4 @@
+import Chain
 import Configuration
 import NIOCore
 import Node
@@ -17,7 +18,7 @@ extension NodeConfiguration {
         limits.ordersByArrival = emulation.profile.ordersByArrival
         if let open = emulation.profile.openPool {
             (limits.isDefensive, limits.tipMin) = (false, 0)
-            (limits.envelopeBytesMax, limits.perSenderMax) = (open.transactionBytesMax, open.perSenderMax)
+            (limits.envelopeBytesMax, limits.perSenderMax) = (Transaction.envelopeBytesMax, open.perSenderMax)
             limits.authorizationsMax = open.authorizationsMax
         }
         for (limit, value) in self.limits { limit.set(value, in: &limits) }

@@ -108,9 +108,7 @@ package struct NodeDisk {
     /// The node goes without a journal rather than not at all.
     private static func openJournal(_ settings: NodeConfiguration, _ log: Logger) -> TransactionJournal.Opening? {
         do {
-            let opening = try TransactionJournal.open(
-                path: settings.dataDirectory + "/transactions.log", recordBytesMax: settings.poolLimits.envelopeBytesMax
-            )
+            let opening = try TransactionJournal.open(path: settings.dataDirectory + "/transactions.log")
             if opening.bytesCut > 0 {
                 log.warning(
                     "the end of the transaction journal was damaged: \(opening.bytesCut.counted("byte")) discarded")

@@ -1,3 +1,4 @@
+public import Chain
 import Journals
 public import Primitives
 
@@ -16,8 +17,6 @@ public import Primitives
 public final class TransactionJournal {
     /// The most bytes that the file may have; further transactions are not noted.
     public static let fileBytesMax = 64 << 20
-    /// The longest envelope that a record holds.
-    public static let envelopeBytesMax = 128 << 10
     /// The file is not rewritten before it has this many bytes.
     public static let rewriteBytesMin = 1 << 20
 
@@ -67,7 +66,7 @@ public final class TransactionJournal {
     /// Opens or makes the journal. Whatever lies there that is none is overwritten: it was nobody's only copy.
     public static func open(
         path: String, fileBytesMax: Int = TransactionJournal.fileBytesMax,
-        recordBytesMax: Int = TransactionJournal.envelopeBytesMax
+        recordBytesMax: Int = Transaction.envelopeBytesMax
     ) throws(OpenError) -> Opening {
         do throws(FileError) {
             let file = try File(path, .any)

@@ -11,7 +11,6 @@ public enum EmulatedTool: String, Sendable, CaseIterable {
 public struct ToolProfile: Sendable {
     /// The limits of a pool without geth's defenses. The tools themselves have none.
     public struct OpenPool: Sendable {
-        public let transactionBytesMax: Int = 2 << 20
         public let perSenderMax: Int = 16_384
         public let authorizationsMax: Int = 1_024
     }

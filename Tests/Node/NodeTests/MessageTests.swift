@@ -82,7 +82,7 @@ import Testing
     @Test func `each list has a limit`() {
         let many = Message.transactions(Array(repeating: [1], count: Message.transactionsMax + 1))
         #expect(throws: MessageError.self) { try Message(decoding: many.encoded) }
-        let large = Message.transactions([Bytes(repeating: 1, count: Message.transactionBytesMax + 1)])
+        let large = Message.transactions([Bytes(repeating: 1, count: Transaction.envelopeBytesMax + 1)])
         #expect(throws: MessageError.self) { try Message(decoding: large.encoded) }
         let peers = Message.peers(Array(repeating: "a:1", count: Message.peersMax + 1))
         #expect(throws: MessageError.self) { try Message(decoding: peers.encoded) }

@@ -188,7 +188,7 @@ func refusal(_ entry: OfferedTransaction, in pool: TransactionPool? = nil) -> Po
                 == .tooLarge(limit: Self.limits.envelopeBytesMax, found: large.sent.transaction.envelope.count))
     }
 
-    /// What is taken in is told to others, who refuse a longer one and whoever sent it.
+    /// A peer with a higher limit may relay what this pool refuses, and that message is not malformed.
     @Test func `the limit counts the whole transaction, not what it carries`() {
         let limit = Self.limits.envelopeBytesMax
         for data in [limit - 200, limit - 100, limit - 1, limit, limit + 1] {
@@ -198,7 +198,7 @@ func refusal(_ entry: OfferedTransaction, in pool: TransactionPool? = nil) -> Po
             let isLarge = entry.sent.transaction.envelope.count > limit
             #expect((refusal(entry) == nil) == !isLarge, "\(data) bytes of data")
             let frame = Message.transactions([entry.sent.transaction.envelope]).encoded
-            #expect(((try? Message(decoding: frame)) == nil) == isLarge)
+            #expect((try? Message(decoding: frame)) == .transactions([entry.sent.transaction.envelope]))
         }
     }
 
