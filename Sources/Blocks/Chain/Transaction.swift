@@ -44,8 +44,6 @@ public struct Transaction: Sendable {
     public static let envelopeBytesMax = 2 << 20
     /// The highest chain id whose EIP-155 `v` fits 64 bits (EIP-2294).
     public static let chainIDMax = UInt64.max / 2 - 36
-    /// The longest initcode (EIP-3860).
-    public static let initCodeBytesMax = 49_152
     /// An account's nonce stops at 2⁶⁴ − 1, so a transaction's is at most one less (EIP-2681).
     public static let nonceMax = UInt64.max - 1
 

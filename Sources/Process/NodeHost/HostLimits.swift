@@ -26,8 +26,10 @@ extension NodeConfiguration {
     }
 
     /// The limits of its JSON-RPC.
-    func rpcLimits(isFork: Bool) -> RPCLimits {
+    func rpcLimits(isFork: Bool, transactionGasMax: Gas) -> RPCLimits {
         var limits = RPCLimits()
+        // What a block accepts can be called and estimated. A disabled gas limit must not let a call run for minutes.
+        limits.callGasMax = max(limits.callGasMax, min(transactionGasMax, ChainParameter.gasLimits.upperBound))
         // A call keeps its worker while it fetches hundreds of values, one after the other.
         if isFork { (limits.workerThreads, limits.answerTimeout) = (16, .minutes(10)) }
         for (limit, value) in self.limits { limit.set(value, in: &limits) }

@@ -274,7 +274,8 @@ package struct RunningNode: Sendable {
             (configuration.webSocketHost, configuration.webSocketPort) = (webSocket.host, webSocket.port)
         }
         (configuration.otherEndpoints, configuration.ipcPath) = (settings.otherRPC, settings.ipcPath)
-        (configuration.limits, configuration.origin) = (settings.rpcLimits(isFork: origin != nil), origin)
+        let limits = settings.rpcLimits(isFork: origin != nil, transactionGasMax: chain.rules.transactionGasMax)
+        (configuration.limits, configuration.origin) = (limits, origin)
         configuration.methodAdapters = extensions.compactMap(\.methodAdapter)
         configuration.signers = board.signers
         configuration.rhythm = BlockRhythm(

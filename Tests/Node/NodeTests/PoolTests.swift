@@ -175,11 +175,11 @@ func refusal(_ entry: OfferedTransaction, in pool: TransactionPool? = nil) -> Po
                 ($0.to, $0.data, $0.gasLimit) = (nil, Bytes(repeating: 0, count: count), 1 << 24)
             }
         }
-        #expect(refusal(create(Transaction.initCodeBytesMax)) == nil)
+        #expect(refusal(create(49_152)) == nil)
         #expect(
-            refusal(create(Transaction.initCodeBytesMax + 1))
+            refusal(create(49_153))
                 == .impossible(
-                    .initCodeTooLarge(limit: Transaction.initCodeBytesMax, found: Transaction.initCodeBytesMax + 1)))
+                    .initCodeTooLarge(limit: 49_152, found: 49_153)))
         let large = entry(nonce: 0) {
             ($0.data, $0.gasLimit) = (Bytes(repeating: 0, count: Self.limits.envelopeBytesMax - 50), 1 << 24)
         }

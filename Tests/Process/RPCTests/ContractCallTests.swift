@@ -134,7 +134,7 @@ import Testing
             #expect(try await world.result("eth_call", "[{\"input\":\"\(input)\"}]") == .string("0x010203"))
             let made = createAddress(sender: .zero, nonce: 0)
             #expect(try await world.result("eth_getCode", "[\"\(made)\"]") == .string("0x"))
-            let long = Bytes(repeating: 0, count: Transaction.initCodeBytesMax + 1).hex
+            let long = Bytes(repeating: 0, count: 49_153).hex
             let error = try await world.error("eth_call", "[{\"input\":\"\(long)\"}]")
             let told = "err: max initcode size exceeded: code size 49153, limit 49152 (supplied gas 50000000)"
             #expect(error == (-32000, told))

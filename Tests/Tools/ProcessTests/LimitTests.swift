@@ -24,7 +24,7 @@ extension Processes {
             for limits in [[:], usual] {
                 let configuration = configuration(limits)
                 #expect(configuration.poolLimits == PoolLimits())
-                let (rpc, own) = (configuration.rpcLimits(isFork: false), RPCLimits())
+                let (rpc, own) = (configuration.rpcLimits(isFork: false, transactionGasMax: 1 << 24), RPCLimits())
                 #expect(rpc.callGasMax == own.callGasMax && rpc.callTimeout == own.callTimeout)
                 #expect(rpc.logBlocksMax == own.logBlocksMax && rpc.answerTimeout == own.answerTimeout)
             }
@@ -32,7 +32,7 @@ extension Processes {
 
         @Test
         func `leave time for the answer to a call that takes as long as it may`() {
-            let limits = configuration([.callTimeout: 60_000]).rpcLimits(isFork: false)
+            let limits = configuration([.callTimeout: 60_000]).rpcLimits(isFork: false, transactionGasMax: 1 << 24)
             #expect(limits.callTimeout == .seconds(60) && limits.answerTimeout == .seconds(65))
         }
     }

@@ -16,7 +16,7 @@ public struct CallObstacle: Hashable, Sendable {
         case blobFeeCapTooLow(blobBaseFee: UInt256, feeCap: UInt256)
         /// The sender cannot pay for value, gas and blobs.
         case funds(needed: UInt256, balance: UInt256)
-        case initCodeTooLarge(bytes: Int)
+        case initCodeTooLarge(bytes: Int, limit: Int)
         case intrinsicGas(required: Gas, limit: Gas)
         /// EIP-7623
         case floorGas(required: Gas, limit: Gas)
@@ -51,8 +51,8 @@ extension Transaction.Content {
         let balance = account?.balance ?? 0
         let need = costMaxSaturating
         guard need <= balance else { return told(.funds(needed: need, balance: balance)) }
-        if to == nil, block.fork >= .shanghai, data.count > Transaction.initCodeBytesMax {
-            return told(.initCodeTooLarge(bytes: data.count))
+        if to == nil, block.fork >= .shanghai, data.count > block.initCodeBytesMax {
+            return told(.initCodeTooLarge(bytes: data.count, limit: block.initCodeBytesMax))
         }
         let intrinsicGas = Transaction(self, signature: .nobodys).intrinsicGas(at: block.fork)
         guard gasLimit >= intrinsicGas else { return told(.intrinsicGas(required: intrinsicGas, limit: gasLimit)) }

@@ -47,7 +47,7 @@ extension RPCContext {
     fileprivate func setGasLimit(_ gas: Gas) async throws(RPCError) {
         let head = try head().header
         // Frameworks set the current value when they connect, which must work on every chain.
-        guard try gas != overridden(above: head.number).gasLimit ?? head.gasLimit else { return }
+        guard try gas != nextGasLimit(after: head) else { return }
         if case .own(let spec) = try profile(above: head.number).rules, spec.gas.gasLimit != nil {
             throw .server("the council has voted on the gas limit, so only another vote changes it")
         }

@@ -69,7 +69,7 @@ extension RPCContext {
             let key = Operators.key(first + attempt)
             var nonce = try await nextNonce(of: key.address)
             // It is no example of what others pay (`TipOracle`).
-            let (tip, fee) = (UInt256(1), try head().header.baseFee &* 4 &+ 1)
+            let (tip, fee) = (UInt256(1), try nextBaseFee(after: head().header) &* 4 &+ 1)
             let transactions = orders.map { order in
                 defer { nonce += 1 }
                 let content = Transaction.Content(

@@ -45,8 +45,8 @@ extension CallObstacle {
                 + "blobBaseFee: \(blobBaseFee)"
         case .funds(let needed, let balance):
             "insufficient funds for gas * price + value: \(named) have \(balance) want \(needed)"
-        case .initCodeTooLarge(let bytes):
-            "max initcode size exceeded: code size \(bytes), limit \(Transaction.initCodeBytesMax)"
+        case .initCodeTooLarge(let bytes, let limit):
+            "max initcode size exceeded: code size \(bytes), limit \(limit)"
         case .intrinsicGas(let required, let limit): "intrinsic gas too low: have \(limit), want \(required)"
         case .floorGas(let required, let limit):
             "insufficient gas for floor data gas cost: have \(limit), want \(required)"

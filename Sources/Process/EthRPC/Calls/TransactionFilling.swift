@@ -58,7 +58,7 @@ extension RPCContext {
 
     /// The gas limit of the next block, unless that is too high to pay for or to run out of.
     private func blockGas(after header: EthereumHeader) throws(RPCError) -> Gas {
-        min(try overridden(above: header.number).gasLimit ?? header.gasLimit, limits.callGasMax)
+        min(try nextGasLimit(after: header), limits.callGasMax)
     }
 
     /// The nonce after all that the account has sealed and waiting.
@@ -72,9 +72,14 @@ extension RPCContext {
     private func fees(
         for request: CallRequest, after header: EthereumHeader, as tool: ToolProfile
     ) throws(RPCError) -> (cap: UInt256, tip: UInt256) {
-        let baseFee = try overridden(above: header.number).baseFee ?? header.baseFee
+        var baseFee: UInt256 = try overridden(above: header.number).baseFee ?? header.baseFee
         var allowsZero = false
-        if case .own = profile.rules { allowsZero = try nextBaseFee(after: header).isZero }
+        if case .own = profile.rules {
+            let next: UInt256 = try nextBaseFee(after: header)
+            // A vote can raise the fee by more than the margin covers.
+            if next > baseFee &* 2 { baseFee = next }
+            allowsZero = next.isZero
+        }
         if let price = request.gasPrice {
             guard allowsZero || !price.isZero else { throw .server("gasPrice must be non-zero after london fork") }
             return (price, price)

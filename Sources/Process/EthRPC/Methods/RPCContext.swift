@@ -119,6 +119,13 @@ extension RPCContext {
         return try profile(above: parent.number).baseFee(after: parent)
     }
 
+    /// The gas limit of the block after `parent`, which a cheat code or a vote may have changed.
+    package func nextGasLimit(after parent: EthereumHeader) throws(RPCError) -> Gas {
+        if let gas = try overridden(above: parent.number).gasLimit { return gas }
+        guard case .own(let spec) = try profile(above: parent.number).rules else { return parent.gasLimit }
+        return spec.gasLimit(after: parent.gasLimit)
+    }
+
     /// What overrides set in the block above `height`.
     package func overridden(above height: Height) throws(RPCError) -> OverriddenSettings {
         OverriddenSettings(try reading { () throws(ChainReadError) in try chain.overrides(above: height) })
