@@ -188,7 +188,8 @@ extension Node {
 
     /// Whether a transaction waits that the next block could hold, and blocks come for transactions.
     var hasWork: Bool {
-        clock.rhythm != .byHand && !waitsForOrigin && mempool.pool.hasCandidate(baseFee: nextBaseFee)
+        clock.rhythm != .byHand && !waitsForOrigin
+            && mempool.pool.hasCandidate(baseFee: nextBaseFee, gasLimit: nextGasLimit)
     }
 
     private var waitsForOrigin: Bool { unreadablePool == mempool.pool.version }

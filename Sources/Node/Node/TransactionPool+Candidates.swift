@@ -73,9 +73,12 @@ extension TransactionPool {
     }
 
     /// Whether some transaction could go into the next block: what waits behind a gap of nonces could not.
-    public func hasCandidate(baseFee: UInt256) -> Bool {
+    public func hasCandidate(baseFee: UInt256, gasLimit: Gas = .max) -> Bool {
         pendingCount > 0
-            && senders.values.contains { $0.pending.first.map { $0.transaction.maxFeePerGas >= baseFee } ?? false }
+            && senders.values.contains { sender in
+                guard let first = sender.pending.first?.transaction else { return false }
+                return first.maxFeePerGas >= baseFee && first.gasLimit <= gasLimit
+            }
     }
 
     // MARK: For people
