@@ -39,7 +39,11 @@ class Difference(NamedTuple):
     wrong_result: str
 
 
-EXPECTED_DIFFERENCES = []
+EXPECTED_DIFFERENCES = [
+    Difference(
+        "history", r"test_old_state_is_refused_and_the_network_continues.*KeyError: 'error'",
+        "with pruneHistory, evm_revert failed for a valid snapshot, which 575a88c had restored"),
+]
 
 
 def failures(code, output):

@@ -9,4 +9,5 @@ package enum MessageTag {
     static let announcement: Hash32 = .init(0, 0, 0, 3)
     static let certificateRequest: Hash32 = .init(0, 0, 0, 4)
     package static let injectionRetry: Hash32 = .init(0, 0, 0, 5)
+    package static let snapshotHold: Hash32 = .init(0, 0, 0, 6)
 }

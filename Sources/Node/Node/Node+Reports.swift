@@ -29,6 +29,8 @@ extension Node {
     /// Of the block above the head, in peb per gas.
     public var nextBaseFee: UInt256 { overrides.settings.baseFee ?? chain.baseFee(after: tail.header) }
 
+    package var allowsRollbacks: Bool { !settings.deciders.isEmpty }
+
     var nextGasLimit: Gas { overrides.settings.gasLimit ?? chain.gasLimit(after: tail.header.gasLimit) }
 
     /// What this validator saw of the rounds of `height`, in order; empty where it has forgotten or took no part.

@@ -29,7 +29,7 @@ extension Host {
 
     func currentReport(on request: PositionRequest) -> PositionReport {
         var report: PositionReport = node.report(on: request, cut: cutLinks)
-        report.node?.oldestState = crew.reader.history.oldest
+        report.node?.oldestState = crew.reader.history.forRollback.oldest
         return report
     }
 

@@ -19,7 +19,9 @@ extension Host {
         // The node penalizes the sender of a frame that is no message.
         guard let message = try? Message(decoding: frame) else { return handle(.received(frame, from: number)) }
         if case .decisions(_, areAll: false) = message { lastRecoveryMessage = (frame, message) }
+        if case .accessList(MessageTag.snapshotHold, let encoded) = message { return receiveSnapshotHold(encoded) }
         if !exchangePosition(message, with: number) { handle(.heard(message, from: number)) }
+        if case .hello = message { announceSnapshotHold(to: number) }
     }
 
     private func lookAhead(at frame: Bytes, from number: PeerNumber) {

@@ -39,6 +39,7 @@ extension Host {
             timers.deadlines.removeFirst()
             // People set clocks while nodes run, and virtual machines wake up in another hour.
             if timer == .maintenance { readClock() }
+            if timer == .maintenance { announceSnapshotHold() }
             handle(.timer(timer))
         }
         timers.alarm = nil

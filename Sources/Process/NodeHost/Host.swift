@@ -41,6 +41,8 @@ actor Host {
     /// The peers from which injected faults separate this node.
     var cutLinks: [Address] = []
     var hasLinkFaults: Bool = false
+    /// Peers repeat their holds, so one at a time is enough, and the disk's queue stays short.
+    var isStoringSnapshotHold: Bool = false
     let replayFile: ReplayFile
     /// True at the start, when a file may be left over.
     var hasStoredReplay: Bool = true

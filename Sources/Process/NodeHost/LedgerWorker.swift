@@ -177,6 +177,13 @@ actor LedgerWorker {
         }
     }
 
+    /// - Parameter answer: Receives the reason if the disk has failed.
+    nonisolated func hold(_ snapshot: SnapshotHold, then answer: @escaping @Sendable (String?) -> Void) {
+        enqueue { worker in
+            answer(worker.attempt { try worker.store.holdHistory(for: snapshot, in: worker.board.chain.eras) })
+        }
+    }
+
     /// Builds the proof against whoever sealed a wrong block, or nil where nobody can be convicted.
     nonisolated func prove(_ request: ProofRequest, then answer: @escaping @Sendable (FaultProof?) -> Void) {
         enqueue { answer($0.hosted.proof(for: request)) }

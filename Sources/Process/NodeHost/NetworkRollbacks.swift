@@ -30,6 +30,8 @@ struct NetworkRollbacks: RollbackService {
         try await coordinator.receiveTransactions(after: .snapshot, otherwise: "no snapshot was taken")
     }
 
+    func holdState(at height: Height) async { await host.holdStateForSnapshot(at: height) }
+
     func rollBack(_ choose: @escaping @Sendable () async throws(RPCError) -> RollbackRequest?) async throws(RPCError)
         -> (record: RecoveryRecord, absent: JSONValue)?
     {
@@ -51,7 +53,7 @@ struct NetworkRollbacks: RollbackService {
     }
 
     private func plan(_ request: RollbackRequest, isRecovery: Bool) async throws(RPCError) -> RollbackPlan {
-        do { try readers.history.check(request.height) } catch { throw .server(error.description) }
+        do { try readers.history.forRollback.check(request.height) } catch { throw .server(error.description) }
         try requireEndOfRun(at: request.height)
         let proposal: ProposedRollback = ProposedRollback(
             height: request.height, keepsTransactions: request.keepsTransactions,

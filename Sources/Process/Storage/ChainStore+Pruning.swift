@@ -1,4 +1,4 @@
-internal import Chain
+public import Chain
 public import Primitives
 internal import Validation
 
@@ -8,6 +8,11 @@ public struct HistoryWindow: Hashable, Sendable {
     public var limit: Height?
     /// The lowest block whose state is available. A rollback does not lower it.
     public var oldest: Height = 0
+    /// It may lie below `oldest`. Its state is then kept for rollbacks, but not served.
+    public var snapshot: SnapshotHold?
+
+    /// The window of the blocks that a rollback can reach.
+    public var forRollback: HistoryWindow { HistoryWindow(limit: limit, oldest: min(oldest, snapshot?.height ?? .max)) }
 
     /// - Throws: `.pruned` below `oldest`.
     public func check(_ height: Height) throws(StorageError) {
@@ -39,6 +44,17 @@ extension ChainStore {
         (isHistoryHeld, state.recent.window.oldest) = (true, oldest)
     }
 
+    /// Keeps the state of a snapshot's block until a rollback discards that block.
+    public func holdHistory(for snapshot: SnapshotHold, in eras: Eras) throws(StorageError) {
+        guard snapshot.isValid(in: eras) else { return }
+        let pruned: Height = try tables.meta.height(.prunedHeight) ?? 0
+        let hold: SnapshotHold = SnapshotHold(height: max(snapshot.height, pruned), era: snapshot.era)
+            .merged(with: history.snapshot)
+        guard hold != history.snapshot else { return }
+        try database.transaction { () throws(StorageError) in try tables.meta.set(.snapshotHold, hold.rlp) }
+        state.recent.window.snapshot = hold
+    }
+
     /// Whether pruning is suspended because a child chain is registered. Relayers and exits read this chain's state at
     /// checkpoints of any age.
     public func hasChildChains() throws(StorageError) -> Bool { try ledger.hasStorage(SystemAddress.chainRegistry) }
@@ -58,9 +74,10 @@ extension Tables {
     private static let prunedRowsMax = 1 << 18
 
     /// Records the window's start, and deletes a part of the history that lies more than the margin below it.
-    func prune(below oldest: Height) throws(StorageError) {
-        guard oldest > 0 else { return }
-        try meta.set(.historyStart, oldest)
+    func prune(below window: HistoryWindow) throws(StorageError) {
+        guard window.oldest > 0 else { return }
+        try meta.set(.historyStart, window.oldest)
+        let oldest: Height = window.forRollback.oldest
         guard let wanted = try blocks.height(through: oldest, skipping: ChainStore.pruningMargin) else { return }
         let deleted = try history.forget(through: wanted, rowsMax: Self.prunedRowsMax)
         let pruned = max(deleted, try meta.height(.prunedHeight) ?? 0)

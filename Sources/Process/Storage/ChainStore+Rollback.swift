@@ -35,6 +35,7 @@ extension ChainStore {
             return (newHead, left, discarded)
         }
         let (target, flushedHeight) = (newHead.height, flushedHeight)
+        let endsSnapshot: Bool = history.snapshot?.isValid(in: eras) == false
         try state.rewind(to: target) { () throws(StorageError) in
             for (block, encoded) in left {
                 if let encoded { try tables.eras.keep(encoded, hash: block.hash, at: block.number) }
@@ -53,7 +54,9 @@ extension ChainStore {
             try tables.votes.forget(above: target)
             if history.oldest > 0 { try tables.meta.set(.historyStart, min(history.oldest, target)) }
             if isHistoryHeld { try tables.meta.set(.historyHeld, 0) }
+            if endsSnapshot { try tables.meta.set(.snapshotHold, Bytes()) }
         }
+        if endsSnapshot { state.recent.window.snapshot = nil }
         knownEras = eras
         if let record = change.next, record.height == target, !mayFollow {
             knownCouncils?.begin(record)

@@ -75,7 +75,7 @@ public final class ChainStore {
         conversion = opened.conversion
         mayFollow = opened.hasFollowed
         isHistoryHeld = opened.isHistoryHeld
-        state.recent.window.oldest = opened.historyStart
+        state.recent.window = opened.history
     }
 
     // MARK: Reading

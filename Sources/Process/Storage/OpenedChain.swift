@@ -16,7 +16,7 @@ struct OpenedChain {
     let lead: Height
     let hasVoteLog: Bool
     let hasFollowed: Bool
-    let historyStart: Height
+    let history: HistoryWindow
     let isHistoryHeld: Bool
     let conversion: StoreConversion?
 }
@@ -59,7 +59,8 @@ extension ChainStore {
             lock: lock, database: database, tables: tables, head: head, stateHeight: stateHeight, stateRoot: stateRoot,
             lead: try tables.trieHistory.lead(at: stateHeight), hasVoteLog: try tables.meta.text(.voteLog) != nil,
             hasFollowed: try tables.reports.followedHeight() != nil,
-            historyStart: try tables.meta.height(.historyStart) ?? 0,
+            history: try HistoryWindow(
+                oldest: tables.meta.height(.historyStart) ?? 0, snapshot: tables.meta.snapshotHold()),
             isHistoryHeld: try tables.meta.height(.historyHeld) == 1, conversion: conversion)
         if let patience { database.patience = patience }
         return ChainStore(opened: opened)

@@ -142,7 +142,7 @@ final class StateStore {
             try tables.meta.set(.stateHeight, height)
             try tables.meta.set(.stateRoot, root.hex)
             try tables.trieHistory.writeCheckpoint(at: height, root: root)
-            try tables.prune(below: recent.window.oldest)
+            try tables.prune(below: recent.window)
         }
         (flushedHeight, flushedRoot) = (height, root)
         accounts.settle()

@@ -50,6 +50,24 @@ struct PruningTests {
         try tries.expectProofs(store, chain, at: [pruned, 859, 861, 930])
     }
 
+    @Test func `a snapshot holds its state until a rollback discards its block`() throws {
+        var chain = try TestChain(seed: 3)
+        var eras = Eras(chain.genesis.identity)
+        let (store, hold) = (try tries.open(chain), SnapshotHold(height: 10, era: 0))
+        store.limitHistory(to: 16)
+        try grow(&chain, store, to: 20)
+        try store.holdHistory(for: hold, in: eras)
+        try store.holdHistory(for: SnapshotHold(height: 20, era: 0), in: eras)
+        try grow(&chain, store, to: 400)
+        #expect(store.history == HistoryWindow(limit: 16, oldest: 384, snapshot: hold))
+        _ = try rollbacks.rollBack(store, &chain, to: 10, &eras)
+        #expect(store.history.snapshot == hold)
+        _ = try rollbacks.rollBack(store, &chain, to: 9, &eras)
+        // A peer that has missed the rollback still announces it.
+        try store.holdHistory(for: hold, in: eras)
+        #expect(store.history.snapshot == nil)
+    }
+
     @Test func `a sealed fault suspends pruning until the rollback, also over a restart`() throws {
         var chain = try TestChain(seed: 2)
         var eras = Eras(chain.genesis.identity)

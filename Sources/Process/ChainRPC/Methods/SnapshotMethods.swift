@@ -15,7 +15,9 @@ func snapshotMethods(_ context: RPCContext, _ eras: any RollbackService) -> [RPC
     // Another node may have confirmed a transaction in a block that this one is about to get.
     let snapshot = RPCMethod.Body.asking { _, writer throws(RPCError) in
         try await eras.prepareSnapshot()
-        writer.quantity(try await context.takeSnapshot(serial: serial.next()).id)
+        let moment: ChainMoment = try await context.takeSnapshot(serial: serial.next())
+        await eras.holdState(at: moment.height)
+        writer.quantity(moment.id)
     }
     let revert = RPCMethod.Body.asking { arguments, writer throws(RPCError) in
         guard let snapshot = try ChainMoment(id: arguments.read(0, looseWideQuantity)) else {

@@ -8,6 +8,9 @@ package protocol RollbackService: Sendable {
     /// Returns once this node and a quorum have everything that any node has confirmed.
     func prepareSnapshot() async throws(RPCError)
 
+    /// Keeps all nodes from pruning the state of a snapshot's block.
+    func holdState(at height: Height) async
+
     /// Returns once a quorum and every reachable participant have rolled back.
     ///
     /// - Parameter plan: Runs when this node has the network's head. If it returns nil, so does this, and nothing changes.

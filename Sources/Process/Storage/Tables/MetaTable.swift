@@ -23,13 +23,15 @@ final class MetaTable {
         case prunedHeight = "pruned_height"
         /// 1 while a fault suspends pruning.
         case historyHeld = "history_held"
+        /// `HistoryWindow.snapshot` as RLP. Absent or empty if there is none.
+        case snapshotHold = "snapshot_hold"
         /// The number of slots that `StaleSlots` has deleted. Absent until it has run.
         case staleSlots = "stale_slots"
     }
 
     private let read: Statement
     private let write: Statement
-    private let path: String
+    let path: String
 
     init(_ database: Database) {
         path = database.path
