@@ -37,7 +37,7 @@ extension FiledChain {
     func checkRetained(at height: Height) throws(ChainReadError) {
         try checkState(at: height)
         // The window moves a moment before the head does.
-        guard height < headHeight else { return }
+        guard height < headHeight, height < RequestHold.oldest else { return }
         do { try readers.history.check(height) } catch { throw .notRetained(error.description) }
     }
 

@@ -277,6 +277,9 @@ package struct RunningNode: Sendable {
         let limits = settings.rpcLimits(isFork: origin != nil, transactionGasMax: chain.rules.transactionGasMax)
         (configuration.limits, configuration.origin) = (limits, origin)
         configuration.methodAdapters = extensions.compactMap(\.methodAdapter)
+        if settings.pruneHistory != nil {
+            configuration.methodAdapters.append { all, _ in RequestHold.applied(to: all) { readers.history.oldest } }
+        }
         configuration.signers = board.signers
         configuration.rhythm = BlockRhythm(
             blockTime: .milliseconds(settings.blockTimeMilliseconds),

@@ -50,6 +50,14 @@ extension RPCContext {
     func dumpPart(from start: DumpCursor?, including required: Set<Address> = []) throws(RPCError) -> (
         text: Bytes, next: DumpCursor?
     ) {
+        try RequestHold.holding(from: start?.height ?? chain.headHeight) { () throws(RPCError) in
+            try readPart(from: start, including: required)
+        }
+    }
+
+    private func readPart(from start: DumpCursor?, including required: Set<Address>) throws(RPCError) -> (
+        text: Bytes, next: DumpCursor?
+    ) {
         var cursor: DumpCursor = start ?? DumpCursor(height: chain.headHeight, version: stateVersion)
         var text: Bytes = start == nil ? Bytes(try opening(at: cursor.height).utf8) : []
         let addresses: [Address] = try reading { () throws(ChainReadError) in
