@@ -8,7 +8,7 @@ extension Node {
     var wallClock: UInt64 { wallClock(offset: clockOffset(after: [])) }
 
     private func wallClock(offset: Int64) -> UInt64 {
-        time.unixMilliseconds &+ clock.aheadMilliseconds &+ UInt64(bitPattern: offset)
+        time.unixMilliseconds &+ time.rootOffset &+ clock.aheadMilliseconds &+ UInt64(bitPattern: offset)
     }
 
     /// The offset with which the wall clock reads `milliseconds` now.
@@ -58,7 +58,9 @@ extension Node {
     }
 
     /// Milliseconds by which the chain's clock was ahead of the wall clock at the head. Negative if it was behind.
-    public var sealedClockOffset: Int64 { Int64(bitPattern: clock.aheadMilliseconds) &+ headClockOffset }
+    public var sealedClockOffset: Int64 {
+        Int64(bitPattern: clock.aheadMilliseconds &+ time.rootOffset(ofHeadAt: headTime)) &+ headClockOffset
+    }
 
     /// The same after all pending overrides.
     public var pendingClockOffset: Int64 {

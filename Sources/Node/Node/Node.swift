@@ -122,6 +122,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .overridden(let new): overridden(by: new)
         case .rolledBack(let tail, let councils): rolledBack(after: tail, councils)
         case .clockSet(let milliseconds): time.setWallClock(unixMilliseconds: milliseconds)
+        case .rootClockAhead(let milliseconds): time.rootOffset = min(milliseconds, Override.timestampMax * 1_000)
         }
         handOnVotes(except: source)
         defer { actions = [] }

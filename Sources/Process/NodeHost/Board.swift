@@ -45,17 +45,18 @@ final class Board: Sendable {
     var head: Height { state.withLock { min($0.head, $0.trusted ?? .max) } }
 
     func moved(to head: Height) {
-        let (isNew, hasTransactions) = state.withLock { state in
+        let (isNew, changesState) = state.withLock { state in
             defer { state.head = max(state.head, head) }
+            let version: Int = state.overrideVersion
             while let block = state.applying.first, block.height <= head {
                 state.overrides.removeAll { block.ids.contains($0.id) }
                 state.applying.removeFirst()
                 state.overrideVersion += 1
             }
-            return (head > state.head, state.lastWithTransactions > state.head)
+            return (head > state.head, state.lastWithTransactions > state.head || state.overrideVersion != version)
         }
         if isNew { events.publish(.head(head)) }
-        if isNew, hasTransactions { events.stateChanges.notify() }
+        if isNew, changesState { events.stateChanges.notify() }
     }
 
     var overrideVersion: Int { state.withLock { $0.overrideVersion } }

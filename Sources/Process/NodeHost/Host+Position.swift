@@ -33,6 +33,10 @@ extension Host {
         return report
     }
 
+    func followRootClock(aheadBy milliseconds: UInt64, readIn era: Hash32) {
+        if node.position.eraID == era { handle(.rootClockAhead(milliseconds)) }
+    }
+
     func report(ofPeer peer: Address, on request: PositionRequest) async -> PositionReport {
         func head() -> Height? { node.peers.first { $0.address == peer }?.head }
         let before: Height? = head()

@@ -104,6 +104,11 @@ package struct NodeContext: Sendable {
         return await host.changes.wait(atMost: timeout) { await position().era >= decision.recovery.era }
     }
 
+    /// - Parameter era: This node's era before the offset was read. After a rollback, the offset may be outdated.
+    package func followRootClock(aheadBy milliseconds: UInt64, readIn era: Hash32) async {
+        await host.followRootClock(aheadBy: milliseconds, readIn: era)
+    }
+
     /// Gives the node a sealed block that did not come from a peer. The node verifies it.
     package func offer(_ block: CertifiedBlock) async { await host.handle(.found(block)) }
 }

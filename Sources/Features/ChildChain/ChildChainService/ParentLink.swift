@@ -136,6 +136,8 @@ package final class ParentLink: Sendable {
             await host.offer(published)
         case .proceed(nil): break
         }
+        // A shard takes the root's time from its headers.
+        if genesis.shard == nil { try await followClock(of: chains.root) }
         guard var relayer = state.relayer else {
             report(problems, as: kind)
             return StepOutcome(
@@ -145,6 +147,12 @@ package final class ParentLink: Sendable {
         state.relayer = relayer
         report(problems + relayer.problems, as: kind)
         return outcome
+    }
+
+    private func followClock(of root: ChainClient) async throws(ChainError) {
+        let era: Hash32 = await host.position().eraID
+        let ahead: UInt64 = try await root.councilStatus()["clock"]?["aheadMilliseconds"]?.uint64() ?? 0
+        await host.followRootClock(aheadBy: ahead, readIn: era)
     }
 
     /// Returns whether the node has rolled back in time, by this record or by a peer's.
