@@ -28,6 +28,8 @@ package struct ChannelBook: Sendable {
     private var changed: Set<Int> = []
     /// When the chain was last read. Nil before the first time.
     private var factsTime: UInt64?
+    /// Whether the chain has had a proven fault since it was read.
+    var areFactsSuspect: Bool = false
 
     init(_ settings: ChannelSettings, store: any DurableRecords) {
         (self.settings, journal) = (settings, ChannelJournal(store))
@@ -39,7 +41,7 @@ package struct ChannelBook: Sendable {
     var margin: UInt64 { settings.contracts.margin }
 
     /// Whether the chain was read recently enough that no deadline can have passed unnoticed.
-    package var isCurrent: Bool { factsTime.map { now - $0 <= 1_000 * margin } ?? false }
+    package var isCurrent: Bool { !areFactsSuspect && factsTime.map { now - $0 <= 1_000 * margin } ?? false }
     package var hasReadChain: Bool { factsTime != nil }
 
     package func isLinked(_ peer: Address) -> Bool { links[peer] != nil }
@@ -70,7 +72,7 @@ package struct ChannelBook: Sendable {
         journal.isUrgent = journal.isUrgent || isUrgent
     }
 
-    mutating func replaceFacts(by new: ChainFacts) { (facts, factsTime) = (new, now) }
+    mutating func replaceFacts(by new: ChainFacts) { (facts, factsTime, areFactsSuspect) = (new, now, false) }
 
     /// Messages to a peer that is not connected are dropped. Their senders repeat them.
     mutating func send(_ message: ChannelMessage, to peer: Address) {

@@ -70,6 +70,9 @@ package struct ChannelNode: Sendable {
         watchtowerClient.update(&book)
     }
 
+    /// Stops payments until the next `observe`.
+    package mutating func noteChainFault() { book.areFactsSuspect = true }
+
     package mutating func observe(_ facts: ChainFacts) {
         let old = book.facts
         book.observe(facts, hasLostLog: mustFindLostChannels)

@@ -31,6 +31,7 @@ package actor ChannelHost {
     private var api: ChannelAPI
     private var isFlushScheduled = false
     private nonisolated let follower: ChainFollower = ChainFollower(spacing: tickInterval)
+    private nonisolated let faults: FaultWatch
     /// Why the node has ended by itself. Nothing is sent from then on.
     private var failure: String?
 
@@ -40,7 +41,7 @@ package actor ChannelHost {
     private static let bodyBytesMax = 16 << 10
 
     private init(
-        _ folder: ServiceFolder, _ settings: ChannelSettings, allowsFaults: Bool,
+        _ folder: ServiceFolder, _ settings: ChannelSettings, on chain: ChainClient, allowsFaults: Bool,
         log: @escaping @Sendable (String) -> Void
     ) throws {
         let path = folder.path(ServiceFolder.channelRecords)
@@ -50,6 +51,7 @@ package actor ChannelHost {
                 reason: "if it is damaged, move \(path)* away and see \"A lost log\" in docs/features/channels.md")
         }
         (self.folder, self.log, loop) = (folder, log, MultiThreadedEventLoopGroup.singleton.next())
+        faults = FaultWatch(chain)
         node = ChannelNode(settings, store: records, seed: NodeKey().secret, now: 0)
         api = ChannelAPI(name: folder.name, allowsFaults: allowsFaults, log: log)
     }
@@ -63,7 +65,7 @@ package actor ChannelHost {
         log: @escaping @Sendable (String) -> Void
     ) async throws {
         let settings = try folder.channelSettings(chainID: contractChainID)
-        let host = try ChannelHost(folder, settings, allowsFaults: allowsFaults, log: log)
+        let host = try ChannelHost(folder, settings, on: chain, allowsFaults: allowsFaults, log: log)
         let earlier = try folder.endpoints()
         // Nodes of other chains or token networks fail the TLS handshake.
         let domain = keccak256(genesisHash.bytes + settings.contracts.network.bytes)
@@ -80,11 +82,10 @@ package actor ChannelHost {
         }
         try folder.publish(ServiceFolder.Endpoints(link: link, api: api))
         log("\(settings.role.rawValue) \(settings.account), API at http://\(api)")
-        let faults: FaultWatch = FaultWatch(chain)
         await withTaskGroup { group in
             group.addTask { await host.keepTime() }
-            group.addTask { await host.followChain(chain, agent: ChannelChainAgent(settings), faults) }
-            group.addTask { await faults.run() }
+            group.addTask { await host.followChain(chain, agent: ChannelChainAgent(settings)) }
+            group.addTask { await host.faults.run() }
             await group.next()
             group.cancelAll()
         }
@@ -109,6 +110,7 @@ package actor ChannelHost {
     /// Passes the node the time before an input, and has its effects performed at the end of this turn of the loop.
     private func beginInput() {
         node.advanceClock(to: UInt64((ContinuousClock.now - start).milliseconds))
+        if faults.hasFault { node.noteChainFault() }
         guard !isFlushScheduled else { return }
         isFlushScheduled = true
         loop.execute { self.assumeIsolated { $0.flush() } }
@@ -149,7 +151,7 @@ package actor ChannelHost {
     }
 
     @concurrent
-    private nonisolated func followChain(_ chain: ChainClient, agent: ChannelChainAgent, _ faults: FaultWatch) async {
+    private nonisolated func followChain(_ chain: ChainClient, agent: ChannelChainAgent) async {
         var agent = agent
         follower.follow([chain])
         await follower.run { isRequested in
