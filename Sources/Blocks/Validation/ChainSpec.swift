@@ -36,6 +36,8 @@ public struct ChainSpec: Sendable {
     public var eras: Eras
     /// Nil unless the chain is a fork. A node connects it to the origin.
     public var fork: ForkedState?
+    /// Whether a contract has assembled it to verify a proof. The limits of proofs are then part of that chain's rules.
+    package var isReplayedByContract: Bool = false
 
     /// Who seals the next height, if it is another council.
     public struct Succession: Sendable {

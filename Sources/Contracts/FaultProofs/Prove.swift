@@ -45,7 +45,7 @@ public func proveInvalid<Ledger: LedgerReader>(
     {
         return proof
     }
-    guard chain.rules.gasCapacity(of: block.header) <= ExecutionEvidence.blockGasMax else { return nil }
+    guard chain.allowsExecutionProof(of: block) else { return nil }
     return proveExecution(block, accusation, ancestry, witness: recording.witness)
 }
 

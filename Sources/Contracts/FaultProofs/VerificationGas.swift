@@ -70,7 +70,7 @@ extension Accusation {
 }
 
 extension Gas {
-    fileprivate func addingSaturating(_ other: Gas) -> Gas {
+    func addingSaturating(_ other: Gas) -> Gas {
         let (sum, overflow) = addingReportingOverflow(other)
         return overflow ? .max : sum
     }

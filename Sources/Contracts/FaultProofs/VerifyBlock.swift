@@ -54,7 +54,7 @@ extension Verifier {
             rulebook.fault(of: header, block.extension, accusation: accusation)
             ?? rulebook.fault(of: header, block.extension, childOf: evidence.parent, evidence.parentExtension)
         guard headerFault == nil else { throw .wrongKind(expected: .header, found: .execution) }
-        guard rulebook.chain.rules.gasCapacity(of: header) <= ExecutionEvidence.blockGasMax else {
+        guard rulebook.chain.allowsExecutionProof(of: block) else {
             throw .tooCostly(limit: ExecutionEvidence.blockGasMax, found: header.gasLimit)
         }
         guard rulebook.faultOfBody(block) == nil,
@@ -78,6 +78,18 @@ extension Verifier {
             throw .surplusWitness(used: ledger.witness.count, found: evidence.witness.count)
         }
         return convict(accusation, kind: .execution, fault: fault)
+    }
+}
+
+extension ChainSpec {
+    /// Whether a verifier executes the whole block. The accused have chosen its gas limit, so that alone is no bound.
+    func allowsExecutionProof(of block: Block) -> Bool {
+        let capacity: Gas = rules.gasCapacity(of: block.header)
+        guard capacity > ExecutionEvidence.blockGasMax else { return true }
+        // Contracts verify the proofs of these chains, with the fixed limit.
+        guard !isReplayedByContract, rules.economy == nil, rules.parent == nil else { return false }
+        let requested: Gas = block.transactions.reduce(0) { $0.addingSaturating($1.gasLimit) }
+        return min(capacity, requested) <= max(ExecutionEvidence.blockGasMax, genesis.gasLimit)
     }
 }
 

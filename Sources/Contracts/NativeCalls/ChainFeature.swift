@@ -164,6 +164,8 @@ package struct ChainContext: Sendable {
         let monitor = ReplayMonitor(assuming: assumption)
         var context = ChainContext(other, features: shared, scheme: scheme, assemble: assemble)
         context.replay = monitor
-        return ReplayedChain(spec: assemble(context), monitor: monitor)
+        var spec: ChainSpec = assemble(context)
+        spec.isReplayedByContract = true
+        return ReplayedChain(spec: spec, monitor: monitor)
     }
 }

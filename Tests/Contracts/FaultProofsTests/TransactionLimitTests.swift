@@ -82,24 +82,26 @@ struct `A proof by one transaction is bounded` {
     }
 
     @Test
-    func `in gas: a block above the limit is not executed, one transaction of it is`() throws {
+    func `in gas: a block above the limit is proven to nodes, and only one transaction of it to contracts`() throws {
         let chain = try SampleChain(gasLimit: ExecutionEvidence.blockGasMax + 1)
         let wrong = try Sabotage.wrongStateRoot.build(chain.request(), reading: chain.ledger, on: chain.spec)
         let accusation = try chain.accusation(.sealed, of: wrong.block)
-        #expect(chain.prove(wrong.block, by: accusation, list: wrong.accessList) == nil)
+        let whole = try #require(chain.prove(wrong.block, by: accusation, list: wrong.accessList))
+        #expect(try chain.verdict(whole).kind == .execution)
+        var replayed = chain.spec
+        replayed.isReplayedByContract = true
         let evidence = ExecutionEvidence(
             parent: chain.head.header, parentExtension: chain.head.extension, block: wrong.block,
             accusation: accusation, witness: chain.witness(of: wrong.block))
         let limit = ExecutionEvidence.blockGasMax
         #expect(throws: ProofRejection.tooCostly(limit: limit, found: limit + 1)) {
-            try chain.verdict(FaultProof(.execution(evidence)))
+            try verify(FaultProof(.execution(evidence)), on: replayed, scheme: P256())
         }
         let overspend = Sabotage.overspend(try chain.transfer(from: 5, value: 5_000 * SampleChain.klay))
         let built = try overspend.build(chain.request(), reading: chain.ledger, on: chain.spec)
         let dear = try chain.accusation(.sealed, of: built.block)
-        #expect(chain.prove(built.block, by: dear) == nil)
         let proof = try #require(chain.prove(built.block, by: dear, list: built.accessList))
-        #expect(try chain.verdict(proof).rule == "balance")
+        #expect(try verify(proof, on: replayed, scheme: P256()).rule == "balance")
     }
 
     @Test
