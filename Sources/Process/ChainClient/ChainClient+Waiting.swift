@@ -132,12 +132,19 @@ extension ChainClient {
         return true
     }
 
+    /// The same for a condition that needs empty blocks. See `mining`.
+    package func waitForBlocks(atMost timeout: Duration, until condition: () async throws(ChainError) -> Bool)
+        async throws(ChainError) -> Bool
+    {
+        try await mining { () throws(ChainError) in try await wait(atMost: timeout, until: condition) }
+    }
+
     /// Why the chain makes no block, according to the caller or else the node. Nil if both consider it live.
     public func stallReason() async -> String? {
         if let explained = await options.explainStall?() { return explained }
         do throws(RPCClientError) {
             let reasons = try await nodes.current.hindrances()
-            return reasons.isEmpty ? nil : reasons.joined(separator: "; ")
+            return await reasons.isEmpty ? miningAdvice() : reasons.joined(separator: "; ")
         } catch {
             return error.description
         }

@@ -20,6 +20,8 @@ public final class ChainClient: Sendable {
         public var reportWait: @Sendable (String) -> Void = { _ in }
         /// Explains why the chain makes no block, for callers that know more than one node does. Nil if it is live.
         public var explainStall: (@Sendable () async -> String?)?
+        /// Whether the nodes are configured to produce hardly any empty blocks.
+        public var hasLongIdlePeriod: @Sendable () -> Bool = { false }
 
         public init() {}
     }

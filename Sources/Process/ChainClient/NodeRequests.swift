@@ -69,7 +69,9 @@ extension RPCRequest {
     package static func revert(to snapshot: JSONTree) -> RPCRequest { RPCRequest("evm_revert", snapshot) }
 
     /// The blocks share one timestamp.
-    package static func mine(blocks: UInt64) -> RPCRequest { RPCRequest("anvil_mine", .quantity(blocks), "0x0") }
+    package static func mine(blocks: UInt64, secondsBetween seconds: UInt64 = 0) -> RPCRequest {
+        RPCRequest("anvil_mine", .quantity(blocks), .quantity(seconds))
+    }
     package static func setCoinbase(_ address: Address) -> RPCRequest {
         RPCRequest("anvil_setCoinbase", .string(address.hex))
     }

@@ -173,13 +173,20 @@ extension ServiceFleet {
 
     // MARK: Waiting
 
-    /// - Parameter path: What to request instead of the status.
+    /// - Parameters:
+    ///   - path: What to request instead of the status.
+    ///   - period: How much longer it may take because a period of blocks has to pass. With automine, they are mined.
     /// - Returns: The first response of the service that satisfies the condition.
     @discardableResult
     package func wait(
         for what: String, at node: ServiceFolder, path: String? = nil, within timeout: Duration = Self.timeout,
-        until condition: (JSONTree) async throws -> Bool
+        through period: Duration? = nil, until condition: (JSONTree) async throws -> Bool
     ) async throws -> JSONTree {
+        if let period {
+            return try await network.chainClient().mining {
+                try await wait(for: what, at: node, path: path, within: timeout + period, until: condition)
+            }
+        }
         let (end, client) = (ContinuousClock.now + timeout, ServiceClient(node, timeout: .seconds(5)))
         var notice = WaitNotice(network.chainClient())
         while true {

@@ -16,7 +16,7 @@ struct TestnetCommand: AsyncParsableCommand {
         [
             UpCommand.self, StatusCommand.self, WaitCommand.self, WatchCommand.self, LogsCommand.self,
             TraceCommand.self,
-            LoadCommand.self, FundCommand.self,
+            LoadCommand.self, FundCommand.self, MineCommand.self,
             VoteCommand.self, DownCommand.self, RollbackCommand.self, SnapshotCommand.self, ResetCommand.self,
             PrepareCommand.self,
         ] + Feature.commands(in: "Network")

@@ -24,7 +24,7 @@ extension LocalNetwork {
         return try await chain.reportingStalls { () throws(TestnetError) in
             // Agents and proofs see an override only once a block has it. A block must not take transactions that a
             // test holds back, though.
-            let needsBlock = try await genesis().rules.hasOverrides ? miningMode() != "byHand" : false
+            let needsBlock = try await genesis().rules.hasOverrides ? miningMode() != .manual : false
             return try await onChain { () throws(ChainError) in
                 let minted = try await chain.requestOnce(mint, thenRead: [balance])[1].uint256()
                 do throws(ChainError) { if needsBlock { _ = try await chain.requestOnce(.mine) } } catch {

@@ -6,11 +6,14 @@ internal import Synchronization
 extension LocalNetwork {
     /// A client of all nodes of this network, which explains on standard error why it waits for a block.
     ///
-    /// It starts with a running node: `preferred` if that one runs, else a validator, else a ranger.
+    /// It starts with a running node: `preferred` if that one runs, else a validator, else a ranger. In a
+    /// partition, it prefers the side with the most validators.
     package func chainClient(preferring preferred: NodeRecord? = nil, timeout: Duration = .seconds(30)) -> ChainClient {
+        let connected: Set<String> = Set((Links(self).groups.first ?? []).map(\.name))
         func rank(_ node: NodeRecord) -> Int {
-            guard isRunning(node) else { return 3 }
-            return node.name == preferred?.name ? 0 : node.role == .council ? 1 : 2
+            guard isRunning(node) else { return 4 }
+            guard node.name != preferred?.name else { return 0 }
+            return !connected.contains(node.name) ? 3 : node.role == .council ? 1 : 2
         }
         let nodes = record.nodes.map { (node: $0, rank: rank($0)) }.sorted { $0.rank < $1.rank }.map(\.node)
         var options = ChainClient.Options()
@@ -24,6 +27,8 @@ extension LocalNetwork {
             }
         }
         options.explainStall = { await stallDiagnosis() }
+        // Without a readable configuration, the nodes have not started.
+        options.hasLongIdlePeriod = { (try? sealsOnlyTransactions()) == true }
         return ChainClient(nodes.map { RPCAddress($0.rpc) }, chainID: record.chainID, options)
     }
 

@@ -270,10 +270,10 @@ public final class StatusReader: Sendable {
 extension NodeStatus {
     /// What the next block waits for, by the answer to `council_status`; nil where one comes by itself.
     static func awaited(_ answer: JSONTree) -> String? {
-        switch answer["clock"]?["blocks"]?.text {
-        case "onDemand": "a transaction"
-        case "byHand": "a mining call such as evm_mine"
-        default: nil
+        switch MiningMode(status: answer) {
+        case .automine: "a transaction"
+        case .manual: "a mining call such as evm_mine"
+        case .timed: nil
         }
     }
 }

@@ -57,7 +57,7 @@ extension BridgeClient {
             "Sent \(token.formatted(transfer.valueOrID)) from \(source.name) as message \(transfer.number), in transaction "
                 + "\(transfer.transaction.hex).")
         if let problem = await relayerProblem() { report("The transfer is delayed: \(problem).") }
-        return await follow(transfer, from: heights, timeout: timeout)
+        return await parent.chain.mining { await follow(transfer, from: heights, timeout: timeout) }
     }
 
     // MARK: Checks
@@ -180,10 +180,10 @@ extension BridgeClient {
     ) async -> (transfer: BridgeTransfer, problem: String?) {
         let deadline = ContinuousClock.now + timeout
         let (source, target) = (side(sent.source), side(sent.destination))
-        var (transfer, polls, changes) = (sent, 0, ChainSubscription(target.chain))
+        var (transfer, polls, notice) = (sent, 0, WaitNotice(target.chain))
         var failure: ChainError?
         repeat {
-            await changes.next()
+            await notice.waitForChange()
             polls += 1
             do throws(ChainError) {
                 if try await target.chain.messageCounts(with: source.chainID).received >= transfer.number {

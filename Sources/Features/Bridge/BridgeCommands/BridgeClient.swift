@@ -143,7 +143,7 @@ struct BridgeClient: Sendable {
             }
         }
         guard
-            try await child.chain.wait(
+            try await child.chain.waitForBlocks(
                 atMost: timeout, until: { () async throws(ChainError) in try await stage() == .open })
         else {
             throw .failed(
@@ -158,7 +158,7 @@ struct BridgeClient: Sendable {
     /// the CREATE2 proxy, which an older child lacks, costs KLAY even on a chain without fees.
     private func awaitFirstKLAY(timeout: Duration) async throws(ChainError) {
         let sent = try await parent.chain.messageCounts(with: child.chainID).sent
-        let isSettled = try await child.chain.wait(atMost: timeout) { () async throws(ChainError) in
+        let isSettled = try await child.chain.waitForBlocks(atMost: timeout) { () async throws(ChainError) in
             if try await !child.chain.balance(of: sender).isZero { return true }
             return try await child.chain.messageCounts(with: parent.chainID).received >= sent
         }

@@ -82,7 +82,7 @@ struct ChannelDemo {
         try await fleet.waitForChannel(of: "bob", with: "hub2", "to come to rest") { $0["locks"] == 0 }
         try await fleet.client("bob").request("/v1/channels/hub2/close", ["force": false])
         let channel = try await fleet.waitForChannel(
-            of: "bob", with: "hub2", "to be paid out", within: fleet.settlementTime()
+            of: "bob", with: "hub2", "to be paid out", through: fleet.settlementTime()
         ) {
             $0["state"] == "settled"
         }

@@ -178,7 +178,7 @@ struct ChannelFaultRun {
             return isNew ? event?["message"]?.text : nil
         }
         let status = try await fleet.wait(
-            for: "\(witness) to notice", at: fleet.node(witness), within: fleet.settlementTime()
+            for: "\(witness) to notice", at: fleet.node(witness), through: fleet.settlementTime()
         ) {
             notice(in: $0) != nil
         }
@@ -201,7 +201,7 @@ struct ChannelFaultRun {
     private func restore() async throws {
         switch fault {
         case .oldBalance:
-            try await fleet.waitForChannel(of: payer, with: hub, "to be paid out", within: fleet.settlementTime()) {
+            try await fleet.waitForChannel(of: payer, with: hub, "to be paid out", through: fleet.settlementTime()) {
                 $0["state"] == "settled"
             }
             try await fleet.start([fleet.node(hub)])

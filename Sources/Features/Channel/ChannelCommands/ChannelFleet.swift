@@ -99,11 +99,11 @@ struct ChannelFleet: ServiceFleet {
 
     @discardableResult
     func waitForChannel(
-        of name: String, with partner: String, _ what: String, within timeout: Duration = Self.timeout,
+        of name: String, with partner: String, _ what: String, through period: Duration? = nil,
         until condition: (JSONTree) -> Bool
     ) async throws -> JSONTree {
         let status = try await wait(
-            for: "the channel of \(name) with \(partner) \(what)", at: node(name), within: timeout
+            for: "the channel of \(name) with \(partner) \(what)", at: node(name), through: period
         ) {
             $0.channel(with: partner).map(condition) ?? false
         }
@@ -125,7 +125,7 @@ struct ChannelFleet: ServiceFleet {
     }
 
     /// The longest that a closed channel needs until it is paid out.
-    func settlementTime() throws -> Duration { Self.timeout + .seconds(2 * (try settlementTimeout() ?? 0)) }
+    func settlementTime() throws -> Duration { .seconds(2 * (try settlementTimeout() ?? 0)) }
 }
 
 // The fields of a node's status.

@@ -121,7 +121,7 @@ struct ChannelCloseCommand: AsyncParsableCommand {
             guard !noWait else { return options.print(channel, or: text) }
             Console.complain("\(text)\n")
             channel = try await fleet.waitForChannel(
-                of: ends.node, with: partner, "to be paid out", within: fleet.settlementTime()
+                of: ends.node, with: partner, "to be paid out", through: fleet.settlementTime()
             ) {
                 $0["state"] == "settled"
             }

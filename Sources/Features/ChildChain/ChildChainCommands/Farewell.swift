@@ -248,12 +248,13 @@ struct Farewell {
 
     private func wait(_ failure: String, until condition: () async throws(ChainError) -> Bool) async throws {
         var notice = WaitNotice(parent)
-        try await network.wait(
-            within: Self.patience, every: Self.interval, orSay: failure, "timed out after \(Self.patience.text)"
-        ) { () throws(TestnetError) in
-            await notice.reportIfDue()
-            try await onChain { () throws(ChainError) in try await parent.mineIfIdle() }
-            return try await onChain(condition)
+        try await parent.mining(every: Self.interval) {
+            try await network.wait(
+                within: Self.patience, every: Self.interval, orSay: failure, "timed out after \(Self.patience.text)"
+            ) { () throws(TestnetError) in
+                await notice.reportIfDue()
+                return try await onChain(condition)
+            }
         }
     }
 }

@@ -49,7 +49,7 @@ package struct ForcedExit: Sendable {
 
     private static func lastGoodHeight(of id: UInt64, on parent: ChainClient) async throws(ChainError) -> Height {
         let height = try await parent.checkpointHeight(of: id)
-        if try await parent.wait(
+        if try await parent.waitForBlocks(
             atMost: ChainClient.inclusionTimeout,
             until: { () throws(ChainError) in try await parent.finalizedHeight(of: id) >= height })
         {

@@ -56,7 +56,8 @@ struct RelayerAccounts {
     /// The funds of a ranger that was just added may still be in transit.
     private func waitForDeposits(on child: ChainClient) async throws(ChainError) {
         let sent = try await parent.messageCounts(with: child.chainID).sent
-        let haveArrived: Bool = try await child.wait(atMost: ChainClient.inclusionTimeout) { () throws(ChainError) in
+        let haveArrived: Bool = try await child.waitForBlocks(atMost: ChainClient.inclusionTimeout) {
+            () throws(ChainError) in
             try await child.messageCounts(with: parent.chainID).received >= sent
         }
         guard haveArrived else {

@@ -274,7 +274,7 @@ extension ParentLink {
             var (progress, manual): (LinkProgress?, _) = (nil, LinkMonitor.ManualMining())
             do throws(ChainError) {
                 progress = try await LinkProgress(of: chains, checkpointInterval: period)
-                manual = try await .init(parent: chains.parent.isMinedManually(), child: host.isMinedManually())
+                manual = try await .init(parent: chains.parent.miningMode() == .manual, child: host.isMinedManually())
             } catch {
                 current = current ?? LinkMonitor.Problem(error)
             }
@@ -293,12 +293,6 @@ extension ParentLink {
 extension LinkMonitor.Problem {
     fileprivate init(_ error: ChainError) {
         self = error.isUnavailable ? .disconnected(error.description) : .failing(error.description)
-    }
-}
-
-extension ChainClient {
-    fileprivate func isMinedManually() async throws(ChainError) -> Bool {
-        try await councilStatus()["clock"]?["blocks"]?.text == "byHand"
     }
 }
 

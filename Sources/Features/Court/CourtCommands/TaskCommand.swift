@@ -131,7 +131,9 @@ struct TaskPostCommand: AsyncParsableCommand {
         if let workers {
             result = try await workers.run(on: task, timeout: timeout, format: output.format, report: report)
         } else {
-            result = (try await market.follow(task, timeout: timeout, report: report), nil)
+            result = try await market.chain.mining {
+                (try await market.follow(task, timeout: timeout, report: report), nil)
+            }
         }
         try await ChainClient.requireSoundChain(at: chain.place.nodes())
         return result

@@ -86,7 +86,9 @@ struct TaskWorkers: Sendable {
         let log: @Sendable (String) -> Void = { Console.complain("\($0)\n") }
         let (outcome, isInterrupted) = try await interruptible { () throws(TestnetError) in
             let outcome = try await onChain { () throws(ChainError) in
-                try await work(on: task, timeout: timeout, format: format, report: report, log: log)
+                try await market.chain.mining { () throws(ChainError) in
+                    try await work(on: task, timeout: timeout, format: format, report: report, log: log)
+                }
             }
             return (outcome, Task.isCancelled)
         }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ChainClient
 import Commands
 import JSON
 import Launcher
@@ -22,7 +23,9 @@ struct DrillCommand: ResultCommand {
         let network = try options.network()
         let name = node
         let result = try await interruptible { () throws(TestnetError) in
-            try await FireDrill(network).run(by: name) { say($0) }
+            try await network.chainClient().mining { () throws(TestnetError) in
+                try await FireDrill(network).run(by: name) { say($0) }
+            }
         }
         say(result.text)
         return try verdict(result.isFlagged, ["flaggedBy": .texts(result.rangers)])

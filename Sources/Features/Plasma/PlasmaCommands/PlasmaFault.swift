@@ -152,7 +152,7 @@ struct PlasmaFaultRun {
 
     private func waitForCoin(_ what: String, until condition: (JSONTree) -> Bool) async throws {
         try await fleet.wait(
-            for: what, at: victim, path: "/v1/coins/\(coin.coinText)", within: fleet.exitTime(), until: condition)
+            for: what, at: victim, path: "/v1/coins/\(coin.coinText)", through: fleet.exitTime(), until: condition)
     }
 
     /// Waits for the fault's end, and has the operator run normally again.

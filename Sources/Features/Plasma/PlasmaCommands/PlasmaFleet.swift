@@ -93,14 +93,14 @@ struct PlasmaFleet: ServiceFleet {
     /// - Returns: Those that the wallet still has.
     @discardableResult
     func waitForCoins(
-        _ ids: [String], of name: String, _ what: String, within timeout: Duration = Self.timeout,
+        _ ids: [String], of name: String, _ what: String, through period: Duration? = nil,
         until condition: (JSONTree) -> Bool
     ) async throws -> [JSONTree] {
         var (wanted, found): (Set<String>, [JSONTree]) = (Set(ids), [])
         do {
             try await wait(
                 for: "\(ids.count.counted("coin")) of \(name) \(what)", at: node(name), path: "/v1/coins",
-                within: timeout
+                through: period
             ) {
                 found = $0["coins"]?.items?.filter { wanted.contains($0.coinID) } ?? []
                 wanted = Set(found.map(\.coinID))
@@ -192,13 +192,13 @@ struct PlasmaFleet: ServiceFleet {
     }
 
     /// The longest that an exit needs if one challenge is answered.
-    func exitTime() throws -> Duration { Self.timeout + .seconds(3 * (try configuration()?.challengePeriod ?? 0)) }
+    func exitTime() throws -> Duration { .seconds(3 * (try configuration()?.challengePeriod ?? 0)) }
 
     /// Waits until the exits have ended.
     ///
     /// - Returns: The coins that were paid out to the wallet.
     func waitForExits(_ coins: [JSONTree], of name: String) async throws -> [JSONTree] {
-        try await waitForCoins(coins.map(\.coinID), of: name, "to be paid out", within: exitTime()) {
+        try await waitForCoins(coins.map(\.coinID), of: name, "to be paid out", through: exitTime()) {
             $0["status"] != "exiting" && $0["status"] != "pending"
         }.filter { $0["status"] == "exited" }
     }

@@ -25,7 +25,6 @@ struct Ballot: Sendable {
     private static let fees = FeePolicy.withCap(atLeast: 500_000_000_000)
     /// Every member has had so many turns to earn its vote before nobody waits for it any more.
     private static let turnsMax = 3
-    private static let miningAdvice = "automine is off, so the votes wait for a mining call such as evm_mine"
 
     /// Votes for `decision` with every key that is here, and returns once it is in force.
     ///
@@ -57,7 +56,7 @@ struct Ballot: Sendable {
                     reason: "no new block or vote within \(deadline.text); see \(network.command("status"))")
             }
             guard !Task.isCancelled else { throw .waitGivenUp }
-            await notice.waitForChange(try await network.miningMode() == "byHand" ? Self.miningAdvice : nil)
+            await notice.waitForChange()
         }
     }
 
@@ -127,7 +126,9 @@ struct Ballot: Sendable {
             guard try await members().count != registered.count else {
                 throw .operation(decision.complaint, reason: objection)
             }
-            try await onChain { () throws(ChainError) in try await chain.mineIfIdle() }
+            if try await network.waitsForTransactions(), let failure = await chain.requestBlock() {
+                throw .operation(decision.complaint, reason: failure.description)
+            }
         }
         var voters = accepted.map { TransactionSender(key: $0, fees: fees) }
         try await onChain { () throws(ChainError) in
