@@ -231,7 +231,8 @@ let featureServices: [Target] = [
     shell(
         "CourtService",
         uses: [
-            "Waiting", "Primitives", "Health", "Crypto", "EVM", "Chain", "Validation", "ChainAccess", "CourtContracts",
+            "Waiting", "Primitives", "Health", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "ChainAccess",
+            "CourtContracts",
             "CourtAgents", "Coordination", "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
     shell(

@@ -20,6 +20,11 @@ package struct ChainInstant: Hashable, Sendable {
         block >= deadline.block || second >= deadline.second
     }
 
+    /// How many blocks, a second apart, reach the deadline.
+    package func blocks(until deadline: ChainInstant) -> UInt64 {
+        max(deadline.block - min(block, deadline.block), deadline.second - min(second, deadline.second))
+    }
+
     /// This many blocks and seconds later.
     package func advanced(by count: UInt64) -> ChainInstant {
         ChainInstant(block: block + min(count, .max - block), second: second + min(count, .max - second))

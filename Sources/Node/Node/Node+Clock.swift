@@ -189,10 +189,9 @@ extension Node {
     }
 
     /// Whether a transaction waits that the next block could hold, and blocks come for transactions.
-    var hasWork: Bool {
-        clock.rhythm != .byHand && !waitsForOrigin
-            && mempool.pool.hasCandidate(baseFee: nextBaseFee, gasLimit: nextGasLimit)
-    }
+    var hasWork: Bool { clock.rhythm != .byHand && !waitsForOrigin && hasMinableTransaction }
+
+    package var hasMinableTransaction: Bool { mempool.pool.hasCandidate(baseFee: nextBaseFee, gasLimit: nextGasLimit) }
 
     private var waitsForOrigin: Bool { unreadablePool == mempool.pool.version }
     private static var originRetryPeriod: Duration { .seconds(5) }

@@ -37,6 +37,8 @@ package struct NodeExtension: Sendable {
     package var agents: [@Sendable () async -> Void]
     /// Runs for `council_health` and `/metrics`, and must return within a few seconds. It never affects `/ready`.
     package var healthChecks: (@Sendable (RPCContext) async -> [HealthCheck])?
+    /// What waits for blocks. It runs with the health checks, unless blocks come by the clock.
+    package var blockWaits: (@Sendable (RPCContext) async throws -> [BlockWait])?
     /// Runs when this node is asked to roll the network back to a block. If that must not happen, it returns
     /// the rest of the sentence "a rollback to block 7 …". A recovery only logs that.
     package var rollbackObjection: (@Sendable (ProposedRollback) async -> String?)?

@@ -296,7 +296,7 @@ package struct RunningNode: Sendable {
             configuration.featureMethods.append { _ in [console.history.method] }
             configuration.callObserver = { console.show($0, gas: $1) }
         }
-        configuration.featureHealthChecks = extensions.compactMap(\.healthChecks)
+        configuration.featureHealthChecks = extensions.compactMap(\.healthChecks) + [coordinator.miningChecks]
         configuration.featureHealthChecks.append { [host] _ in
             HealthCheck.agent("staking", of: settings.name, blockedBy: await host.stakingProblem)
         }

@@ -1,6 +1,7 @@
 import Chain
 import EconomyAgents
 import FaultProofs
+import Primitives
 
 /// Holds a node's `StakingAgent`, and the inputs that wait for its next step.
 ///
@@ -25,6 +26,9 @@ struct StakingDriver {
 
     var problem: String? { agent.problem }
     var isRanger: Bool { agent.isRanger }
+
+    /// The blocks that a drill needs for its next step. Zero without a drill.
+    func drillBlocks(after head: Height) -> UInt64 { isDrillRequested ? 1 : agent.blocksForDrill(after: head) }
 
     mutating func add(_ fault: Fault) {
         if faults.count >= StakingAgent.findsMax {

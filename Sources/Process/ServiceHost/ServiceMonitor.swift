@@ -24,6 +24,13 @@ package struct ServiceMonitor: Sendable {
         )
         var result = NodeExtension(methods: { _ in all })
         result.healthChecks = { _ in await monitor.checks() }
+        result.blockWaits = { _ in
+            try await monitor.reports().compactMap { report in
+                report.status?["blocksNeeded"]?.unsigned.map {
+                    BlockWait(subject: "\(kind.noun) \(report.name)", "its payout", blocks: $0)
+                }
+            }
+        }
         result.rollbackObjection = { await rollbackGuard.objection(to: $0) }
         result.dependents = { purpose in
             var contacts: [Contact] = try monitor.contacts(in: monitor.network, stage: 1, suffix: "")

@@ -157,8 +157,14 @@ struct ChannelReports {
             "channels": .array(book.channels.indices.map { channel($0, of: node) }),
             "events": .array(notable.map(json)),
             "payments": .array(payments.reversed().map(json)),
-            "findings": .array(findings(of: book, blockedBy: problems)),
+            "findings": .array(findings(of: book, blockedBy: problems)), "blocksNeeded": .count(blocksNeeded(by: book)),
         ]
+    }
+
+    /// Until its closed channels can be settled.
+    private func blocksNeeded(by book: ChannelBook) -> UInt64 {
+        let closed: [ChannelFacts] = book.channels.indices.compactMap(book.onChain).filter { $0.state == .closed }
+        return closed.map { book.facts.now.blocks(until: $0.settleableAt) }.max() ?? 0
     }
 
     private func findings(of book: ChannelBook, blockedBy problems: [String]) -> [JSONTree] {

@@ -25,7 +25,7 @@ extension Feature {
                 result.healthChecks = { context in
                     let above = await link?.healthCheck()
                     return await [above, mintingCheck(context)].compactMap { $0 }
-                        + childHealthChecks(context, launched: node.network)
+                        + childHealthChecks(context, launched: node.network) + (link?.miningChecks ?? [])
                 }
                 if let tree = TreeRollback(in: node) {
                     result.rollbackObjection = { await tree.objection(to: $0) }

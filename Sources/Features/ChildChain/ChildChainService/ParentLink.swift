@@ -31,6 +31,8 @@ package final class ParentLink: Sendable {
     /// A health check wakes the monitor with the first, and waits for the second.
     private let (sampleRequests, samples): (ChangeSignal, ChangeSignal) = (ChangeSignal(), ChangeSignal())
     private let sampledAt: Mutex<ContinuousClock.Instant?> = Mutex(nil)
+    /// As of the latest sample.
+    private let parentBlocksNeeded: Atomic<UInt64> = Atomic(0)
     /// Every node of the parent asks for this node's health, and the probe asks every one of them in turn.
     private let faultProbe = SharedProbe<[UInt64]>()
 
@@ -250,6 +252,14 @@ extension ParentLink {
         return check
     }
 
+    /// Call it after `healthCheck`, which takes a sample.
+    package var miningChecks: [HealthCheck] {
+        let wait: BlockWait = BlockWait(
+            subject: "parent chain", "a message from chain \(chain.chainID)",
+            blocks: parentBlocksNeeded.load(ordering: .relaxed))
+        return HealthCheck.mining(for: [wait])
+    }
+
     /// The node in use may have signed the invalid block, so all are asked.
     private func haltedAncestors() async -> [UInt64] {
         var halted: [UInt64] = []
@@ -274,7 +284,9 @@ extension ParentLink {
             var (progress, manual): (LinkProgress?, _) = (nil, LinkMonitor.ManualMining())
             do throws(ChainError) {
                 progress = try await LinkProgress(of: chains, checkpointInterval: period)
-                manual = try await .init(parent: chains.parent.miningMode() == .manual, child: host.isMinedManually())
+                let mode: MiningMode = try await chains.parent.miningMode()
+                manual = await .init(parent: mode == .manual, child: host.isMinedManually())
+                parentBlocksNeeded.store(mode == .timed ? 0 : progress?.blocksUntilFinal ?? 0, ordering: .relaxed)
             } catch {
                 current = current ?? LinkMonitor.Problem(error)
             }

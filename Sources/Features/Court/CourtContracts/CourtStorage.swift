@@ -15,4 +15,12 @@ public enum CourtStorage {
         let since = MoveStanding(word: word).since
         return (since.height, since.time)
     }
+
+    /// How many blocks, a second apart, end a move's challenge period. Zero if it is over, or the move is decided.
+    public static func blocksLeft(ofMoveIn word: UInt256, at height: Height, timestamp: UInt64) -> UInt64 {
+        let move: MoveStanding = MoveStanding(word: word)
+        guard move.verdict == .open else { return 0 }
+        let (block, second): (Height, UInt64) = (move.since.height + move.window + 1, move.since.time + move.window)
+        return max(block - min(block, height), second - min(second, timestamp))
+    }
 }

@@ -1,6 +1,7 @@
 import Chain
 import ChainClient
 import CourtContracts
+import Health
 import NodeHost
 import Primitives
 import Synchronization
@@ -26,4 +27,17 @@ package final class CourtActivity: Sendable {
     }
 
     var hasMoves: Bool { mark?.moves.isZero != true }
+
+    /// Only the latest moves are checked.
+    private static let movesMax: UInt64 = 256
+
+    func blockWaits(at height: Height, timestamp: UInt64) throws -> [BlockWait] {
+        let count: UInt64 = try node.storage(of: SystemAddress.court, CourtStorage.countSlot).truncatedToUInt64
+        return try (count - min(count, Self.movesMax)..<count).map { index in
+            let word: UInt256 = try node.storage(of: SystemAddress.court, CourtStorage.slot(ofMove: index + 1))
+            return BlockWait(
+                subject: "court", "the challenge period of move \(index + 1)",
+                blocks: CourtStorage.blocksLeft(ofMoveIn: word, at: height, timestamp: timestamp))
+        }
+    }
 }

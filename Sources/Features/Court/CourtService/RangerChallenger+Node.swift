@@ -4,6 +4,8 @@ import ChainClient
 import Configuration
 import Coordination
 package import CourtAgents
+import EthRPC
+import EthereumChain
 import Health
 import Logging
 package import NodeHost
@@ -23,6 +25,10 @@ extension RangerChallenger {
             return (node.network?.roster ?? []).filter(\.isRanger).map {
                 Contact("the challenger of \($0.name)", stage: 1, at: $0.rpc, process: $0.process)
             }
+        }
+        result.blockWaits = { context in
+            let head: EthereumHeader = try context.head().header
+            return try node.chain.rules.hasCourt ? activity.blockWaits(at: head.number, timestamp: head.timestamp) : []
         }
         guard node.settings.role == .ranger, node.settings.rangersChallenge != .never else { return result }
         result.agents = [{ await run(in: node, activity) }]

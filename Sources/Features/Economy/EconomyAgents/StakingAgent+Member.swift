@@ -17,6 +17,7 @@ extension StakingAgent {
         guard let plan = drill, let secret = plan.secret else { return }
         let announced = try sandbox.announcement(of: secret)
         if plan.isCirculated {
+            if announced == nil { drillRevealedAt = head }
             if announced == nil || head >= secret.height + Drill.safety(economy) { drill = nil }
         } else if head >= secret.height + 2 {
             // The announcement came too late, or it was not this validator's turn after all: it tries again.

@@ -36,6 +36,8 @@ public struct StakingAgent: Sendable {
     private(set) var drillBlocks: [(header: Header, secret: DrillSecret)] = []
     /// The drill that this member holds.
     public internal(set) var drill: DrillPlan?
+    /// The head at which it saw its latest drill revealed.
+    var drillRevealedAt: Height?
     /// What is on its way into a block.
     private var pending: (nonce: UInt64, since: Height)?
     /// The last offer that was too low to replace the pool's transaction with the same nonce.
@@ -110,6 +112,15 @@ public struct StakingAgent: Sendable {
     /// The block of the drill was sent to rangers.
     public mutating func noteDrill(_ header: Header) {
         if let secret = drill?.secret { keep(header, ifMadeWith: secret) }
+    }
+
+    /// The blocks until the drill can be revealed, and then until the rangers have claimed it. Zero without a drill.
+    public func blocksForDrill(after head: Height) -> UInt64 {
+        guard let drill else {
+            guard let revealed = drillRevealedAt, revealed <= head else { return 0 }
+            return max(head, revealed + 2 * economy.claimDelay + 1) - head
+        }
+        return max(head + 1, (drill.secret?.height ?? head) + economy.claimDelay / 2) - head
     }
 
     private mutating func keep(_ header: Header, ifMadeWith secret: DrillSecret) {

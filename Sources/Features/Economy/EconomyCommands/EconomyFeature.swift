@@ -10,6 +10,7 @@ extension Feature {
             node: { _ in
                 var result = NodeExtension(methods: economyMethods)
                 result.healthChecks = { await proofHealthChecks($0) }
+                result.blockWaits = { await proofBlockWaits($0) }
                 return result
             },
             methodsWithoutNode: economyMethods,

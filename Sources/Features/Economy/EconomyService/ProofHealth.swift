@@ -39,6 +39,14 @@ package func proofHealthChecks(_ context: RPCContext) async -> [HealthCheck] {
     return [check]
 }
 
+/// A ranger commits to its proof, and claims it after the claim delay.
+package func proofBlockWaits(_ context: RPCContext) async -> [BlockWait] {
+    guard case .own(let chain) = context.profile.rules, let economy = chain.rules.economy else { return [] }
+    return await proofHealthChecks(context).flatMap(\.findings).map {
+        BlockWait(subject: $0.subject, "the next step of its claim", blocks: economy.claimDelay)
+    }
+}
+
 extension RPCContext {
     fileprivate func hasSeizableStake(_ fault: ProvenFault, at head: Height) async throws -> Bool {
         // A recovery may have removed the guilty validators at the height of their fault.

@@ -121,7 +121,9 @@ struct WalletReports {
         let owned: [WalletCoin] = held.filter { book.status(of: $0) == .owned }
         func rank(_ coin: WalletCoin) -> (Int, CoinID) { (book.ledger.states[coin.id]?.exit == nil ? 1 : 0, coin.id) }
         let listed = held.sorted { rank($0) < rank($1) }.prefix(Self.coinsListedMax)
+        let deadlines: [ChainInstant] = held.compactMap { book.ledger.states[$0.id]?.exit?.deadline }
         return [
+            "blocksNeeded": .count(deadlines.map(book.ledger.now.blocks(until:)).max() ?? 0),
             "balance": .peb(book.ledger.balance), "owned": .peb(owned.reduce(0) { $0 + $1.amount }),
             "coinCount": .count(held.count), "coins": .array(listed.map { json($0, of: wallet) }),
             "blocks": .count(book.ledger.blockCount), "downloadedBytes": .count(wallet.downloadedBytes),

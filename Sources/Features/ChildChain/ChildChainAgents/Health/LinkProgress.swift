@@ -19,6 +19,9 @@ package struct LinkProgress: Sendable {
     /// The time between the parent's latest blocks. It is read only if work is due.
     package var parentBlockTime = Duration.zero
 
+    /// The most blocks that the parent needs until the child's messages are final. Zero if they all are.
+    package var blocksUntilFinal: UInt64 = 0
+
     package init() {}
 
     /// Nil if the child is not registered or is frozen, so that no progress is expected.
@@ -39,6 +42,9 @@ package struct LinkProgress: Sendable {
             let finalMessages = try await sentByChild(through: parent.finalizedHeight(of: id))
             let atParent = try await parent.messageCounts(with: id).received
             if finalMessages > atParent { due[.deliveryToParent] = atParent + 1 }
+            if all > finalMessages {
+                blocksUntilFinal = try await parent.read(RegistryABI.child, id, of: SystemAddress.chainRegistry).2 + 1
+            }
         }
 
         // Only the root's head is final.
