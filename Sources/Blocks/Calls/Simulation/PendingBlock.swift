@@ -18,7 +18,7 @@ public struct PendingBlock: Sendable {
     public let receipts: [Receipt]
     private let accounts: [Address: Account?]
     private let slots: [SlotKey: UInt256]
-    private let owners: Set<Address>
+    private let owners, destroyed: Set<Address>
     private let codes: [Hash32: Bytes]
 
     public var height: Height { block.header.number }
@@ -36,6 +36,7 @@ public struct PendingBlock: Sendable {
         slots = Dictionary(
             changes.storage.map { (SlotKey(address: $0.address, slot: $0.slot), $0.after) }, uniquingKeysWith: { $1 })
         owners = Set(changes.storage.lazy.filter { !$0.after.isZero }.map(\.address))
+        destroyed = Set(changes.destroyed)
         codes = Dictionary(changes.code.map { ($0.hash, $0.code) }, uniquingKeysWith: { $1 })
     }
 
@@ -43,11 +44,13 @@ public struct PendingBlock: Sendable {
     public func account(_ address: Address) -> Account?? { accounts[address] }
 
     public func storage(_ address: Address, _ slot: UInt256) -> UInt256? {
-        slots[SlotKey(address: address, slot: slot)]
+        slots[SlotKey(address: address, slot: slot)] ?? (destroyed.contains(address) ? 0 : nil)
     }
 
-    /// Whether the block has written something else than zero into a slot of the account.
-    public func hasWritten(_ address: Address) -> Bool { owners.contains(address) }
+    /// True if the block has filled a slot of the account, false if it has deleted them all, and otherwise nil.
+    public func hasStorage(_ address: Address) -> Bool? {
+        owners.contains(address) ? true : destroyed.contains(address) ? false : nil
+    }
 
     public func code(_ hash: Hash32) -> Bytes? { codes[hash] }
 }
@@ -88,7 +91,12 @@ public struct PendingBlockDraft: ~Copyable {
     public consuming func run(
         _ candidates: [SentTransaction], until end: TimeLimit
     ) throws(CallState.Failure) -> PendingBlock {
-        try execution.open(parentHash: header.parentHash, beaconRoot: header.parentBeaconBlockRoot ?? .zero)
+        if case .own(let chain) = profile.rules {
+            // Native contracts read the history of block hashes under every hardfork.
+            try execution.open(with: chain.opening(execution.block, header.parentHash))
+        } else {
+            try execution.open(parentHash: header.parentHash, beaconRoot: header.parentBeaconBlockRoot ?? .zero)
+        }
         for candidate in candidates {
             guard execution.gasLeft >= GasSchedule.transaction, !end.isOver else { break }
             try appendIfPossible(candidate)

@@ -65,7 +65,7 @@ struct PendingChain: ChainReader {
 
     func hasStorage(_ address: Address, at height: Height) throws(ChainReadError) -> Bool {
         guard isPending(height) else { return try base.hasStorage(address, at: height) }
-        if pending.hasWritten(address) { return true }
+        if let known = pending.hasStorage(address) { return known }
         return try base.hasStorage(address, at: height - 1)
     }
 
