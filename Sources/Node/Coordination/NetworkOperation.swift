@@ -171,6 +171,7 @@ package struct NetworkOperation: Sendable {
             attendance.entries[index].hasConfirmed =
                 known.contains(index) && report?.progress == .reached && report?.position?.includes(targets[0]) == true
         }
+        if case .dependents = phase { attendance.excuseAgentsBehindPartition() }
         if phase == .pauseServices, !awaited.isEmpty { pause = (now, now) }
         if phase == .plan { actions.append(.plan(isRecovery: isRecovery)) }
         if phase == .apply, let plan { actions.append(.apply(plan)) }

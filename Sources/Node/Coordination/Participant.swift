@@ -11,8 +11,12 @@ package struct Participant: Hashable, Sendable {
 
     package let name: String
     package let role: Role
+    /// For an agent: the node of the coordinator's chain in which it runs. It can read no other.
+    let host: Address?
 
-    package init(_ name: String, _ role: Role) { (self.name, self.role) = (name, role) }
+    package init(_ name: String, _ role: Role, in host: Address? = nil) {
+        (self.name, self.role, self.host) = (name, role, host)
+    }
 
     var address: Address? { if case .node(let address, _) = role { address } else { nil } }
     var endpoint: String? { if case .node(_, let endpoint) = role { endpoint } else { nil } }
@@ -82,6 +86,13 @@ struct Attendance: Sendable {
         return entries.indices.compactMap { index in
             let reason: String? = entries[index].excuse ?? (partitioned.contains(index) ? "partitioned" : nil)
             return reason.map { Absence(entries[index].participant.name, reason: $0) }
+        }
+    }
+
+    mutating func excuseAgentsBehindPartition() {
+        let cutOff: Set<Address> = addresses(of: responding).subtracting(addresses(of: reachable))
+        for index in entries.indices where entries[index].participant.host.map(cutOff.contains) == true {
+            entries[index].excuse = "partitioned"
         }
     }
 

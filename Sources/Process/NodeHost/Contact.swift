@@ -20,15 +20,15 @@ package struct Contact: Sendable {
     package static let timeout: Duration = ChainFollower.answerTimeout * 2
 
     package init(
-        _ name: String, _ role: Participant.Role, process: LaunchedProcess? = nil,
+        _ name: String, _ role: Participant.Role, in host: Address? = nil, process: LaunchedProcess? = nil,
         ask: @escaping @Sendable (PositionRequest) async -> PositionReport
     ) {
-        (participant, self.process, self.ask) = (Participant(name, role), process, ask)
+        (participant, self.process, self.ask) = (Participant(name, role, in: host), process, ask)
     }
 
     /// A dependent that has JSON-RPC.
-    package init(_ name: String, stage: Int, at endpoint: Endpoint, process: LaunchedProcess) {
+    package init(_ name: String, stage: Int, at endpoint: Endpoint, in host: Address? = nil, process: LaunchedProcess) {
         let client: RPCClient = RPCClient(endpoint, timeout: Self.timeout)
-        self.init(name, .dependent(stage: stage), process: process) { await client.reportOrFailure(on: $0) }
+        self.init(name, .dependent(stage: stage), in: host, process: process) { await client.reportOrFailure(on: $0) }
     }
 }
