@@ -56,8 +56,8 @@ public enum Event: Sendable {
     case overridden([Override])
     /// The computer's clock was set: it is so many Unix milliseconds now.
     case clockSet(UInt64)
-    /// Cheat codes have put the clock of the tree's root chain this many milliseconds ahead.
-    case rootClockAhead(UInt64)
+    /// Cheat codes have moved the clock of the tree's root chain by this many milliseconds.
+    case rootClockOffset(Int64)
 }
 
 /// Who handed in a transaction.

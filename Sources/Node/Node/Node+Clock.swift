@@ -8,7 +8,8 @@ extension Node {
     var wallClock: UInt64 { wallClock(offset: clockOffset(after: [])) }
 
     private func wallClock(offset: Int64) -> UInt64 {
-        time.unixMilliseconds &+ time.rootOffset &+ clock.aheadMilliseconds &+ UInt64(bitPattern: offset)
+        rootClock.time(machine: time.unixMilliseconds, head: tail.height) &+ clock.aheadMilliseconds
+            &+ UInt64(bitPattern: offset)
     }
 
     /// The offset with which the wall clock reads `milliseconds` now.
@@ -59,7 +60,7 @@ extension Node {
 
     /// Milliseconds by which the chain's clock was ahead of the wall clock at the head. Negative if it was behind.
     public var sealedClockOffset: Int64 {
-        Int64(bitPattern: clock.aheadMilliseconds &+ time.rootOffset(ofHeadAt: headTime)) &+ headClockOffset
+        Int64(bitPattern: clock.aheadMilliseconds &+ childLead) &+ headClockOffset
     }
 
     /// The same after all pending overrides.
@@ -88,6 +89,14 @@ extension Node {
         return sum.overflow ? .max : sum.partialValue
     }
 
+    /// Milliseconds by which the time jumps of its root have put a child chain ahead of this machine.
+    private var childLead: UInt64 { rules.parent == nil ? 0 : chainClock - min(chainClock, time.unixMilliseconds) }
+
+    mutating func followRootClock(offset: Int64) {
+        guard Override.Change.clockOffset(milliseconds: offset).problem == nil else { return }
+        rootClock.follow(offset, machine: time.unixMilliseconds, chain: chainClock, head: tail.height, at: now)
+    }
+
     /// The latest time that a proposed block may bear.
     func timestampMax(for block: Block) -> UInt64 {
         let cheats = block.extension.cheats
@@ -109,7 +118,9 @@ extension Node {
         }
         // Contract tests that have a block for each transaction expect a later second in each.
         let step = clock.rhythm.waits ? 1_000 - headTime % 1_000 : 1
-        let sum = headTime.addingReportingOverflow(max(step, time.millisecondsSinceHead / 2))
+        // A child that has followed a time jump stays ahead.
+        let slowdown: UInt64 = childLead > UInt64(rules.timestampDriftMilliseconds) ? 1 : 2
+        let sum = headTime.addingReportingOverflow(max(step, time.millisecondsSinceHead / slowdown))
         return max(wallClock(offset: cheats.clockOffset), sum.overflow ? .max : sum.partialValue)
     }
 

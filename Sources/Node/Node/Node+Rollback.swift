@@ -196,7 +196,7 @@ extension Event {
             .rolledBack, .admitted, .verified, .examined, .proved, .survey, .dropped, .timer(.maintenance):
             true
         case .started, .validated, .built, .durable, .signed, .timer, .decided, .found, .overridden, .replay,
-            .foundBehind, .rootClockAhead:
+            .foundBehind, .rootClockOffset:
             false
         }
     }

@@ -44,6 +44,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     var time: NodeTime
     /// On a fork: the version of the pool from which the last block could take nothing, because the origin has failed.
     var unreadablePool: UInt64?
+    var rootClock: RootClock = RootClock()
     /// What the current event has caused so far.
     private var actions: [Action] = []
 
@@ -122,7 +123,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .overridden(let new): overridden(by: new)
         case .rolledBack(let tail, let councils): rolledBack(after: tail, councils)
         case .clockSet(let milliseconds): time.setWallClock(unixMilliseconds: milliseconds)
-        case .rootClockAhead(let milliseconds): time.rootOffset = min(milliseconds, Override.timestampMax * 1_000)
+        case .rootClockOffset(let milliseconds): followRootClock(offset: milliseconds)
         }
         handOnVotes(except: source)
         defer { actions = [] }

@@ -10,8 +10,6 @@ struct NodeTime: Sendable {
     private var epoch: Int64
     private var pace = BlockPace()
     private var workPace = WorkPace()
-    /// Milliseconds that a child chain adds to its timestamps, to follow the time jumps of its root chain.
-    var rootOffset: UInt64 = 0
 
     init(wallClockStart: UInt64) {
         epoch = Int64(clamping: wallClockStart)
@@ -38,14 +36,6 @@ struct NodeTime: Sendable {
     mutating func rolledBack() {
         pace = BlockPace(headSince: now)
         workPace = WorkPace()
-        // The root may have reverted its time jump, and one block with the old offset would keep this chain ahead.
-        rootOffset = 0
-    }
-
-    /// The part of `rootOffset` that a head with this timestamp includes.
-    func rootOffset(ofHeadAt timestamp: UInt64) -> UInt64 {
-        let arrival: UInt64 = unixMilliseconds - min(unixMilliseconds, millisecondsSinceHead)
-        return min(rootOffset, timestamp - min(timestamp, arrival))
     }
 
     // MARK: When the next block is due

@@ -33,8 +33,8 @@ extension Host {
         return report
     }
 
-    func followRootClock(aheadBy milliseconds: UInt64, readIn era: Hash32) {
-        if node.position.eraID == era { handle(.rootClockAhead(milliseconds)) }
+    func followRootClock(offset milliseconds: Int64, readIn era: Hash32) {
+        if node.position.eraID == era { handle(.rootClockOffset(milliseconds)) }
     }
 
     func report(ofPeer peer: Address, on request: PositionRequest) async -> PositionReport {

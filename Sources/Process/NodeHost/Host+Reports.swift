@@ -59,6 +59,7 @@ extension Host {
         }
         (report.peers, report.banned) = (node.peers.filter { $0.hello != nil }.map(\.address), node.banned)
         (report.clock, report.clockOffset, report.eras) = (node.clock, node.sealedClockOffset, node.eras)
+        report.pendingClockOffset = node.pendingClockOffset
         return report
     }
 

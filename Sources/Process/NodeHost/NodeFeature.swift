@@ -107,8 +107,8 @@ package struct NodeContext: Sendable {
     }
 
     /// - Parameter era: This node's era before the offset was read. After a rollback, the offset may be outdated.
-    package func followRootClock(aheadBy milliseconds: UInt64, readIn era: Hash32) async {
-        await host.followRootClock(aheadBy: milliseconds, readIn: era)
+    package func followRootClock(offset milliseconds: Int64, readIn era: Hash32) async {
+        await host.followRootClock(offset: milliseconds, readIn: era)
     }
 
     /// Gives the node a sealed block that did not come from a peer. The node verifies it.

@@ -153,8 +153,11 @@ package final class ParentLink: Sendable {
 
     private func followClock(of root: ChainClient) async throws(ChainError) {
         let era: Hash32 = await host.position().eraID
-        let ahead: UInt64 = try await root.councilStatus()["clock"]?["aheadMilliseconds"]?.uint64() ?? 0
-        await host.followRootClock(aheadBy: ahead, readIn: era)
+        // Nodes of version 0.1.0 do not report it.
+        guard case .integer(let offset)? = try await root.councilStatus()["clock"]?["pendingOffsetMilliseconds"] else {
+            return
+        }
+        await host.followRootClock(offset: offset, readIn: era)
     }
 
     /// Returns whether the node has rolled back in time, by this record or by a peer's.

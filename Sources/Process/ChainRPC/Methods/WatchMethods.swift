@@ -66,6 +66,8 @@ extension JSONWriter {
             writer.quantity(UInt64(clamping: report.clockOffset))
             writer.name("behindMilliseconds")
             writer.quantity(min(report.clockOffset, 0).magnitude)
+            writer.name("pendingOffsetMilliseconds")
+            writer.number(Int(report.pendingClockOffset))
             writer.name("blocks")
             writer.string(report.clock.rhythm.name)
             writer.name("wentBackAt")

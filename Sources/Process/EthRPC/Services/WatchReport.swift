@@ -30,6 +30,8 @@ public struct WatchReport: Sendable {
     public var clock = ChainClock()
     /// Milliseconds by which the chain's clock was ahead of the wall clock at the head. Negative if it was behind.
     public var clockOffset: Int64 = 0
+    /// The same after the pending cheat codes.
+    public var pendingClockOffset: Int64 = 0
 
     public init(
         headHeight: Height, stopped: Standstill?, haltedBecause: String?, archivedVotes: Int,
