@@ -75,6 +75,26 @@ class StoredAudit(unittest.TestCase):
                 self.assertEqual(audit(*call), node(*call), call)
 
 
+class DestroyedContracts(unittest.TestCase):
+    def test_a_chain_that_a_stale_slot_has_halted_continues_syncs_and_rolls_back(self) -> None:
+        """In the stored blocks 1 to 4, a counter is deployed, called, destroyed and deployed again. A call is pending."""
+        network = self.enterContext(Network(council=1, rangers=1))
+        network.replace_with_stored("63bff57-shanghai")
+        node, _ = network.clients
+        counter = node("eth_getBlockByNumber", "0x2", True)["transactions"][0]["to"]
+
+        def values(block: str) -> set[int]:
+            network.wait()
+            return {int(client("eth_getStorageAt", counter, "0x0", block), 16) for client in network.clients}
+
+        wait_until("the pending call is mined", lambda: node("eth_getTransactionCount", DEV0, "latest") == "0x5")
+        network.run("resync", "rn1")
+        self.assertEqual(list(map(values, ["0x1", "0x2", "0x3", "0x4", "latest"])), [{0}, {1}, {0}, {0}, {1}])
+        network.run("rollback", 2)
+        network.nodes["rn1"].receipt(node.pay(to=counter, value="0x0"))
+        self.assertEqual((values("latest"), network.faults()), ({2}, []))
+
+
 class Pruning(unittest.TestCase):
     def expect_pruned(self, node: Client, limit: int, method: str, *parameters: object) -> None:
         error = node.answer(method, *parameters)["error"]
@@ -85,13 +105,12 @@ class Pruning(unittest.TestCase):
         network = self.enterContext(Network(pruneHistory=16))
         node = network.clients[0]
         sent = emit(node)
-        snapshot = node("evm_snapshot")
         mine(node, 20)
         oldest = node.head("number") - 16
         for method, *parameters in [
             ("eth_getBalance", DEV0, hex(oldest - 1)), ("eth_call", {"to": EMITTER}, "0x1"),
             ("eth_getProof", DEV0, [], "0x1"), ("debug_traceTransaction", sent), ("debug_executionWitness", "0x1"),
-            ("evm_revert", snapshot),
+            ("anvil_rollback", 17),
         ]:
             self.expect_pruned(node, 16, method, *parameters)
         self.assertEqual(network.exit_code("rewind", 1), 1)
@@ -105,6 +124,24 @@ class Pruning(unittest.TestCase):
         node("eth_sendTransaction", {"from": DEV0, "to": STRANGER, "value": "0x5"})
         self.assertEqual(network.wait(), {})
         self.assertEqual(network.everywhere("eth_getBalance", STRANGER, "latest"), {'"0x5"'})
+
+    def test_a_snapshot_holds_its_state_also_on_a_node_that_was_down(self) -> None:
+        network = self.enterContext(Network(council=1, rangers=1, pruneHistory=16))
+        node, ranger = network.clients
+        node.pay()
+        network.run("stop", "rn1")
+        snapshot = node("evm_snapshot")
+        # More sealed blocks than the nodes keep below the window.
+        for _ in range(6):
+            node.pay()
+            node("anvil_mine", hex(64))
+        network.run("down")
+        network.run("up")
+        self.expect_pruned(ranger, 16, "eth_getBalance", DEV0, "0x1")
+        for _ in range(2):
+            node("anvil_mine", hex(1000))
+            self.assertIs(ranger("evm_revert", snapshot), True)
+            self.assertEqual(network.everywhere("eth_getBalance", STRANGER, "latest"), {'"0x1"'})
 
     def test_a_fault_is_proven_recovered_from_and_kept(self) -> None:
         network = self.enterContext(Network(rangers=1, pruneHistory=16))
