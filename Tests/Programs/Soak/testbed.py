@@ -46,11 +46,7 @@ class Testbed(Network):
 
     def command(self, *words, patience=COMMAND_SECONDS):
         """As in `Network`, but it ends: at a deadline, and by the signal that ends this script."""
-        command = [self.node, "testnet", words[0], "--dir", self.path, *words[1:]]
-        if words[0] == "snapshot":
-            command = [self.node, "testnet", *words, "--dir", self.path]
-        elif words[0] == "task":
-            command = [self.node, *words, "--dir", self.path]
+        command = [self.node, *words, "--dir", self.path]
         begin = time.monotonic()
         # In a session of its own: Ctrl-C shall reach this script, which then puts everything in order.
         process = subprocess.Popen(

@@ -5,6 +5,7 @@ import pathlib
 import time
 from types import SimpleNamespace
 
+from console import say
 from rpc import Callers, Refused, Silent
 from testbed import Testbed, Trouble
 from witness import Witness
@@ -52,6 +53,10 @@ class Chain(Testbed):
         file.write_text(json.dumps(manifest, indent=2), encoding="utf-8")
         self.do("up", "--manifest", str(file), "--base-port", str(base_port or 0))
         self.refresh()
+
+    def stop(self):
+        if (self.directory / "network.json").exists() and (stopped := self.command("down")).returncode != 0:
+            say(f"`down` exited with code {stopped.returncode}: {stopped.stderr.strip()}")
 
     @property
     def directory(self):

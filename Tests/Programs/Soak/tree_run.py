@@ -1,23 +1,20 @@
-"""One network of a combined soak test: performs its steps, and checks the invariants after each."""
+"""A walk on a chain tree under load, which checks the invariants against all its blocks and receipts."""
 
-import collections
 import itertools
 import random
 import time
 
 import combination
 import invariants
-import verdict
-from accidents import LeftOut
 from console import say
 from history import History
 from operations import OPERATIONS
-from rpc import Callers, Refused, Silent
+from rpc import Callers
 from solvers import Solvers
-from testbed import Trouble
 from traffic import KLAY, PROBER, USERS, TestMessage, Traffic
 from transactions import account
 from tree import DEADLINE_SECONDS, Tree, poll, wait_until
+from walk import Walk
 
 # What each user gets on a child. The prober gets enough to pass the same amounts on to a grandchild.
 DEPOSIT = 1_000 * KLAY
@@ -25,48 +22,26 @@ DEPOSIT = 1_000 * KLAY
 REPORT_SECONDS = 120
 
 
-class Tally:
-    """The counters of all networks of a test."""
+class TreeRun(Walk):
+    operations = OPERATIONS
 
-    def __init__(self):
-        self.operations, self.nested, self.features = (collections.Counter() for _ in range(3))
-        self.activity, self.checks, self.left_out = collections.Counter(), 0, []
-
-
-class TreeRun:
     def __init__(self, options, seed, features, folder, tally):
-        self.options, self.seed, self.features, self.tally = options, seed, features, tally
-        self.kinds = combination.possible(options.kinds, features)
+        super().__init__(options, seed, features, tally)
         self.tree, self.patient_callers = Tree(options.node, folder, features), Callers(DEADLINE_SECONDS)
         self.users = {account(seed, name).address.lower() for name in USERS}
         self.traffic, self.solvers, self.histories, self.states = None, None, [], []
-        self.step, self.kind, self.probes, self.probe_numbers = 0, "start", [], itertools.count()
+        self.probes, self.probe_numbers = [], itertools.count()
         # The names of the chains that may discard blocks in this step.
         self.rolled_back = set()
         # `rewind` keeps this block, after which the previous step had restored all councils.
         self.rollback_floor = 0
-        self.laws = []
 
-    def run(self, end):
-        """Stops after the last step, at the time `end`, or at the first violation. Returns the invariants' results."""
-        troubles = []
-        try:
-            self.start()
-            self.check()
-            for kind, dice in itertools.islice(combination.steps(self.seed, self.kinds), self.options.steps):
-                if not self.holds or (self.step and time.monotonic() >= end):
-                    break
-                self.take_step(kind, dice)
-            if self.holds and self.solvers:
-                self.wait_for_verdicts()
-        except (Trouble, Silent, Refused) as error:
-            troubles.append(f"step {self.step} ({self.kind}): {error}")
-        self.count_activity()
-        return [*self.laws, verdict.all_well(troubles)]
+    def steps(self):
+        return combination.steps(self.seed, self.kinds)
 
-    @property
-    def holds(self):
-        return all(law.holds for law in self.laws)
+    def finish(self):
+        if self.solvers:
+            self.wait_for_verdicts()
 
     def start(self):
         chains = self.tree.chains
@@ -88,36 +63,18 @@ class TreeRun:
             self.solvers.start()
 
     def stop(self):
-        """Stops everything except the nodes."""
         for part in (self.traffic, self.solvers):
             if part:
                 part.stop()
+        self.count_activity()
+        self.tree.root.stop()
 
-    def take_step(self, kind, dice):
-        self.step, self.kind, begin = self.step + 1, kind, time.monotonic()
+    def prepare_step(self, dice):
         self.traffic.is_paused = False
         if self.solvers:
             self.solvers.post(random.Random(f"{self.seed} task {self.step}"))
         # The operation shall find messages in transit.
         time.sleep(dice.uniform(1, 3))
-        say(f"step {self.step}: {kind}")
-        detail = self.perform(kind, dice)
-        performed = time.monotonic()
-        say(f"  {detail}: {performed - begin:.1f} s")
-        self.check()
-        self.tally.features.update(self.features)
-        say(f"  {'checked' if self.holds else 'VIOLATION'} after {time.monotonic() - performed:.1f} s")
-
-    def perform(self, kind, dice, outer=None):
-        try:
-            detail = OPERATIONS[kind].perform(self, dice)
-        except LeftOut as reason:
-            self.tally.left_out.append(f"{kind}: {reason}")
-            return f"skipped: {reason}"
-        self.tally.operations[kind] += 1
-        if outer:
-            self.tally.nested[f"{outer} after {kind}"] += 1
-        return detail
 
     def perform_nested(self, dice):
         """Returns the kind of the operation, and what it did."""
