@@ -35,7 +35,7 @@ FEATURES = {
         "EconomyTests", "SimulatorTests.ClaimTests", "ProcessTests.Processes/`A network with an economy`",
         "economy-clients",
     ],
-    "evm": ["EVMTests", "ValidationTests", "EthereumChainTests", "CallsTests", "ConformanceTests"],
+    "evm": ["EVMTests", "ValidationTests", "EthereumChainTests", "CallsTests", "ConformanceTests", "specification"],
     "exits": ["forced-exits"],
     "faults": [
         "FaultProofsTests", "MisconductTests", "LabTests", "ProcessTests.Processes/`A fault`",
@@ -64,6 +64,7 @@ FEATURES = {
         "web3-basics",
     ],
     "scenarios": ["ProcessTests.Processes/FeatureScenarioTests", "SimulatorTests.CouncilScenarioTests", "incident-scenarios"],
+    "settings": ["limits", "mining-modes", "settings-walk"],
     "simulator": ["SimulatorTests"],
     "storage": [
         "history", "stored-network",

@@ -35,6 +35,8 @@ PROCESS_SHARDS = [
 SOCKET_TESTS_AT_ONCE_MAX = 8
 SIMULATIONS_DEFAULT, SIMULATIONS_SAMPLE, SIMULATIONS_FULL = 10, 30, 3000
 WASM_PROGRAMS_SAMPLE, WASM_PROGRAMS_FULL = 400, 2000
+# Transactions for each hardfork.
+SPECIFICATION_SAMPLE, SPECIFICATION_FULL = 300, 3000
 # `wheel-and-deb` runs the tutorial too, with the real wheel.
 ONLY_BY_NAME: list[str] = ["tutorial"]
 
@@ -185,6 +187,7 @@ class Plan:
         shard_basics = ["transfers_arrive", "token_works_while_it_moves", "klay_leaves_from_any_shard"]
         bridge, frameworks = "Tests/Clients/bridge_command.py", "Tests/Clients/frameworks.py"
         smoke = "Tests/Clients/smoke.py"
+        transactions = SPECIFICATION_FULL if self._is_full else SPECIFICATION_SAMPLE
         forks, usdc = "Tests/Clients/forks.py", "Mainnet.test_a_forged_usdc_balance_is_proven_without_origin_or_cache"
         return [
             client("web3-clients", STEPS, "run_clients", "{}", *web3, installs=["chromium"]),
@@ -243,6 +246,9 @@ class Plan:
             client("incident-scenarios", *with_program("Tests/Clients/incident_scenarios.py")),
             client("random-faults", *with_program("Tests/Clients/random_faults.py")),
             client("history", *with_program("Tests/Clients/history.py")),
+            client("limits", *with_program("Tests/Clients/limits.py")),
+            client("mining-modes", *with_program("Tests/Clients/mining_modes.py")),
+            client("specification", *with_program("Tests/Clients/specification.py", "--count", str(transactions))),
             client("overrides", *with_program("Tests/Clients/overrides.py")),
             client("brownie", *with_program(frameworks, "brownie")),
             client("ape", *with_program(frameworks, "ape")),
@@ -296,6 +302,9 @@ class Plan:
         soak_step = [
             "scripts/soak", "--combined", "--node", self._program, "--seed", "1", "--features", "economy,child,klaytn",
             "--only", "revert", "--steps", "1", "--block-time", "250ms"]
+        settings_walk = [
+            "scripts/soak", "--combined", "--node", self._program, "--seed", "1", "--steps", "20", "--settings",
+            "hardhat,automine,cancun,council-1,pruning,fork,court,klaytn"]
         surfaces = sorted(map(str, Path(__file__).resolve().parents[2].glob("Tests/Stores/*/surface.json")))
         seeds = [self._program, "simulate", "--count", str(SIMULATIONS_DEFAULT), "--quiet"]
         return [
@@ -307,6 +316,7 @@ class Plan:
             Part("soak-checks", Lane.CPU, [PYTHON, "Tests/Programs/Soak/test_verdict.py"], installs=[CLIENT_PACKAGES]),
             Part("soak-invariants", Lane.CPU, [PYTHON, "Tests/Programs/Soak/test_invariants.py"], installs=[CLIENT_PACKAGES]),
             Part("soak-step", Lane.TIMED, soak_step, needs=program, installs=[CLIENT_PACKAGES]),
+            Part("settings-walk", Lane.TIMED, settings_walk, needs=program, installs=[CLIENT_PACKAGES]),
             Part("toolchain", Lane.TIMED, ["python3", "Tests/Scripts/toolchain.py"], installs=["curl", "gpg", "gpg-agent"]),
             Part("build-scripts", Lane.CPU, ["python3", "Tests/Scripts/builds.py"]),
             Part("test-runner", Lane.TIMED, ["python3", "Tests/Scripts/runner.py"]),
