@@ -44,7 +44,7 @@ extension Processes {
                 """
                 {"name": "own", "summary": "A bad block is sealed soon.", "fault": "wrong-state-root", "level": "S",
                  "rangers": 1, "blockTime": "500ms", "traffic": "transfers",
-                 "steps": [{"height": 5, "do": "inject", "expect": [
+                 "steps": [{"do": "inject", "expect": [
                     {"see": "flagged", "kinds": ["EXEC"], "guilty": "sealers", "within": "5s"}]},
                     {"do": "restart", "nodes": ["rn1"], "expect": [
                         {"see": "flagged", "kinds": ["EXEC"], "guilty": "sealers", "within": "5s"}]},
