@@ -68,7 +68,7 @@ extension RPCRequest {
 
     package static func revert(to snapshot: JSONTree) -> RPCRequest { RPCRequest("evm_revert", snapshot) }
 
-    /// The blocks share one timestamp.
+    /// By default, the blocks share one timestamp.
     package static func mine(blocks: UInt64, secondsBetween seconds: UInt64 = 0) -> RPCRequest {
         RPCRequest("anvil_mine", .quantity(blocks), .quantity(seconds))
     }
