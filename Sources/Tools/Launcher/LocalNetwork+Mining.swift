@@ -14,7 +14,8 @@ extension LocalNetwork {
 
     /// Whether the chain makes no empty blocks, or hardly any.
     package func waitsForTransactions() async throws(TestnetError) -> Bool {
-        try await onChain { () throws(ChainError) in try await chainClient().waitsForTransactions() }
+        if try await miningMode() == .automine { return true }
+        return try sealsOnlyTransactions()
     }
 
     /// Whether blocks come only with transactions or on request.
