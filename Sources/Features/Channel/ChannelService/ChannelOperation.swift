@@ -165,7 +165,7 @@ enum ChannelOperation: String, CaseIterable {
                 "balance": peb, "wrapped": peb, "gasSpent": peb, "peers": list(party), "watched": number,
                 "pendingPayments": number, "counts": ["type": "object"], "channels": list(reference("Channel")),
                 "events": list(reference("Event")), "payments": list(reference("Event")),
-                "findings": list(["type": "object"]),
+                "findings": list(["type": "object"]), "blocksNeeded": number,
             ]),
         ]
     }
