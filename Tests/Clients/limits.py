@@ -105,6 +105,16 @@ class LikeGeth(SixNodes):
         self.rpc("evm_setBlockGasLimit", hex(1_000_001))
         self.assertEqual(self.status(waiting), 1)
 
+    def test_a_block_is_proven_invalid_after_a_cheat_code_has_raised_the_gas_limit(self):
+        self.rpc("evm_setBlockGasLimit", hex(10**9))
+        self.network.run("mine")
+        # Together they request more than the 2^28 gas that a contract would execute.
+        transfers = {"insert": "transfer", "copies": 17, "set": {"gas": 16_000_000}}
+        fault = {"name": "large", "transactions": [transfers], "header": {"stateRoot": "0x" + "11" * 32}, "expect": {"rule": "stateRoot"}}
+        (self.network.directory / "large.json").write_text(json.dumps(fault), encoding="utf-8")
+        self.network.run("inject", "custom", "--file", "large.json", "--wait", "60s")
+        self.network.run("recover", "--keep-validators")
+
 
 class LikeAnvil(SixNodes):
     @classmethod

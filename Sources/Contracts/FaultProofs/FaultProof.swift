@@ -197,7 +197,7 @@ public struct ExecutionEvidence: Hashable, Sendable {
     public static let witnessNodesMax = 1 << 16
     /// All preimages together.
     public static let witnessBytesMax = 12 << 20
-    /// A block that may use more gas than this and than the genesis allows is not executed.
+    /// Contracts execute no block that may use more gas. For nodes, see `allowsExecutionProof`.
     public static let blockGasMax: Gas = BlockBounds.gasMax
     /// One preimage: a branch of 17 items takes 532 bytes, code up to 24,576 (EIP-170), and more where the rules say so.
     public static let preimageBytesMax = ChainRules.codeBytesLimit

@@ -88,6 +88,8 @@ extension ChainSpec {
         guard capacity > ExecutionEvidence.blockGasMax else { return true }
         // Contracts verify the proofs of these chains, with the fixed limit.
         guard !isReplayedByContract, rules.economy == nil, rules.parent == nil else { return false }
+        // A cheat code can set any gas limit, so validators can make every node execute such a block anyway.
+        guard !rules.hasOverrides else { return true }
         let requested: Gas = block.transactions.reduce(0) { $0.addingSaturating($1.gasLimit) }
         return min(capacity, requested) <= max(ExecutionEvidence.blockGasMax, genesis.gasLimit)
     }
