@@ -6,6 +6,7 @@
 
 import json
 import re
+import time
 import unittest
 
 from eth_abi import encode
@@ -40,6 +41,19 @@ class Automine(Case):
         # The ranger's challenger now takes part in mining, unless it is cut off.
         self.network.run("partition", "rn1", "/", "cn1")
         self.network.run("mine", 2)
+
+    def test_concurrent_commands_do_not_shorten_a_challenge_period(self):
+        self.start(like="anvil")
+        self.network.run("channel", "up", "--settlement-timeout", 32)
+        begin = time.monotonic()
+        commands = [self.network.start("channel", "close", user, hub, "--force") for user in ("alice", "bob") for hub in ("hub1", "hub2")]
+        for command in commands:
+            self.addCleanup(command.kill)
+        for command in commands:
+            output = command.communicate()
+            self.assertEqual(command.returncode, 0, output)
+        # At most two blocks per second, if all four happen to mine at the same moment. A slow machine only takes longer.
+        self.assertGreater(time.monotonic() - begin, 14)
 
     def test_a_drill_mines_until_it_is_flagged(self):
         self.start(economy=True)

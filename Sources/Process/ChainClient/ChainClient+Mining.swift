@@ -34,9 +34,11 @@ extension ChainClient {
     ) async throws(Failure) -> Value {
         let miner: Task<Void, Never> = Task {
             var reported: ChainError?
+            var seen: Height?
             // The interval is the rate of blocks, not a wait for something to happen.
             while await Poll(every: interval).next() {
-                guard let failure = await mineIfIdle(), failure != reported, !Task.isCancelled else { continue }
+                guard let failure = await mineIfIdle(since: &seen) else { continue }
+                guard failure != reported, !Task.isCancelled else { continue }
                 reported = failure
                 options.reportWait("cannot mine a block: \(failure)")
             }
@@ -51,11 +53,21 @@ extension ChainClient {
         return mode == .automine || (mode == .timed && options.hasLongIdlePeriod())
     }
 
+    /// Mines nothing if another block has come meanwhile, so that concurrent commands do not shorten a challenge period.
+    ///
+    /// - Parameter seen: The height at the end of the previous call.
     /// - Returns: Why a block that is needed was not mined.
-    private func mineIfIdle() async -> ChainError? {
+    private func mineIfIdle(since seen: inout Height?) async -> ChainError? {
         do throws(ChainError) {
             let root: ChainClient = try await root()
-            return try await root.waitsForTransactions() ? root.requestBlock() : nil
+            guard try await root.waitsForTransactions() else { return nil }
+            let height: Height = try await root.height()
+            let isIdle: Bool = seen == nil || seen == height
+            seen = height
+            guard isIdle else { return nil }
+            if let failure = await root.requestBlock() { return failure }
+            seen = height + 1
+            return nil
         } catch {
             // The waiting command reports an outage itself, and another kind of server has no mining mode.
             return error.isUnavailable || error.rejection == .unknownMethod ? nil : error
