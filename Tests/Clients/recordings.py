@@ -5,10 +5,12 @@
 """
 
 import argparse
+import contextlib
 import importlib.util
 import json
 import os
 import pathlib
+import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -86,6 +88,17 @@ class RecordingTests(unittest.TestCase):
         self.assertIn("could not verify", json.loads(self.status("--json").stdout)["unverified"])
         self.assertEqual(0, self.follow("goquorum-empty-account").returncode)
         self.assertEqual(0, self.status("--check").returncode)
+
+    def test_an_audit_of_version_0_1_0_loses_its_stale_slots_and_no_others(self):
+        self.assertEqual(0, self.follow("goquorum-qbft-contract").returncode)
+        [path] = self.folder.glob("audit/**/chain.sqlite")
+        with contextlib.closing(sqlite3.connect(path)) as store, store:
+            slots = store.execute("SELECT * FROM storage").fetchall()
+            store.execute("DELETE FROM meta WHERE key = 'stale_slots'")
+            store.execute("INSERT INTO storage VALUES (?, ?, ?, ?)", (b"\x77" * 20, *slots[0][1:]))
+        self.assertEqual(0, self.follow("goquorum-qbft-contract").returncode)
+        with contextlib.closing(sqlite3.connect(path)) as store:
+            self.assertEqual(slots, store.execute("SELECT * FROM storage").fetchall())
 
     def test_another_chain_id(self):
         self.expect_unverified(self.follow("goquorum-qbft-a", config=lambda config: config.update(chainId=10)), "1337")

@@ -75,6 +75,7 @@ public final class ForeignStore {
         )
         let tables = Tables(database)
         let (height, root) = try tables.meta.state()
+        try StaleSlots(in: database, tables, height: height, root: root).delete(report: progress)
         state = StateStore(database, tables, height: height, root: root, lead: 0)
     }
 
