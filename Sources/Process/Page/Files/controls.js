@@ -1,6 +1,7 @@
-// The Controls view: demos, faults, links, traffic, and the controls of the features.
+// The Controls view: the block editor, faults, demos, links, traffic, and the controls of the features.
 
 import { actionButton, commandAction, readOnlyReason, signingObstacle, transact } from "./actions.js";
+import { drawBlockEditor } from "./block-editor.js";
 import { drawDemoList } from "./demos.js";
 import { card, choice, el, field, heading, hint } from "./dom.js";
 import { extensions, register } from "./extensions.js";
@@ -114,6 +115,7 @@ function drawControls() {
     el(
       "div",
       { class: "columns" },
+      drawBlockEditor(),
       drawInjection(),
       drawDemoList(),
       drawLinks(),
@@ -136,7 +138,7 @@ register({
         action: () => injectAction("Vote twice", "double-commit"),
       },
       {
-        text: "Neither half of a split council has a quorum, so the chain halts instead of forking.",
+        text: "Neither half of a split council has a quorum, so the chain stalls instead of forking.",
         href: "#/",
         action: partitionAction,
       },

@@ -3,16 +3,19 @@
 import { actionButton, commandAction, commandOutput, signingObstacle, sleep, transact } from "./actions.js";
 import { load, whenLoaded } from "./cache.js";
 import { card, choice, el, hint } from "./dom.js";
+import { faultFiles } from "./fault-files.js";
 import { now, sentence } from "./format.js";
 import { briefly, network, respondingNodes } from "./network.js";
 import { call, tryCall } from "./rpc.js";
 import { isRanger } from "./topology.js";
 
+/** @typedef {{fault: string, title?: string, levels: string[], deed: string, summary: string}} FaultKind */
+
 const occurrenceSeconds = 30;
 const occurrenceInterval = 500;
 
 /**
- * Titles for the faults. One that is missing here is listed by its name.
+ * Titles for the built-in faults. One that is missing here is listed by its name.
  * @type {Record<string, string>}
  */
 const titles = {
@@ -38,7 +41,6 @@ const titles = {
   "silent-proposer": "Skip a proposal",
   "unjustified-proposal": "Propose without justification",
   "lying-ranger": "Report a false fault",
-  custom: "Edit a field of the next block",
 };
 
 /**
@@ -88,41 +90,45 @@ export function injectAction(label, fault, ...options) {
   };
 }
 
-const form = { fault: "wrong-reward", level: "", node: "", field: "gasUsed", change: "+1" };
+/** @param {string} level */
+export const levelConsequence = (level) => levels[level]?.[1];
 
-const custom = { fault: "custom", levels: ["P", "S"], deed: "proposer", summary: "the proposer changes the header before signing it" };
-const headerFields = ["gasUsed", "gasLimit", "baseFeePerGas", "timestamp", "miner", "stateRoot", "receiptsRoot", "mixHash", "difficulty"];
-const changes = [
-  ["+1", "Add 1"],
-  ["-1", "Subtract 1"],
-  ["0", "Set to 0"],
-  ["previous", "Copy from the parent"],
-  ["hash", "Replace by its hash"],
-];
-
-const drawEdit = () => [
+/** @param {string} id @param {string[]} codes @param {string} level @param {(level: string) => void} change */
+export const levelChoice = (id, codes, level, change) =>
   choice(
-    "field",
-    "Field",
-    headerFields.map((name) => [name, name]),
-    form.field,
-    (value) => (form.field = value),
-  ),
-  choice("change", "Change", changes, form.change, (value) => (form.change = value)),
-];
+    id,
+    "Level",
+    codes.map((code) => [code, levels[code]?.[0] ?? code]),
+    level,
+    change,
+  );
 
-/** @param {{fault: string, levels: string[], deed: string, summary: string}[]} builtIn */
+/**
+ * The menu of the nodes that can commit a fault, and the options of `inject` that select the chosen one.
+ * @param {string} id @param {{node: string}} selection
+ */
+export function culpritChoice(id, selection, isByRanger = false) {
+  const names = network.nodes
+    .filter((node) => (isByRanger ? isRanger(node) : network.council.has(node.address)))
+    .map(({ name }) => name);
+  const chosen = names.includes(selection.node) ? selection.node : "";
+  const entries = [["", "any node"], ...names.map((name) => [name, name])];
+  return {
+    menu: choice(id, "Committed by", entries, chosen, (value) => (selection.node = value)),
+    options: chosen ? ["--node", chosen] : [],
+  };
+}
+
+const form = { fault: "wrong-reward", level: "", node: "" };
+
+/** @param {FaultKind[]} builtIn */
 function drawForm(builtIn) {
-  const faults = [...builtIn, custom];
+  const faults = [...builtIn, ...faultFiles];
   const fault = faults.find((one) => one.fault === form.fault) ?? faults[0];
   const level = fault.levels.includes(form.level) ? form.level : fault.levels[0];
-  const candidates = network.nodes.filter((node) =>
-    fault.deed === "ranger" ? isRanger(node) : network.council.has(node.address),
-  );
-  const node = candidates.some(({ name }) => name === form.node) ? form.node : "";
-  const isCustom = fault === custom;
-  const options = [...(level === fault.levels[0] && !isCustom ? [] : ["--level", level]), ...(node ? ["--node", node] : [])];
-  if (isCustom) options.push("--set", `header.${form.field}=${form.change}`);
+  const culprit = culpritChoice("culprit", form, fault.deed === "ranger");
+  const isDefaultLevel = builtIn.includes(fault) && level === fault.levels[0];
+  const options = [...(isDefaultLevel ? [] : ["--level", level]), ...culprit.options];
   return [
     el(
       "div",
@@ -130,27 +136,14 @@ function drawForm(builtIn) {
       choice(
         "fault",
         "Fault",
-        faults.map((one) => [one.fault, titles[one.fault] ?? one.fault]),
+        faults.map((one) => [one.fault, one.title ?? titles[one.fault] ?? one.fault]),
         fault.fault,
         (value) => (form.fault = value),
       ),
-      ...(isCustom ? drawEdit() : []),
-      choice(
-        "level",
-        "Level",
-        fault.levels.map((code) => [code, levels[code]?.[0] ?? code]),
-        level,
-        (value) => (form.level = value),
-      ),
-      choice(
-        "culprit",
-        "Committed by",
-        [["", "any node"], ...candidates.map(({ name }) => [name, name])],
-        node,
-        (value) => (form.node = value),
-      ),
+      levelChoice("level", fault.levels, level, (value) => (form.level = value)),
+      culprit.menu,
     ),
-    hint(sentence(fault.summary), " ", levels[level]?.[1]),
+    hint(sentence(fault.summary), " ", levelConsequence(level)),
     actionButton(injectAction("Inject", fault.fault, ...options), true),
   ];
 }

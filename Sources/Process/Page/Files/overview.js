@@ -49,7 +49,15 @@ function calmCard(health) {
       el(
         "div",
         { class: "remedy" },
-        el("p", {}, el("span", { class: "label" }, "Try it"), link("#/controls", "Choose a fault or a demo"), ", or:"),
+        el(
+          "p",
+          {},
+          el("span", { class: "label" }, "Try it"),
+          link("#/controls", "Edit a block"),
+          ", ",
+          link("#/controls", "choose a fault or a demo"),
+          ", or:",
+        ),
         actionButton(injectAction("Steal a block reward", "wrong-reward")),
       ),
   );
