@@ -8,7 +8,8 @@ import { faultComparison, faultGroups, faultIncident } from "./fault-incidents.j
 import { grouped, hex, list, now, number, unique } from "./format.js";
 import { blockLink, nodeLink, nodeName, withNames } from "./names.js";
 import { network, respondingNodes } from "./network.js";
-import { ask, call } from "./rpc.js";
+import { drawParticipation } from "./participation.js";
+import { ask } from "./rpc.js";
 import { drawSequence } from "./sequence.js";
 
 /** @typedef {import("./sequence.js").HeightRecord} HeightRecord */
@@ -113,18 +114,8 @@ function drawRecord(record) {
   ];
 }
 
-/** @param {any[]} scores */
-const drawScores = (scores) =>
-  table(
-    ["Validator", "Blocks", "Seals missed", "Proposals missed", "Conflicting votes"],
-    scores.map((score) => [
-      nodeLink(score.validator),
-      ...["heights", "sealsMissed", "proposalsMissed", "equivocations"].map((key) => grouped(number(score[key]))),
-    ]),
-  );
-
-/** @param {string[]} parts */
-function drawConsensus([argument]) {
+/** @param {string[]} parts @param {import("./extensions.js").Situation} situation */
+function drawConsensus([argument], situation) {
   if (argument && !/^\d{1,15}$/.test(argument)) return notFound("Invalid height", "A height is a block number.");
   const { height: latest, seenAt } = network.latest;
   const isStuck = now() - seenAt > stuckSeconds && respondingNodes()[0]?.status?.clock.blocks === "configured";
@@ -149,14 +140,7 @@ function drawConsensus([argument]) {
         : link(`#/consensus/${shown}`, "Stay at this height"),
     ),
     whenLoaded(record, drawRecord),
-    card(
-      "scores",
-      "Participation in recent blocks",
-      whenLoaded(
-        load("scores", () => call("council_scores"), latest, 3),
-        drawScores,
-      ),
-    ),
+    drawParticipation(situation),
   ];
 }
 
