@@ -23,12 +23,12 @@ export const parameters = (text) =>
     .map(([type, ...rest]) => ({ type, name: rest.at(-1) ?? "", indexed: rest[0] === "indexed" }));
 
 /**
- * Parses "event Name(…)" or "function name(…)", without tuples.
+ * Parses "event Name(…)" or "function name(…) returns (…)", without tuples.
  * @param {string} text @returns {Entry}
  */
 export function declaration(text) {
-  const [, type, name, inputs] = text.match(/^(\w+) (\w+)\((.*)\)$/s) ?? [];
-  return { type, name, inputs: parameters(inputs) };
+  const [, type, name, inputs, outputs = ""] = text.match(/^(\w+) (\w+)\((.*?)\)(?: returns \((.*)\))?$/s) ?? [];
+  return { type, name, inputs: parameters(inputs), outputs: parameters(outputs) };
 }
 
 /** @param {Parameter} parameter @returns {string} */

@@ -50,10 +50,10 @@ export const declare = (...texts) => index(texts.map(declaration));
 declare(
   "error Error(string reason)",
   "error Panic(uint256 code)",
-  "function transfer(address to, uint256 amount)",
-  "function approve(address spender, uint256 amountOrId)",
-  "function transferFrom(address from, address to, uint256 amountOrId)",
-  "function balanceOf(address owner)",
+  "function transfer(address to, uint256 amount) returns (bool)",
+  "function approve(address spender, uint256 amountOrId) returns (bool)",
+  "function transferFrom(address from, address to, uint256 amountOrId) returns (bool)",
+  "function balanceOf(address owner) returns (uint256)",
   "function safeTransferFrom(address from, address to, uint256 id)",
   "function safeTransferFrom(address from, address to, uint256 id, bytes data)",
   "function setApprovalForAll(address operator, bool approved)",
@@ -123,11 +123,11 @@ try {
   userAbis.clear(); // The browser forbids storage, or its content is damaged.
 }
 
-/** @param {string} key @param {(entry: Entry) => any[]} read @returns {Decoded | null} */
-function firstMatch(key, read) {
+/** @param {string} key @param {(entry: Entry) => any[]} read @param {"inputs" | "outputs"} side @returns {Decoded | null} */
+function firstMatch(key, read, side = "inputs") {
   for (const entry of [...(entries.get(key) ?? []), ...(userEntries.get(key) ?? [])]) {
     try {
-      return { name: entry.name, inputs: entry.inputs, values: read(entry) };
+      return { name: entry.name, inputs: entry[side] ?? [], values: read(entry) };
     } catch {
       // Anyone can send any data. If no declaration fits, it is shown as hex.
     }
@@ -141,6 +141,20 @@ function firstMatch(key, read) {
  */
 export const decodeCall = (data) =>
   firstMatch(data.slice(0, 10), ({ inputs }) => decode(inputs, `0x${data.slice(10)}`));
+
+/**
+ * Decodes what a call has returned.
+ * @param {string} input The calldata. @param {string} output
+ */
+export const decodeResult = (input, output) =>
+  firstMatch(
+    input.slice(0, 10),
+    ({ outputs }) => {
+      if (!outputs?.length) throw new RangeError("the function declares no result");
+      return decode(outputs, output);
+    },
+    "outputs",
+  );
 
 /** @param {{topics: string[], data: string}} log */
 export const decodeEvent = ({ topics, data }) =>

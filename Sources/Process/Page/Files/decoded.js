@@ -1,6 +1,6 @@
 // Shows decoded calls, events and account keys.
 
-import { decodeCall, decodeEvent } from "./contracts.js";
+import { decodeCall, decodeEvent, decodeResult } from "./contracts.js";
 import { code, el, separated } from "./dom.js";
 import { grouped, number, short, truncated } from "./format.js";
 import { accountLink } from "./names.js";
@@ -51,6 +51,15 @@ const drawDecoded = (decoded, raw) =>
  * @param {string} data
  */
 export const drawCall = (data) => drawDecoded(decodeCall(data), data);
+
+/**
+ * The return values of a call.
+ * @param {{input?: string, output: string}} frame
+ */
+export function drawResult({ input = "0x", output }) {
+  const decoded = decodeResult(input, output);
+  return el("code", { class: "result" }, decoded ? drawArguments(decoded) : truncated(output, rawMax));
+}
 
 /** @param {{topics: string[], data: string}} log */
 export const drawEvent = (log) => drawDecoded(decodeEvent(log), [...log.topics, log.data].join(" "));

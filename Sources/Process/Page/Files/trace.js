@@ -1,7 +1,7 @@
 // What re-executing a transaction shows: its console.log messages, its call tree and its state changes.
 
 import { load, whenLoaded } from "./cache.js";
-import { drawCall } from "./decoded.js";
+import { drawCall, drawResult } from "./decoded.js";
 import { card, chip, code, el, hint, table } from "./dom.js";
 import { exactKlay, grouped, hex, klay, number, plural, signedKlay, unique } from "./format.js";
 import { accountLink } from "./names.js";
@@ -53,7 +53,8 @@ function drawCallTree(trace) {
     const children = calls
       .map((child) => budget > 0 && depth < callDepthMax && drawFrame(child, depth + 1))
       .filter(Boolean);
-    const hasCalldata = !frame.type.startsWith("CREATE") && frame.input?.length > 2;
+    // The input and output of a deployment are code.
+    const isCall = !frame.type.startsWith("CREATE");
     return el(
       "li",
       { "data-to": frame.to },
@@ -64,9 +65,10 @@ function drawCallTree(trace) {
         " ",
         frame.to && accountLink(frame.to),
         " ",
-        hasCalldata && drawCall(frame.input),
+        isCall && frame.input?.length > 2 && drawCall(frame.input),
         BigInt(frame.value ?? 0) > 0n && ` with ${klay(frame.value)}`,
-        el("small", {}, ` ${grouped(number(frame.gasUsed))} gas `),
+        isCall && !frame.error && frame.output?.length > 2 && [" → ", drawResult(frame)],
+        el("small", {}, ` · ${grouped(number(frame.gasUsed))} gas `),
         frame.error && [chip("warning", "! failed"), " ", failureOf(frame)],
       ),
       calls.length > 0 &&
