@@ -1,15 +1,15 @@
-// The Explorer view: the latest blocks and transactions, one block, the search, and the user's ABIs.
+// The Explorer view: the latest blocks and transactions, one block, and the user's ABIs.
 
 import { drawBlockStrip } from "./block-strip.js";
 import { lastBusyBlock } from "./blocks.js";
 import { load, notFound, whenLoaded } from "./cache.js";
 import { addUserAbi, removeUserAbi, systemContracts, userAbis } from "./contracts.js";
-import { card, chip, columns, copyable, el, facts, heading, hint, link, separated, table } from "./dom.js";
+import { card, chip, columns, copyable, el, facts, heading, link, separated, table } from "./dom.js";
 import { redraw } from "./events.js";
 import { register } from "./extensions.js";
-import { dateTime, grouped, hex, isAddress, isHash, klay, messageOf, number, plural, range, unique } from "./format.js";
+import { dateTime, grouped, hex, isHash, klay, messageOf, number, plural, range, unique } from "./format.js";
 import { drawExplanation } from "./height-explanation.js";
-import { accountLink, fullAccount, knownName, nodeLink, serviceAccounts } from "./names.js";
+import { accountLink, fullAccount, nodeLink, serviceAccounts } from "./names.js";
 import { isRejected, network } from "./network.js";
 import { call, tryCall } from "./rpc.js";
 import { transactionTable, withDetails } from "./transaction.js";
@@ -237,39 +237,10 @@ function drawBlock([argument = "", pageText]) {
   });
 }
 
-/**
- * The path of what a text names, or null.
- * @param {string} text
- */
-async function find(text) {
-  const words = text.trim().toLowerCase();
-  if (/^\d[\d\s_.,]*$/.test(words)) return `block/${words.replace(/\D/g, "")}`;
-  if (isAddress(words)) return `address/${words}`;
-  if (isHash(words)) return `${(await call("eth_getHeaderByHash", words)) ? "block" : "tx"}/${words}`;
-  const node = network.nodes.find(({ name }) => name.toLowerCase() === words);
-  if (node) return `node/${node.name}`;
-  const account = [...network.accounts, ...systemContracts.keys(), ...serviceAddresses()].find(
-    (address) => knownName(address)?.toLowerCase().replace(/ \(.*/, "") === words,
-  );
-  return account ? `address/${account}` : null;
-}
-
-/** @param {string[]} parts */
-const drawSearch = ([text = ""]) =>
-  whenLoaded(
-    load(`search ${text}`, () => find(text), network.height),
-    (path) => {
-      if (!path) return notFound("Nothing found", `“${text}” is not a block number, hash, address or known name.`);
-      location.replace(`#/${path}`);
-      return hint("Loading…");
-    },
-  );
-
 register({
   views: [
     { path: "explorer", title: "Explorer", draw: drawHome },
     { path: "block", parent: "explorer", draw: drawBlock },
-    { path: "search", parent: "explorer", draw: drawSearch },
   ],
 });
 

@@ -33,6 +33,7 @@
  * @property {string} [title] Its name in the navigation, if it is listed there.
  * @property {string} [parent] For a view that is not listed: the path of the one to highlight.
  * @property {() => boolean} [isAvailable]
+ * @property {() => boolean} [isInUse] If not, its tab is hidden unless the view is open. Links to it still work.
  */
 
 /** @typedef {{text: string, href: string, action?: () => Action}} DemoStep */

@@ -10,6 +10,7 @@ import "./controls.js";
 import "./account.js";
 import "./chain-events.js";
 import "./health-incidents.js";
+import "./search.js";
 import "./transaction.js";
 
 import { drawOutcome } from "./actions.js";
@@ -91,17 +92,17 @@ function drawMovedNotice() {
   );
 }
 
+/** @param {View} view @param {boolean} isOpen */
+const drawTab = ({ path, title, isInUse }, isOpen) =>
+  el("a", { href: `#/${path}`, "aria-current": isOpen && "page", hidden: !isOpen && isInUse?.() === false }, title);
+
 function draw() {
   const [path, ...parts] = route();
   const [views, situation] = [availableViews(), assess()];
   const view = views.find((one) => one.path === path);
   render(
     part("views"),
-    views
-      .filter(({ title }) => title)
-      .map((one) =>
-        el("a", { href: `#/${one.path}`, "aria-current": one.path === (view?.parent ?? path) && "page" }, one.title),
-      ),
+    views.filter(({ title }) => title).map((one) => drawTab(one, one.path === (view?.parent ?? path))),
   );
   if (!network.isLoaded) {
     return render(part("view"), hint(connection.failures ? "No node is responding." : "Connecting…"));

@@ -14,6 +14,7 @@ import { call } from "./rpc.js";
 const transferTopic = identifier(declaration("event Transfer(address, address, uint256)"));
 export const searchedBlocksMax = 10_000;
 const tokensMax = 20;
+const searchedTokensMax = 100;
 const idsMax = 12;
 const transfersMax = 20;
 const nameMax = 100;
@@ -81,6 +82,30 @@ export const transferTable = (transfers, namesTransaction = true) =>
         ...(namesTransaction ? [transactionLink(log.transactionHash), blockLink(number(log.blockNumber))] : []),
       ]),
   );
+
+/**
+ * The Transfer events of the last `span` blocks, or of fewer if there are more than the node returns at once.
+ * @param {number} head @returns {Promise<any[]>}
+ */
+async function readTransfersUpTo(head, span = Math.min(searchedBlocksMax, head - network.firstHeight)) {
+  if (span <= 0) return [];
+  const filter = { fromBlock: hex(head - span + 1), toBlock: hex(head), topics: [transferTopic] };
+  return call("eth_getLogs", filter).catch((error) => {
+    if (span === 1) throw error;
+    return readTransfersUpTo(head, Math.ceil(span / 4));
+  });
+}
+
+/**
+ * The recently transferred tokens with this symbol. Any number of contracts can claim one.
+ * @param {string} symbol In lower case. @returns {Promise<string[]>}
+ */
+export async function findTokens(symbol) {
+  const logs = (await readTransfersUpTo(number(await call("eth_blockNumber")))).reverse();
+  const tokens = unique(logs.map(({ address }) => address)).slice(0, searchedTokensMax);
+  const symbols = await Promise.all(tokens.map((token) => tryRead(token, "symbol()", "string")));
+  return tokens.filter((_, index) => symbols[index]?.toLowerCase() === symbol);
+}
 
 /**
  * An account's recent transfers, newest first, and its balances of those tokens.

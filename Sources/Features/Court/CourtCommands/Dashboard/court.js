@@ -211,9 +211,10 @@ function role(address) {
 }
 
 const isAvailable = () => !network.isExternal && Boolean(systemAddress("Court"));
+const isInUse = () => chainLog.named(market, "Posted").length > 0 || courtEvents("Claimed").length > 0;
 
 register({
-  views: [{ path: "court", title: "Court", draw: drawCourt, isAvailable }],
+  views: [{ path: "court", title: "Court", draw: drawCourt, isAvailable, isInUse }],
   role,
   entries: () => [
     ...eventEntries(market, "Posted", ({ task, giver }) => ({
@@ -231,7 +232,9 @@ register({
       "Tasks",
       hint(
         "The sample task runs a program that returns its input. " +
-          "Rangers refute a false result, unless the manifest turns that off.",
+          "Rangers refute a false result, unless the manifest turns that off. The ",
+        link("#/court", "Court view"),
+        " lists the tasks.",
       ),
       [postAction(), solveAction(false), solveAction(true), closeAction(), disputeAction()].map((action) =>
         actionButton(action),
