@@ -142,7 +142,7 @@ export function recoverAction(keepsValidators) {
   return {
     id: keepsValidators ? "recover --keep-validators" : "recover",
     label: keepsValidators ? "Recover and keep them" : "Recover without them",
-    command: `firetower recover${keepsValidators ? " --keep" : ""}`,
+    command: `firetower recover${keepsValidators ? " --keep-validators" : ""}`,
     obstacle: !halt ? "No node has halted." : !keepsValidators && !isAnyLeft && "No validator would be left.",
     async run() {
       const node = respondingNodes().find(({ status }) => status?.stopped) ?? respondingNodes()[0];

@@ -230,7 +230,7 @@ function drawHub({ health }) {
     "g",
     { class: "hub" },
     svg("circle", { r: 68 }),
-    svg("text", { y: -31 }, halt ? "last valid block" : isStalled(health) ? "halted at block" : "latest block"),
+    svg("text", { y: -31 }, halt ? "last valid block" : isStalled(health) ? "stalled at block" : "latest block"),
     svg("text", { class: "height", "font-size": height < 1e5 ? 34 : 20 }, grouped(height)),
     svg("text", { y: 30 }, note),
   );
