@@ -5,12 +5,15 @@
 """
 
 import argparse
+import json
+from pathlib import Path
 
 from dashboard import PICTURES, Dashboard, open_overview
 from explorer import check_other_chain, sponsored_fee_is_labelled, transactions_are_explained
 from network import REAL_TIME, Network
 from nodes import Node, expect
 
+FAULT_FILES = Path(__file__).resolve().parents[2] / "configs/faults"
 RECIPIENT = "0x00000000000000000000000000000000000A11cE"
 
 
@@ -28,9 +31,67 @@ def payment_is_sent(page, network):
     expect(network.nodes["cn1"].eth.get_balance(RECIPIENT) == 25 * 10**16, "the payment has not arrived")
 
 
+def edits_are_previewed(page, network):
+    page.press("#headline a[href='#/controls']")
+    page.find("#editor:first-child")
+    for field, change, verdict, rule in [
+            ("gasUsed", "+1", "provable", "gasUsed"), ("gasLimit", "+1", "valid", None),
+            ("difficulty", "+1", "provable", "fixedFields"), ("difficulty", "0", "valid", None)]:
+        page.fill("#field", field)
+        page.fill("#change", change)
+        edit = f"header.{field}={change}"
+        text = page.find(f"#preview[data-edit='{edit}'][data-verdict={verdict}]")
+        printed = network.json("inject", "--set", edit, "--level", "P", "--dry-run")
+        expect(page.attribute("#preview", "data-rule") == printed["rule"] == rule, f"{edit}: {text}, but {printed}")
+        expect((rule or "stays valid") in text, f"{edit}: {text}")
+    expect(network.json("inject", "--status") == [], "a preview has injected a fault")
+
+
+def every_fault_is_offered(page, network):
+    node = network.nodes["cn1"]
+    files = {path.stem: json.loads(path.read_text(encoding="utf-8")) for path in FAULT_FILES.glob("*.json")}
+    page.go("controls")
+    page.find("#fault")
+    names = {fault["fault"] for fault in node.ask("testnet_listFaults")} | files.keys()
+    differing = names ^ set(page.attributes("#fault option", "value"))
+    expect(not differing, f"fault-files.js and configs/faults differ in {differing}")
+    for name, file in files.items():
+        page.fill("#fault", name)
+        page.find(f"#injection button[data-action^='inject {name} ']")
+        sealed = file | {"level": "sealed", "check": True, "height": "+2"}
+        can_seal = file.get("level") != "proposal" and "result" in node.web3.provider.make_request("testnet_inject", [sealed])
+        levels = page.attributes("#level option", "value")
+        expect(levels == (["S", "P"] if can_seal else ["P"]), f"{name} is offered at the levels {levels}")
+        rule, summary = file.get("expect", {}).get("rule"), page.text("#injection .hint")
+        expect(f"the rule {rule}." in summary if rule else "the rule" not in summary, f"{name}: {summary}")
+    page.fill("#fault", "wrong-bloom")
+    page.fill("#level", "P")
+    page.act("inject wrong-bloom --level P")
+    node.wait("the proof", lambda: any(fault["rule"] == "logsBloom" for fault in network.faults()))
+
+
+def only_absent_validators_are_marked(page, network):
+    def wait_for(**absent):
+        expected = dict.fromkeys(network.nodes, "active") | absent
+        page.wait(f"the validators are {expected}", lambda: expected == dict(page.run(
+            "[...document.querySelectorAll('#scores [data-name]')].map((e) => [e.dataset.name, e.dataset.participation])")))
+
+    network.nodes["cn1"].reach(16)
+    page.go("consensus")
+    wait_for()
+    expect("Seals missed" not in page.text("#scores"), page.text("#scores"))
+    network.run("inject", "silent-validator", "--node", "cn1", "--repeat")
+    wait_for(cn1="silent")
+    page.picture(PICTURES / "silent-validator.png")
+    network.run("inject", "--cancel")
+    wait_for()
+    network.run("kill", "cn4")
+    wait_for(cn4="down")
+
+
 def edited_block_is_proven(page, network):
     page.go("controls")
-    for selector, value in [("#fault", "custom"), ("#field", "baseFeePerGas"), ("#change", "+1")]:
+    for selector, value in [("#field", "baseFeePerGas"), ("#change", "+1")]:
         page.fill(selector, value)
     page.picture(PICTURES / "edit-block.png")
     page.act("inject custom --level P --set header.baseFeePerGas=+1")
@@ -126,7 +187,8 @@ SERIES = [
      [payment_is_sent, transactions_are_explained, sponsored_fee_is_labelled, theme_is_kept, load_is_generated,
       child_chain_is_added, child_transaction_is_found, parent_fault_is_respected]),
     ({"rangers": 1}, [validator_is_readmitted, idle_chain_gets_its_fault]),
-    ({"rangers": 1, "automine": True}, [edited_block_is_proven]),
+    ({"rangers": 1, "automine": True}, [edits_are_previewed, edited_block_is_proven, every_fault_is_offered]),
+    ({"rangers": 0, "blockTime": "250ms"}, [only_absent_validators_are_marked]),
     ({"council": 1, "rangers": 0, "allowFaultInjection": False}, [nothing_can_be_clicked]),
 ]
 

@@ -75,6 +75,10 @@ class Dashboard(Browser):
         self.press(".outcome button")
         self.wait("the result is dismissed", lambda: not self.count(".outcome"))
 
+    def tabs(self):
+        """The paths of the tabs that are visible."""
+        return self.run("[...document.querySelectorAll('#views a')].filter((e) => e.offsetWidth).map((e) => e.hash.slice(2))")
+
     def nodes_in(self, state):
         return set(self.attributes(f".node[data-state={state}]", "data-name"))
 

@@ -99,13 +99,14 @@ def blocks_appear(page):
 
 
 def every_view_has_a_url(page, node):
-    page.find("#views a[href='#/court']")
-    paths = [href.removeprefix("#/") for href in page.attributes("#views a", "href")]
-    expect(paths == ["", "consensus", "faults", "explorer", "court", "controls"], f"the views are {paths}")
-    parts = ["#network", ".phase.commit", "#findings", "#latest table", "#tasks", "#fault"]
-    for path, part in zip(paths, parts):
+    page.find("#views a[href='#/court'][hidden]")
+    paths = page.tabs()
+    expect(paths == ["", "consensus", "faults", "explorer", "controls"], f"the tabs are {paths}")
+    parts = ["#network", ".phase.commit", "#findings", "#latest table", "#fault", "#tasks"]
+    for path, part in zip([*paths, "court"], parts):
         page.open(f"{node.url}/#/{path}")
         page.find(part)
+        expect(path in page.tabs(), f"the open view #/{path} has no tab")
         page.picture(PICTURES / f"view-{path or 'overview'}.png")
         page.resize(*PHONE)
         page.wait("the phone's width", lambda: page.run("screen.width") == PHONE[0])
@@ -174,6 +175,7 @@ def calls_are_decoded(page, node, account, token):
     receipt = send(node, account, token.functions.relay(council["address"], inner))
     show_transaction(page, receipt["transactionHash"], "succeeded")
     page.find(f".calls ul li[data-to='{council['address']}'] [data-name=isMember]")
+    expect(page.text(".calls ul .result").endswith("false"), f"isMember returns false: {page.text('.calls')}")
     expect(not page.count("[data-name=relay]"), "the call was decoded without its ABI")
     drop(page, "Token.json", json.dumps({"abi": token.abi}))
     page.find(".calls [data-name=relay]")
@@ -182,6 +184,43 @@ def calls_are_decoded(page, node, account, token):
     page.picture(PICTURES / "transaction.png")
     drop(page, "broken.json", '[{"type": "function"}]')
     expect("broken.json" in page.find("#abis .error") and page.count("#abis tbody tr") == 1, "only one ABI is valid")
+
+
+def results_are_shown(page, node, account, token):
+    """The ABI of `token` is known by now, and its strings stay text."""
+    identity = f"0x{4:040x}"
+    for call, result in [
+            (token.functions.balanceOf(account.address), "1,234"), (token.functions.name(), f"“{HOSTILE}”"),
+            ({"to": identity, "data": "0xc0ffee"}, "0xc0ffee")]:
+        show_transaction(page, send(node, account, call)["transactionHash"], "succeeded")
+        expect(page.find(".calls .result") == result, page.text(".calls"))
+    show_transaction(page, send(node, account, token.functions.refuse())["transactionHash"], "failed")
+    page.find(".calls [data-name=Error]")
+    expect(not page.count(".calls .result"), "revert data is shown as a result")
+
+
+def search_accepts_common_forms(page, node, account):
+    def destination(text):
+        page.go("faults")
+        page.find("#findings")
+        search(page, text, "#block, #transaction, #account, #matches, #not-found")
+        return page.run("location.hash").removeprefix("#/")
+
+    token = deploy(node, account, MALICIOUS, "Gold").address
+    receipt = send(node, account, {"to": account.address})
+    height, block, sent = receipt["blockNumber"], receipt["blockHash"].hex(), receipt["transactionHash"].hex()
+    for text, path in [
+            (hex(height), f"block/{height}"), (f"#{height}", f"block/{height}"), ("earliest", "block/0"),
+            (block, f"block/0x{block}"), (sent.upper(), f"tx/0x{sent}"), ("1" * 40, f"address/0x{'1' * 40}"),
+            ("GOLD", f"address/{token.lower()}"), ("0x", "search/0x")]:
+        expect((found := destination(text)) == path, f"{text}: expected {path}, found {found}")
+    first = int(destination("latest").removeprefix("block/"))
+    namesake = deploy(node, account, MALICIOUS, "Gold").address
+    second = int(destination("latest").removeprefix("block/"))
+    expect(height <= first < second, f"after block {height}, the latest was {first} and then {second}")
+    destination("GOLD")
+    links = page.attributes("#matches a", "href")
+    expect(links == [f"#/address/{one.lower()}" for one in (namesake, token)], f"two tokens have the symbol: {links}")
 
 
 def views_keep_up(page, node, account):
@@ -226,7 +265,8 @@ def links_are_cut_and_healed(page):
     page.go("controls")
     page.act("partition cn1,cn2 / cn3,cn4")
     page.go("")
-    page.find("#headline.critical[data-kind=partition]")
+    title = page.find("#headline.critical[data-kind=partition] h1")
+    expect("stalled" in title and "halted" not in page.text(".hub"), f"a partition halts no node: {title}")
     page.act("heal")
     wait_until_healthy(page)
 
@@ -308,6 +348,8 @@ def stall_keeps_its_age(page, honest, faulty):
 
 def chain_is_recovered(page, nodes):
     """First with all validators, and after a second fault without its signers."""
+    command = page.find("button[data-action='recover --keep-validators'] + code")
+    expect(command == "firetower recover --keep-validators", command)
     page.act("recover --keep-validators")
     page.find(".timeline [data-kind=invalid-block][data-state=resolved]")
     wait_until_healthy(page)
@@ -336,6 +378,8 @@ def run(nodes, network, options):
         token = chain_data_stays_text(page, nodes[0], account)
         tokens_are_listed(page, nodes[0], account, token)
         calls_are_decoded(page, nodes[0], account, token)
+        results_are_shown(page, nodes[0], account, token)
+        search_accepts_common_forms(page, nodes[0], account)
         views_keep_up(page, nodes[0], account)
         every_view_has_a_url(page, nodes[0])
         keyboard_selects_a_node(page)

@@ -61,7 +61,11 @@ def court(page, network):
         return next(one for one in json.loads(network.run("task", "list", "--json")) if one["task"] == number)
 
     steps = Steps(page, "truebit")
+    expect("court" not in page.tabs(), "the unused court has a tab")
     steps.next("post")
+    page.go("")
+    page.find("#network")
+    page.wait("the court's tab", lambda: "court" in page.tabs())
     steps.next("cheat")
     page.find("#headline[data-kind=dispute][data-state=resolved][data-subjects='account 3']")
     page.picture(PICTURES / "demo.png")
