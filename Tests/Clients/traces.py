@@ -6,6 +6,7 @@
 
 import json
 import queue
+import shutil
 import threading
 
 from eth_utils import keccak, to_checksum_address
@@ -127,6 +128,18 @@ class Traces(Networks):
             self.assertIn(path, self.firetower("trace", sent, "--abi", path, code=1)[1])
         self.firetower("trace", "0x" + "00" * 32, code=1)
         self.firetower("trace", "0x12", code=USAGE)
+
+    def test_trace_names_a_contract_after_the_artifact_with_its_code(self):
+        token, sent = self.pay(7)
+        code = self.parent.ask("eth_getCode", self.shop.address, "latest")
+        (artifacts := self.directory / "artifacts").mkdir()
+        self.addCleanup(shutil.rmtree, artifacts)
+        # The zeros stand for an immutable value.
+        for name, runtime in (("Till", code[:20] + "00" * 32 + code[84:]), ("Other", "0xfe" + code[4:]), ("Interface", "0x")):
+            (artifacts / f"{name}.json").write_text(json.dumps({"abi": self.shop.abi, "deployedBytecode": {"object": runtime}}))
+        output = self.firetower("trace", sent)[0]
+        self.assertIn("Till::pay(", output)
+        self.assertIn(f"{token.address}::transfer(", output)
 
     def test_trace_shows_reverts_and_deep_calls(self):
         result = json.loads(self.firetower("trace", self.pay(11)[1], "--json")[0])

@@ -15,6 +15,7 @@ package struct ABICatalog {
 
     private var entries: [Key: [ABIEntry]] = [:]
     private var names: [Address: String] = [:]
+    private var compiled: [CompiledContract] = []
     private let standard = Dictionary(grouping: StandardABI.entries) {
         Key(kind: $0.kind, identifier: $0.identifier, contract: nil)
     }
@@ -24,10 +25,19 @@ package struct ABICatalog {
     /// - Parameter contract: The only contract that has this ABI, if that is known.
     package mutating func add(_ document: ABIDocument, of contract: (name: String, address: Address)? = nil) {
         if let contract { names[contract.address] = contract.name }
+        compiled += document.contracts
         for entry in document.entries {
             let key = Key(kind: entry.kind, identifier: entry.identifier, contract: contract?.address)
             if entries[key]?.contains(entry) != true { entries[key, default: []].append(entry) }
         }
+    }
+
+    package var hasArtifacts: Bool { !compiled.isEmpty }
+
+    /// Names the contract after the artifact with this code, unless several names fit.
+    package mutating func identify(_ contract: Address, by code: Bytes) {
+        let found: Set<String> = Set(compiled.filter { $0.matches(code) }.map(\.name))
+        if found.count == 1, names[contract] == nil { names[contract] = found.first }
     }
 
     func name(of contract: Address) -> String? { names[contract] }

@@ -4,21 +4,23 @@ import Primitives
 /// The entries of a JSON document: a plain ABI, or an artifact of Foundry, Hardhat, Brownie or Ape.
 package struct ABIDocument {
     let entries: [ABIEntry]
+    let contracts: [CompiledContract]
 
     /// Nil if the document contains no ABI.
-    package init?(_ document: JSONTree) throws(CallDecodingError) {
-        var lists = [document, document["abi"] ?? .null]
+    package init?(_ document: JSONTree, fileName: String? = nil) throws(CallDecodingError) {
+        var artifacts: [JSONTree] = [document]
         // Ape keeps all contracts of a project in one manifest.
         if case .object(let contracts)? = document["contractTypes"] {
-            lists += contracts.sorted { $0.key < $1.key }.compactMap { $0.value["abi"] }
+            artifacts += contracts.sorted { $0.key < $1.key }.map(\.value)
         }
-        let abis = lists.compactMap(\.items)
+        let abis = artifacts.compactMap { ($0["abi"] ?? $0).items }
         guard !abis.isEmpty else { return nil }
         var entries: [ABIEntry] = []
         for item in abis.joined() {
             if let entry = try Self.entry(item) { entries.append(entry) }
         }
         self.entries = entries
+        contracts = artifacts.compactMap { CompiledContract($0, fileName: fileName) }
     }
 
     /// Nil for what has no selector: constructors, fallback functions and anonymous events.

@@ -1,6 +1,6 @@
 import EVM
 package import JSON
-import Primitives
+package import Primitives
 
 /// The calls of a transaction with their events, decoded by the known ABIs.
 package struct CallTree {
@@ -20,6 +20,12 @@ package struct CallTree {
         var steps: [Step] = []
 
         var isCreation: Bool { type.hasPrefix("CREATE") }
+
+        var targets: [Address] {
+            var found: [Address] = to.map { [$0] } ?? []
+            for case .call(let call) in steps { found += call.targets }
+            return found
+        }
     }
 
     enum Step {
@@ -30,7 +36,9 @@ package struct CallTree {
     private(set) var root: Call
     /// Events of the receipt that cannot be assigned to one call.
     private(set) var otherEvents: [LogRecord] = []
-    let catalog: ABICatalog
+    package var catalog: ABICatalog
+    /// The accounts that were called or created.
+    package var targets: [Address] { Set(root.targets).sorted() }
 
     /// - Parameters:
     ///   - trace: The result of callTracer with `withLog`.

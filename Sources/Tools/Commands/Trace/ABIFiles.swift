@@ -12,6 +12,16 @@ enum ABIFiles {
     /// Compiler inputs and dependencies: large, and without artifacts of the project.
     private static let skippedDirectories: Set = ["build-info", "node_modules", ".git"]
 
+    /// Where Foundry, Hardhat, Brownie and Ape put their artifacts.
+    private static let usualPaths: [String] = ["out", "artifacts", "build/contracts", ".build/__local__.json"]
+
+    /// Adds the artifacts of the project in the working directory. Nobody has asked for them, so a failure is a warning.
+    static func addProject(to catalog: inout ABICatalog) {
+        for path in usualPaths where FileManager.default.fileExists(atPath: path) {
+            do { try add(path, to: &catalog) } catch { Console.complain("Warning: skipped \(error)\n") }
+        }
+    }
+
     /// Adds the ABIs at `path`. In a directory, other JSON files are skipped, and unreadable ones cause a warning.
     static func add(_ path: String, to catalog: inout ABICatalog) throws {
         var count = 0
@@ -37,7 +47,8 @@ enum ABIFiles {
     private static func document(at path: String) throws(ConfigurationError) -> ABIDocument? {
         let json = try JSONTree(parsing: SettingsFile.read(path), file: path)
         do throws(CallDecodingError) {
-            return try ABIDocument(json)
+            let name: Substring? = path.split(separator: "/").last?.prefix { $0 != "." }
+            return try ABIDocument(json, fileName: name.map(String.init))
         } catch {
             throw .senseless(file: path, reason: error.description)
         }

@@ -11,7 +11,11 @@ struct TraceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "trace",
         abstract: "Print the call tree of a transaction, with decoded functions, events and revert reasons.",
-        discussion: "The ABIs of the native contracts and of ERC-20, ERC-721 and ERC-1155 are built in.")
+        discussion: """
+            The ABIs of the native contracts and of ERC-20, ERC-721 and ERC-1155 are built in. Without --abi and \
+            --json, it also reads the artifacts of the Foundry, Hardhat, Brownie or Ape project in the working \
+            directory. A contract whose code matches an artifact is shown by its name.
+            """)
 
     /// JSON levels of a trace: two for each of 1,024 nested calls, and a few around them.
     private static let depthMax = 2_100
@@ -39,6 +43,7 @@ struct TraceCommand: AsyncParsableCommand {
     func run() async throws {
         var catalog = ABICatalog()
         for path in abi { try ABIFiles.add(path, to: &catalog) }
+        if abi.isEmpty, !json { ABIFiles.addProject(to: &catalog) }
         let network = try options.network()
         guard network.record.nodes.contains(where: network.isRunning) else { throw network.isDown }
         let (name, home): (String?, LocalNetwork) = try await locate(below: network)
@@ -54,7 +59,11 @@ struct TraceCommand: AsyncParsableCommand {
             catalog.add(document, of: (name, try contract.field("address").accountAddress()))
         }
         let logs = try answers[1].field("logs").elements().map { JSONValue($0) }
-        let tree = try CallTree(trace: await trace(from: chain.address), receiptLogs: logs, catalog: catalog)
+        var tree = try CallTree(trace: await trace(from: chain.address), receiptLogs: logs, catalog: catalog)
+        for target in tree.targets where catalog.hasArtifacts {
+            let code: Bytes = try await chain.code(of: target, at: .latest)
+            tree.catalog.identify(target, by: code)
+        }
         var (receipt, place): (ChainReceipt, String) = (try answers[1].chainReceipt(), name.map { " of \($0)" } ?? "")
         // A call to another shard succeeds on the sender's, whatever becomes of it.
         if let name, let entry = try home.entryPoint() {
