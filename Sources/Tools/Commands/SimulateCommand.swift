@@ -205,9 +205,11 @@ struct SimulateCommand: ResultCommand {
         )
     }
 
+    private static func showProgress(_ line: String) { Console.complain(line + "\n") }
+
     /// Says what a failure needs.
     private func explain(_ seed: Seed, _ fault: FaultDefinition?) throws {
-        guard let smallest = Simulation.smallest(drawn(seed, fault)) else { return }
+        guard let smallest = Simulation.smallest(drawn(seed, fault), progress: Self.showProgress) else { return }
         say("smallest failing scenario for seed \(seed): \(smallest)")
         say("  trace it with: \(replay(seed)) --shrink")
         guard let settings = smallest.injections.first?.custom?.settings else { return }
@@ -236,7 +238,7 @@ struct SimulateCommand: ResultCommand {
 
     func scenario(_ seed: Seed, _ fault: FaultDefinition? = nil) -> SimulatedScenario {
         let drawn = drawn(seed, fault)
-        return small ? Simulation.smallest(drawn) ?? drawn : drawn
+        return small ? Simulation.smallest(drawn, progress: Self.showProgress) ?? drawn : drawn
     }
 
     private func drawn(_ seed: Seed, _ fault: FaultDefinition?) -> SimulatedScenario {

@@ -5,8 +5,11 @@ extension Simulation {
     /// The least of `scenario` that still breaks the same promise, found by leaving out one thing after another.
     ///
     /// - Parameter runsMax: Runs that it may take; what was found until then counts.
+    /// - Parameter progress: Gets a line whenever a smaller scenario fails too.
     /// - Returns: nil if `scenario` breaks none.
-    public static func smallest(_ scenario: SimulatedScenario, runsMax: Int = 400) -> SimulatedScenario? {
+    public static func smallest(
+        _ scenario: SimulatedScenario, runsMax: Int = 400, progress: (String) -> Void = { _ in }
+    ) -> SimulatedScenario? {
         guard let law = run(scenario, keepsNotes: false).violation?.law else { return nil }
         var (smallest, runs) = (scenario, 0)
         var isSmaller = true
@@ -18,6 +21,7 @@ extension Simulation {
                     runs += 1
                     guard run(candidate, keepsNotes: false).violation?.law == law else { continue }
                     (smallest, isSmaller) = (candidate, true)
+                    progress("shrinking: run \(runs) of at most \(runsMax) has found a smaller failure")
                     break
                 }
             }

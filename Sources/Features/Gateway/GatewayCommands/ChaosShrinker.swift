@@ -50,6 +50,8 @@ final class ChaosShrinker {
         guard runCount < Self.runsMax else { return false }
         runCount += 1
         let outcome: ChaosRun.Outcome = try await runner.run(rules, seed: seed, showsOutput: false)
+        let result: String = outcome.code == 0 ? "passed" : "failed"
+        tellUser("run \(runCount) with \(rules.count.counted("rule")) \(result)")
         if outcome.code != 0 { disturbances = outcome.disturbances }
         return outcome.code != 0
     }
