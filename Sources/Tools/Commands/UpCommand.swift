@@ -136,11 +136,22 @@ struct UpCommand: ResultCommand {
         for hook in Feature.installed.compactMap(\.afterUp) { try await hook(network, isNew) }
         try await ChildStarter(executable: try program.path(), deadline: timeout?.duration)
             .start(below: network, report: say)
-        say("for scripts: \(network.folder.recordPath), \(network.folder.environmentPath)")
+        try showHowToContinue(with: network, isNew: isNew)
         guard let containerEnd else { return try network.overview() }
         if format.json { sayJSON(try network.overview()) }
         try await Container.keep(network.folder, until: containerEnd)
         throw ExitCode.success
+    }
+
+    private func showHowToContinue(with network: LocalNetwork, isNew: Bool) throws {
+        let entry: EntryPoint? = try network.entryPoint()
+        if let url = entry?.url ?? network.record.nodes.first?.url {
+            let chainID: UInt64 = entry?.chainID ?? network.record.chainID
+            say("for a wallet: network name Firetower, RPC URL \(url), chain id \(chainID), currency symbol KLAY")
+        }
+        say("for scripts: \(network.folder.recordPath), \(network.folder.environmentPath)")
+        guard isNew else { return }
+        say("to try next: \(network.command("status")), or \(network.command("inject double-commit --wait 10s"))")
     }
 
     private func start(
