@@ -31,9 +31,12 @@ struct FaultShowCommand: AsyncParsableCommand {
         let (id, answer) = try await FaultLab(network).explanation(id)
         guard !json else { return sayJSON(answer) }
         say("fault \(id)")
-        let text = (answer["text"]?.items ?? []).compactMap(\.text)
+        let advice: String? = await NetworkRollback(network).recoveryAdvice()
+        // The node's own advice is general. That of the network names the validators, and replaces it.
+        let text: [String] = (answer["text"]?.items ?? []).compactMap(\.text)
+            .filter { advice == nil || !$0.contains("`firetower recover`") }
         for line in Reports.explanation(text, network) { say(line) }
-        if let advice = await NetworkRollback(network).recoveryAdvice() { say("\n\(advice)") }
+        if let advice { say("\n\(advice)") }
     }
 }
 

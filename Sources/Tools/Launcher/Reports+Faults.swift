@@ -14,8 +14,8 @@ extension Reports {
         let caution =
             isUnguarded
             ? [
-                "No ranger is running, so this list comes from the validators. They prove invalid votes but not "
-                    + "invalid blocks; \(network.command("logs")) shows the blocks that they reject."
+                "No ranger is running, so this list comes from the validators. They do not prove every "
+                    + "invalid block; \(network.command("logs")) shows the blocks that they reject."
             ] : []
         guard !flags.isEmpty else {
             return ["No fault is known to \(observers.map(\.name).enumeration)."] + caution

@@ -43,7 +43,7 @@ public enum Reports {
     public static func status(
         _ statuses: [NodeStatus], _ condition: ChainCondition, of network: LocalNetwork
     ) -> [String] {
-        var table = Table("NODE", "STATE", "PID", "HEIGHT", "ROUND", "HEAD", "PEERS", "VALIDATED", "FAULTS", "JSON-RPC")
+        var table = Table("NODE", "STATE", "PID", "HEIGHT", "ROUND", "HEAD", "PEERS", "VALIDATED", "PROOFS", "JSON-RPC")
         for status in statuses {
             func text<Number: BinaryInteger>(_ number: Number?) -> String { number.map { "\($0)" } ?? "-" }
             table.add(
