@@ -8,6 +8,7 @@ import collections
 import json
 import re
 import subprocess
+import tempfile
 import unittest
 from pathlib import Path
 
@@ -78,6 +79,36 @@ class Tree(unittest.TestCase):
             result = run(*line.split())
             self.assertEqual(result.returncode, USAGE, line)
             self.assertIn("250ms", result.stderr, line)
+
+    def test_a_common_mistake_names_the_right_form(self):
+        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (directory / "scenario.json").write_text(run("example", "hidden-mint").stdout, encoding="utf-8")
+        refused = {
+            "up --port 9000": "--base-port", "up --nodes 7": "--validators", "up -n 7": "--validators", "up 7": "--validators",
+            "up --host 0.0.0.0": "rpcHost", "up -b 2": "--block-time 2s", "anvil --block-time 2s": "without a unit",
+            "up cn1": "start cn1`", "start": " up`", "stop": " down`", "testnet down cn1": "stop cn1`", "kill cn1 cn2 cn3": "kill cn3`",
+            "run --role ranger": "prepare", "demo faults": "dashboard", "status --rpc-url x": "council_health",
+            f"trace 0x{0:064} --rpc-url x": "debug_traceTransaction"}
+        failing = {
+            "inject mint.json": "--file mint.json", "inject --set gasUsed=1 --print": "header.gasUsed",
+            "inject --set nothing=1 --print": "transactions", "inject --file scenario.json --print": "run-scenario"}
+        for line, form in (refused | failing).items():
+            with self.subTest(line):
+                result = run(*line.split(), cwd=directory)
+                self.assertEqual(result.returncode, USAGE if line in refused else 1)
+                self.assertIn(form, result.stderr)
+
+    def test_prepare_takes_the_numbers_of_nodes(self):
+        result = run("prepare", "--validators", 2, "--rangers", 1, "--json", cwd=self.enterContext(tempfile.TemporaryDirectory()))
+        self.assertEqual([node["name"] for node in json.loads(result.stdout)["nodes"]], ["cn1", "cn2", "rn1"])
+
+    def test_several_nodes_join_the_council_unless_one_is_misspelled(self):
+        with Network(validators=1, rangers=2) as network:
+            self.assertEqual(network.exit_code("add", "validator", "rn1", "rn9"), 1)
+            self.assertEqual(len(network.clients[0]("klay_getCouncil", "latest")), 1)
+            self.assertEqual([node["name"] for node in network.json("add", "validator", "rn1", "rn2")["added"]], ["rn1", "rn2"])
+            network.run("mine")
+            self.assertEqual(len(network.clients[0]("klay_getCouncil", "latest")), 3)
 
 
 class Running(unittest.TestCase):

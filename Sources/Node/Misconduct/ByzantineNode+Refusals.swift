@@ -15,8 +15,8 @@ extension ByzantineNode {
     private func refusalOfForm(_ order: Injection) -> String? {
         let fault = order.fault
         guard fault.levels.contains(order.level) else {
-            let known = fault.levels.map(\.rawValue).joined(separator: ", ")
-            return "\(fault.rawValue) supports level \(known), not \(order.level.rawValue)"
+            let known = fault.levels.map(\.nameAndCode).joined(separator: " or ")
+            return "\(fault.rawValue) supports level \(known), not \(order.level.nameAndCode)"
         }
         guard fault.rounds.contains(order.round) else {
             let (low, high) = (fault.rounds.lowerBound, fault.rounds.upperBound)
@@ -128,4 +128,8 @@ extension ByzantineNode {
         let heights = injection.height..<injection.height + Height(committee.count)
         return heights.first { injection.moved(to: $0).obstacle(in: committee) == nil } ?? injection.height
     }
+}
+
+extension Injection.Level {
+    fileprivate var nameAndCode: String { "\(self == .ranger ? "gossip" : String(describing: self)) (\(rawValue))" }
 }

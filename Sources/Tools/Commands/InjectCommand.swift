@@ -186,20 +186,30 @@ struct InjectCommand: AsyncParsableCommand {
         say(lookout.caution ?? "\(network.command("watch")) shows when the fault is detected, and \(proof)")
     }
 
+    /// Room for a hash.
+    private static let valueLengthMax: Int = 66
+
     private static func announcement(
         _ fault: Injection.Fault, _ custom: FaultDefinition?, _ scheduled: FaultLab.Scheduled
     ) -> String {
         let place =
             scheduled.isAtOnce
             ? "now" : "at block \(scheduled.height)\(scheduled.mayMove ? " or later" : ""), round \(scheduled.round)"
-        return WatchFrame.cut("\(custom?.name ?? fault.rawValue) \(place): \(custom?.summary ?? fault.summary)", .max)
+        // A fault without a summary, such as a random one, is described by its edits and rules.
+        let edits: [String] = (custom?.settings ?? [:]).filter { $0.key.contains(".") && !$0.key.hasPrefix("expect.") }
+            .map { "\($0.key)=\(WatchFrame.cut($0.value, valueLengthMax))" }.sorted()
+        let summary: String = custom?.summary ?? (edits.isEmpty ? fault.summary : edits.joined(separator: " "))
+        return WatchFrame.cut("\(custom?.name ?? fault.rawValue) \(place): \(summary)", .max)
     }
 
     private func known(_ name: String) throws(TestnetError) -> Injection.Fault {
         if let fault = Injection.Fault(rawValue: name) { return edits.isGiven ? .custom : fault }
         if name == "random" || FaultFile.shipped.contains(where: { $0.name == name }) { return .custom }
-        let hint =
-            nearest(to: name, among: Injection.Fault.builtIn.map(\.rawValue)).map { "did you mean \($0)? " } ?? ""
+        let names: [String] = Injection.Fault.builtIn.map(\.rawValue) + FaultFile.shipped.map(\.name)
+        let hint: String =
+            name.contains { "./".contains($0) }
+            ? "pass a fault file as `--file \(Invocation.quoted(name))`; "
+            : nearest(to: name, among: names).map { "did you mean \($0)? " } ?? ""
         let list = Invocation.testnet("inject --list")
         throw TestnetError.operation("unknown fault \(name)", reason: "\(hint)`\(list)` lists all faults")
     }

@@ -75,9 +75,10 @@ package struct RootCommand: AsyncParsableCommand {
             let (text, code) = (fullMessage(for: error), exitCode(for: error))
             // Help is what was asked for; all else is a complaint.
             if !text.isEmpty {
+                let complaint: String = UsageHint.added(
+                    to: ValueHint.added(to: text, about: arguments), about: arguments)
                 code.isSuccess
-                    ? Console.print(HelpText.withoutOlderSpellings(text))
-                    : Console.complain(ValueHint.added(to: text, about: arguments) + "\n")
+                    ? Console.print(HelpText.withoutOlderSpellings(text)) : Console.complain(complaint + "\n")
             }
             exit(withError: code)
         }

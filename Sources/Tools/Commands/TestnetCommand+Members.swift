@@ -1,6 +1,7 @@
 import ArgumentParser
 import Chain
 import Configuration
+import Incidents
 import JSON
 import Launcher
 import Primitives
@@ -22,8 +23,8 @@ struct AddCommand: ResultCommand {
 
     @Argument(help: "The role of the node.")
     var role: Role
-    @Argument(help: "An existing node to add to the council, such as a ranger.")
-    var node: String?
+    @Argument(help: ArgumentHelp("Existing nodes to add to the council, such as rangers.", valueName: "node"))
+    var nodes: [String] = []
     @Option(help: "The number of nodes to add.")
     var count = 1
     @OptionGroup var program: ExecutableOptions
@@ -34,18 +35,21 @@ struct AddCommand: ResultCommand {
         guard (1...TestnetManifest.councilMax).contains(count) else {
             throw ValidationError("--count: expected 1 to \(TestnetManifest.councilMax), found \(count)")
         }
-        guard node == nil || (role != .ranger && count == 1) else {
+        guard nodes.isEmpty || (role != .ranger && count == 1) else {
             throw ValidationError(
-                "a node name is allowed only with `add validator` , and without --count")
+                "a node name is allowed only with `add validator`, and without --count")
         }
     }
 
     func result() async throws -> JSONTree {
         let hooks = Feature.installed.compactMap(\.membership)
         let membership = Membership(try options.network(), executable: try program.path(), hooks: hooks) { say($0) }
+        // A misspelled name must not leave the council half changed.
+        for name in nodes.dropFirst() { _ = try options.network().record.node(name) }
         return try await interruptible { () throws(TestnetError) -> JSONTree in
             var (membership, all): (Membership, [JSONTree]) = (membership, [])
-            for _ in 0..<(node == nil ? count : 1) {
+            let names: [String?] = nodes.isEmpty ? Array(repeating: nil, count: count) : nodes.distinct.map { $0 }
+            for node in names {
                 let added: NodeRecord =
                     if let node { try await membership.join(node) } else { try await membership.add(NodeRole(role)) }
                 try await LocalNetwork(options.folder).barrier(through: added)
@@ -74,11 +78,15 @@ struct RemoveCommand: ResultCommand {
     func result() async throws -> JSONTree {
         let hooks = Feature.installed.compactMap(\.membership)
         let membership = Membership(try options.network(), executable: try program.path(), hooks: hooks) { say($0) }
+        let before: String? = try options.network().record.nodes.first?.url
         try await interruptible { () throws(TestnetError) in
             var membership = membership
             // Before the first is gone.
             try membership.check(nodes)
             for node in nodes { try await membership.remove(node) }
+        }
+        if let before, let first = try options.network().record.nodes.first, first.url != before {
+            say("no node serves \(before) any more; \(first.place)")
         }
         return ["removed": .texts(nodes)]
     }
@@ -88,7 +96,7 @@ struct VoteCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "vote", abstract: "Change a chain parameter by a council vote.",
         discussion: ChainParameter.allCases.map { "\($0.name): \($0.meaning)." }.joined(separator: "\n\n")
-            + "\n\nExample: vote block.gaslimit 60000000 --height +10")
+            + "\n\nExample: vote block.gaslimit 90000000 --height +10")
 
     @Argument(help: "The name of the parameter, from the list above.")
     var parameter: String

@@ -15,6 +15,10 @@ struct PrepareCommand: ResultCommand {
             pattern for all nodes, such as "{node}.example.org".
             """)
 
+    @Option(help: ArgumentHelp("The number of validators (default: 4).", valueName: "number"))
+    var validators: Int?
+    @Option(help: ArgumentHelp("The number of rangers (default: 2).", valueName: "number"))
+    var rangers: Int?
     @Option(help: ArgumentHelp("A JSON file with the network's settings.", valueName: "file"))
     var manifest: String?
     @Flag(help: "Configure each node for its own container, with the node's name, such as cn1, as its host name.")
@@ -34,6 +38,8 @@ struct PrepareCommand: ResultCommand {
     private var options: FolderOptions { place.withoutSearch }
 
     func validate() throws {
+        try checkOption(validators, 1...TestnetManifest.councilMax, "validators")
+        try checkOption(rangers, 0...TestnetManifest.rangersMax, "rangers")
         try checkShardCount(shards)
         guard image == nil || kubernetes != nil else { throw ValidationError("--image requires --kubernetes") }
     }
@@ -42,6 +48,7 @@ struct PrepareCommand: ResultCommand {
         genesis.warnOfHardfork()
         var wishes = Up.Wishes()
         wishes.manifest = try manifest.map { try TestnetManifest(file: $0) }
+        (wishes.council, wishes.rangers) = (validators, rangers)
         (wishes.shards, wishes.genesis) = (shards.map(UInt8.init), genesis.choices)
         if containers || (kubernetes != nil && wishes.merged.shards != nil) {
             (wishes.hosts, wishes.rpcHost) = (.byName, Container.rpcHost)

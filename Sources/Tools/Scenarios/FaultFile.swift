@@ -20,6 +20,11 @@ package struct FaultFile: Sendable {
     private init(name: String, bytes: Bytes) throws(ConfigurationError) {
         let document: JSONTree = try JSONTree(settings: bytes, file: name)
         guard case .object = document else { throw .senseless(file: name, reason: "expected an object") }
+        guard document["steps"] == nil, document["fault"] == nil else {
+            throw .senseless(
+                file: name,
+                reason: "this is a scenario for `run-scenario`, not a fault file; `inject NAME --print` prints one")
+        }
         (self.name, self.bytes, settings) = (name, bytes, document.valuesByPath)
     }
 

@@ -113,8 +113,8 @@ import Testing
     }
 
     static let refusals: [Refusal] = [
-        Refusal(.wrongTransactionsRoot, .sealed, "supports level P, not S"),
-        Refusal(.fork, .conduct, "supports level F, not C"),
+        Refusal(.wrongTransactionsRoot, .sealed, "supports level proposal (P), not sealed (S)"),
+        Refusal(.fork, .conduct, "supports level fork (F), not conduct (C)"),
         Refusal(.unjustifiedProposal, .conduct, round: 0, "in round 1 to 4, not 0"),
         Refusal(.silentValidator, .conduct, round: 1, "in round 0, not 1"),
         Refusal(.wrongReward, .sealed, round: 5, "in round 0 to 4, not 5"),

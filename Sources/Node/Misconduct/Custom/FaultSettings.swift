@@ -80,7 +80,8 @@ struct FaultReader {
     }
 
     /// The paths of an array's items, in their order.
-    func items(_ path: String) -> [String] {
+    mutating func items(_ path: String) -> [String] {
+        asked.append(path)
         let prefix: String = path.lowercased() + "."
         return Set(
             unread.keys.filter { $0.hasPrefix(prefix) }.compactMap {
@@ -103,11 +104,12 @@ struct FaultReader {
         let parent: String = unknown.lastIndex(of: ".").map { unknown[...$0].lowercased() } ?? ""
         let known: Set<Substring> = Set(
             asked.filter { $0.lowercased().hasPrefix(parent) }.map { $0.dropFirst(parent.count).prefix { $0 != "." } })
+        if let meant = asked.filter({ $0.lowercased().hasSuffix("." + unknown.lowercased()) }).min() {
+            throw FaultFileError(unknown, "unknown key: did you mean \(meant)?")
+        }
         throw FaultFileError(
             unknown,
-            "unknown key"
-                + (known.isEmpty || parent.isEmpty ? "" : ": expected one of " + known.sorted().joined(separator: ", "))
-        )
+            "unknown key" + (known.isEmpty ? "" : ": expected one of " + known.sorted().joined(separator: ", ")))
     }
 }
 

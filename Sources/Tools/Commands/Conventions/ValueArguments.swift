@@ -81,6 +81,7 @@ enum ValueHint {
     private static let time: String = "a time with its unit, such as 2s or 250ms"
     private static let expectations: [String: String] = [
         "time": time, "KLAY": "an amount, such as 500, 0.25, 1ether or '5 peb'",
+        "seconds": "a number of seconds without a unit, such as 2",
         "account": "an address (0x and 40 hex digits), or the number of a development account",
     ]
 
