@@ -15,7 +15,8 @@ from network import Network, main
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 MANUAL = (REPOSITORY / "docs/guides/custom-faults.md").read_text("utf-8")
-THEFT, RULES = (json.loads(text) for text in re.findall(r"```json\n(.*?)```", MANUAL, re.S))
+REFERENCE = (REPOSITORY / "docs/reference/fault-files.md").read_text("utf-8")
+_, THEFT, RULES = (json.loads(text) for text in re.findall(r"```json\n(.*?)```", MANUAL, re.S))
 
 
 class Case(unittest.TestCase):
@@ -44,7 +45,7 @@ class Edits(Case):
     def test_every_block_rule_has_a_fault_or_a_reason(self):
         source = (REPOSITORY / "Sources/Blocks/Validation/BlockRule.swift").read_text("utf-8").split("\n}")[0]
         rules = set(", ".join(re.findall(r"^ +case (.*)", source, re.M)).split(", "))
-        broken = set(re.findall(r"^\| `(\w+)`", MANUAL.split("| Rule | Why |")[1].split("##")[0], re.M))
+        broken = set(re.findall(r"^\| `(\w+)`", REFERENCE.split("| Rule | Why |")[1].split("##")[0], re.M))
         for path in (REPOSITORY / "configs/faults").iterdir():
             fault = json.loads(path.read_text("utf-8"))
             with self.subTest(path.stem):
@@ -57,10 +58,11 @@ class Edits(Case):
         self.assertEqual(rules - broken, set())
 
     def test_the_proof_of_a_theft_names_the_slot(self):
-        [edit] = THEFT["state"]
+        # The explanation names the lowest slot that differs.
+        edit = min(THEFT["state"], key=lambda edit: int(edit["slot"], 16))
         self.cn1("anvil_setCode", edit["address"], TOKEN)
         self.assertEqual(len(self.inject(THEFT)["convicted"]), 3)
-        self.assertIn(f"slot 3 of {edit['address']}", self.network.run("faults", "show").lower())
+        self.assertIn(f"slot {edit['slot']} of {edit['address']}", self.network.run("faults", "show").lower())
         self.network.run("faults", "--expect", "accessListRoot")
         self.network.run("recover")
         self.assertEqual(int(self.ranger("eth_getStorageAt", edit["address"], edit["slot"], "latest"), 16), 0)
@@ -81,7 +83,7 @@ class Edits(Case):
         self.expect_proof("gasUsed")
 
     def test_the_python_of_the_manual(self):
-        [code] = re.findall(r"```python\n(.*?)```", MANUAL, re.S)
+        *_, code = re.findall(r"```python\n(.*?)```", MANUAL, re.S)
         exec(code, {"firetower": types.SimpleNamespace(rpc=self.cn1)})
         self.expect_proof("gasUsed")
 
