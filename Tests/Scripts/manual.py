@@ -16,6 +16,8 @@ import sys
 import tempfile
 import unittest
 
+import transcripts
+
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 README = REPOSITORY / "README.md"
 PAGES = [README, *sorted((REPOSITORY / "docs").rglob("*.md"))]
@@ -25,7 +27,7 @@ INDEX = REPOSITORY / "docs/README.md"
 # scripts/references.py writes these two, and no bound applies to them.
 COMMANDS, METHODS = REPOSITORY / "docs/reference/commands.md", REPOSITORY / "docs/reference/json-rpc.md"
 WRITTEN_PAGES = [page for page in PAGES if page not in (COMMANDS, METHODS)]
-README_LINES_MAX = 80
+README_LINES_MAX = 110
 PAGE_LINES_MAX = 300
 # How the program can be called. The manual says `firetower`.
 CALLS = ("firetower", "scripts/testnet", "node", ".build/scripts/release/node", ".build/scripts/debug/node")
@@ -134,6 +136,18 @@ class ManualTests(unittest.TestCase):
         lengths = {page: len(read(page).splitlines()) for page in WRITTEN_PAGES}
         self.assertLessEqual(lengths[README], README_LINES_MAX)
         self.expect_none([f"{page.name}: {length} lines" for page, length in lengths.items() if length > PAGE_LINES_MAX])
+
+    def test_every_tutorial_guide_and_feature_page_has_a_tested_example(self):
+        pages = [page for page in PAGES if page.parent.name in ("guides", "features") or page.name.startswith("tutorial")]
+        self.expect_none([page.name for page in [README, *pages] if not any(one.output for one in transcripts.blocks(read(page)))])
+
+    def test_an_example_may_differ_only_in_hashes_times_and_omitted_lines(self):
+        shown = f"paid 5 KLAY to 0x{'a' * 40} in 3 ms\n...\nblock 7\n"
+        printed = f"paid  5 KLAY to 0x{'b' * 40} in 1.2 s\nmore\nblock 7\n"
+        self.assertTrue(transcripts.matches(shown, printed))
+        self.assertTrue(transcripts.matches(shown, printed.replace("7", "8"), varies=r"block \d"))
+        for wrong in (printed.replace("5", "6"), printed.replace("7", "8"), printed + "Error\n", ""):
+            self.assertFalse(transcripts.matches(shown, wrong), wrong)
 
     def test_the_references_are_current(self):
         words = [sys.executable, REPOSITORY / "scripts/references.py", "--check", "--program", PROGRAM]

@@ -193,7 +193,7 @@ class PlanTests(unittest.TestCase):
     def test_the_default_run_compiles_only_the_core_and_installs_no_browser_or_linter(self):
         parts = {part.name: part for part in self.quick.default()}
         self.assertCountEqual(parts["build-tests"].command[2:], CORE_MODULES)
-        self.assertEqual({name for part in parts.values() for name in part.installs}, {plan.CLIENT_PACKAGES})
+        self.assertEqual({name for part in parts.values() for name in part.installs}, {plan.CLIENT_PACKAGES, "curl"})
 
     def test_a_part_needs_only_its_own_installations(self):
         parts = self.plan.everything()

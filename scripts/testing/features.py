@@ -85,6 +85,12 @@ RELEASED_CLIENTS: list[str] = [
     "upkeep", "web3-clients",
 ]
 
+# The pages whose examples each part runs.
+TRANSCRIPTS: dict[str, list[str]] = {
+    "readme": ["README.md"], "guides": ["docs/guides"], "features": ["docs/features"],
+    "other": ["docs/start", "docs/reference", "docs/internals"],
+}
+
 # Other names for several parts, with no limit on their time.
 GROUPS = {
     "clients": [
@@ -96,5 +102,6 @@ GROUPS = {
     "upstream-suites": ["ape-foundry", "ape-hardhat", "moccasin", "safe-eth-py"],
     "packages": ["wheel-and-deb", "npm-package", "install"],
     "released-clients": [f"released-{name}" for name in RELEASED_CLIENTS],
+    "transcripts": [f"transcripts-{name}" for name in TRANSCRIPTS],
     "smoke": ["smoke-on-request", "smoke-challenge-periods", "smoke-shards"],
 }

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from features import FEATURES, GROUPS, RELEASED_CLIENTS
+from features import FEATURES, GROUPS, RELEASED_CLIENTS, TRANSCRIPTS
 from scheduler import Lane, Part
 from tiers import CORE_MODULES, DEFAULT_COSTS, ONLY_WITH_ALL
 
@@ -16,6 +16,7 @@ PYTHON = ".venv/bin/python"
 CLIENT_PACKAGES = "Tests/Clients/requirements.txt"
 CONTAINER_PACKAGES = "Tests/Packages/requirements.txt"
 WASM_COMPILER: list[str] = ["clang", "wasm-ld"]
+EXAMPLE_TOOLS: list[str] = ["curl", "ip", "jq", *WASM_COMPILER]
 
 # Swift test modules with deadlines, which must not compete with CPU-bound tests. All other modules are CPU-bound.
 SOCKET_MODULES = ["NetworkTests", "RPCTests", "LauncherTests", "ConformanceTests"]
@@ -231,7 +232,10 @@ class Plan:
             client("smoke-challenge-periods", *with_program(smoke, "WithChallengePeriods")),
             client("smoke-shards", *with_program(smoke, "Shards"), is_large=True),
             client("stored-network", *with_program("Tests/Clients/stored_network.py")),
-            client("tour", PYTHON, "Tests/Scripts/tour.py"),
+            client("tour", PYTHON, "Tests/Scripts/tour.py", installs=["curl"]),
+            *(
+                client(f"transcripts-{name}", PYTHON, "Tests/Scripts/transcripts.py", *pages, installs=EXAMPLE_TOOLS)
+                for name, pages in TRANSCRIPTS.items()),
             client("court-files", PYTHON, "Tests/Clients/court_files.py", installs=WASM_COMPILER),
             client("klaytn-signing", PYTHON, "Tests/Clients/klaytn_signing.py"),
             client("anvil", *with_program("Tests/Clients/anvil.py")),

@@ -30,4 +30,5 @@ ONLY_WITH_ALL: list[str] = [
     # Searches, load and long scenarios. Each of these features has other tests on real processes in CI.
     "gateway-chaos", "random-faults", "soak-step", "child-chain-clients", "economy-clients", "court-dogecoin", "bridge-contracts",
     "bridge-deployment", "fork-origins", "fork-recordings", "incident-scenarios",
+    "transcripts-guides", "transcripts-features", "transcripts-other",
 ]
