@@ -28,7 +28,7 @@ SHOWN = {
     "database.md": ["0x"],
     "economy.md": ["500000000000000000000"],
     "klaytn.md": ["TxTypeFeeDelegatedValueTransfer 31000 gas"],
-    "cheat-codes.md": ["1"],
+    "cheat-codes.md": ["0 KLAY after the revert"],
 }
 # Their Python needs the installed package: the parts packages, tutorial and custom-faults run it.
 INSTALLED = ("tools.md", "tutorial-bapp.md", "gateway.md", "custom-faults.md")
