@@ -92,6 +92,16 @@ class LikeGeth(SixNodes):
         self.assertLess(self.rpc.head("baseFeePerGas"), GWEI)
         self.assertEqual(self.status(self.send(to=STRANGER)), 1)
 
+    def test_the_chain_continues_at_the_bounds_of_each_vote(self):
+        for name, inside, outside in (
+                ("block.gaslimit", 5_000_000, 4_999_999), ("block.gaslimit", 2**28, 2**28 + 1),
+                ("kip71.upperboundbasefee", 2**128 - 1, 2**128), ("reward.mintingamount", 2**128 - 1, 2**128),
+                ("reward.ratio", "100/0/0", "100/1/0"), ("istanbul.committeesize", 1, 0)):
+            with self.subTest(name=name, value=inside):
+                self.assertEqual(self.network.exit_code("vote", name, outside), 64)
+                self.vote(name, inside)
+                self.assertEqual(self.status(self.send(to=STRANGER)), 1)
+
     def test_a_transaction_above_a_lowered_gas_limit_causes_no_blocks(self):
         self.rpc("evm_setAutomine", False)
         waiting = self.send(to=STRANGER, gas=hex(1_000_001))
