@@ -42,6 +42,11 @@ class Automine(Case):
         self.network.run("partition", "rn1", "/", "cn1")
         self.network.run("mine", 2)
 
+    def test_a_command_that_has_only_a_url_mines_too(self):
+        self.start(like="anvil")
+        words = ["task", "post", "echo.wasm", "--input", "0x01", "--solve", "--challenge-period", "4", "--rpc-url"]
+        self.assertEqual(self.network.json(*words, self.rpc.url)["output"], "0x01")
+
     def test_concurrent_commands_do_not_shorten_a_challenge_period(self):
         self.start(like="anvil")
         self.network.run("channel", "up", "--settlement-timeout", 32)
