@@ -31,8 +31,8 @@ let basics: [Target] = [
     pure("Crypto", uses: ["COpenSSL", "CSecp256k1", "CMachine", "Primitives", "Permutations", "Accelerated"]),
     pure("Trie", uses: ["Primitives", "Crypto"]),
     pure("Curves", uses: ["Primitives"]),
-    // The JSON parser and writer, shared by servers, clients and settings files.
-    shell("JSON", uses: ["Platform", "Primitives", .nio]),
+    // The JSON parser and writer, and the means to declare documents and JSON-RPC methods.
+    shell("JSON", uses: ["Primitives", .nio]),
     // Solidity's ABI, and typed declarations of contract functions and events.
     pure("ABI", uses: ["Primitives", "Crypto"]),
 ]
@@ -156,6 +156,8 @@ let process: [Target] = [
             "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Page", "HTTPHeads", .nio, .nioPosix, .nioHTTP1,
             .nioWebSocket,
         ]),
+    // The declarations of a node's methods and documents, which its server and its clients share.
+    shell("NodeAPI", uses: ["Primitives", "JSON", "Ranger"]),
     // Reads blocks, transactions and receipts from the JSON of other nodes.
     shell("EthJSON", uses: ["Primitives", "Crypto", "JSON", "Chain", "EthereumChain"]),
     // Decodes console.log, and calls, events and revert data by their ABIs, for people to read.
@@ -182,7 +184,7 @@ let process: [Target] = [
         uses: [
             "Primitives", "Health", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
             "FaultProofs", "NativeCalls", "Governance", "EconomyContracts", "Consensus", "Ranger", "RPCServer",
-            "EthRPC", "DebugRPC", .nio, .nioPosix,
+            "NodeAPI", "EthRPC", "DebugRPC", .nio, .nioPosix,
         ]),
     // Which of several nodes to use, and what their errors mean.
     pure("Providers", uses: ["Primitives"]),

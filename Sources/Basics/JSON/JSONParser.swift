@@ -349,22 +349,22 @@ extension JSONParser {
     }
 }
 
-// The lenient mode. It returns trees, because it accepts a few numbers (`1.e3`) that a `JSONValue` must not contain.
+// The lenient mode.
 extension JSONParser {
     /// Reads a settings file, in which no object may have a key twice.
-    package static func parseLeniently(_ bytes: Bytes) throws(JSONError) -> JSONTree {
+    package static func parseLeniently(_ bytes: Bytes) throws(JSONError) -> JSONValue {
         var parser = JSONParser(file: bytes, mode: .lenientWithUniqueKeys)
         let value = try parser.document()
         try parser.expectEndOfFile()
-        return JSONTree(value, keepingWideIntegers: true)
+        return value
     }
 
     /// Reads a value and any objects that follow it, as other programs write them.
-    package static func parseSequenceLeniently(_ bytes: Bytes) throws(JSONError) -> [JSONTree] {
+    package static func parseSequenceLeniently(_ bytes: Bytes) throws(JSONError) -> [JSONValue] {
         var parser = JSONParser(file: bytes, mode: .lenient)
-        var documents: [JSONTree] = []
+        var documents: [JSONValue] = []
         repeat {
-            documents.append(JSONTree(try parser.document(), keepingWideIntegers: true))
+            documents.append(try parser.document())
         } while parser.isAt("{")
         try parser.expectEndOfFile()
         return documents
@@ -418,7 +418,8 @@ extension JSONParser {
     private mutating func lenientNumber() throws(JSONError) -> String {
         let digits = try lenientText.number(at: position)
         position += digits.utf8.count
-        return digits
+        // This mode accepts a few numbers that are not JSON, such as `1.e3`.
+        return JSONValue.canonical(number: digits)
     }
 
     @inline(never)

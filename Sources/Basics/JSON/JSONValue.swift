@@ -1,8 +1,10 @@
+import Primitives
+
 /// One JSON value, as it was read: numbers keep their text, objects keep their order.
 ///
 /// Keeping a number's text lets a request's id be echoed digit for digit and leaves `1e999999` a
 /// harmless string until somebody asks for its value.
-public enum JSONValue: Equatable, Sendable {
+public enum JSONValue: Hashable, Sendable {
     case null
     case bool(Bool)
     /// The digits as they stood in the input; always a valid JSON number.
@@ -14,10 +16,27 @@ public enum JSONValue: Equatable, Sendable {
     /// The longest piece of a peer's own text that an error repeats, in characters.
     package static let echoedTextMax = 100
 
-    /// The number of `value`.
-    public static func integer(_ value: Int) -> JSONValue { .number(String(value)) }
+    public static func integer(_ value: some BinaryInteger) -> JSONValue { .number(String(value)) }
 
-    public var isNull: Bool { self == .null }
+    /// A number, or a string if `value` is not finite.
+    package static func fraction(_ value: Double) -> JSONValue {
+        value.isFinite ? .number(String(value)) : .string(String(value))
+    }
+
+    package static func quantity(_ value: UInt64) -> JSONValue { .string(value.quantity) }
+
+    package static func texts(_ items: [some CustomStringConvertible]) -> JSONValue {
+        .array(items.map { .string($0.description) })
+    }
+
+    /// An object with its fields sorted by key.
+    public static func object(_ fields: [String: JSONValue]) -> JSONValue {
+        .object(JSONObject(fields.sorted { $0.key < $1.key }.map { JSONObject.Member($0.key, $0.value) }))
+    }
+
+    public var isNull: Bool { if case .null = self { true } else { false } }
+
+    public var nonNull: JSONValue? { isNull ? nil : self }
 
     public var string: String? {
         if case .string(let text) = self { text } else { nil }
@@ -46,6 +65,23 @@ public enum JSONValue: Equatable, Sendable {
         return value
     }
 
+    /// A non-negative integer, given as a number, as a hex quantity ("0x1f") or as decimal digits in a string.
+    public var unsigned: UInt64? {
+        switch self {
+        case .number(let digits): UInt64(digits) ?? UInt64(Self.canonical(number: digits))
+        case .string(let text) where text.hasPrefix("0x"): UInt64(text.dropFirst(2), radix: 16)
+        case .string(let text): UInt64(text)
+        default: nil
+        }
+    }
+
+    /// The object with these fields added or replaced. Any other value is returned as it is.
+    package func setting(_ changes: [String: JSONValue]) -> JSONValue {
+        guard var fields = object else { return self }
+        for (key, value) in changes.sorted(by: { $0.key < $1.key }) { fields[key] = value }
+        return .object(fields)
+    }
+
     /// The member of that name, or nil where there is none or this is no object.
     public subscript(name: String) -> JSONValue? { object?[name] }
 
@@ -60,36 +96,17 @@ public enum JSONValue: Equatable, Sendable {
         case .object: "an object"
         }
     }
-}
 
-/// The members of a JSON object in the order in which they stood.
-///
-/// Requests have a handful of members, so a scan is faster than a hash table. Of two members with
-/// one name the later counts, as in other readers of JSON.
-public struct JSONObject: Equatable, Sendable {
-    public struct Member: Equatable, Sendable {
-        public let name: String
-        public let value: JSONValue
-
-        public init(_ name: String, _ value: JSONValue) {
-            (self.name, self.value) = (name, value)
+    /// A short description of this value for an error message. Control characters are escaped.
+    public var summary: String {
+        switch self {
+        case .null: "null"
+        case .bool(let value): String(value)
+        case .number(let digits): digits
+        case .string(let text):
+            "the string \"\((text.count > 80 ? text.prefix(77) + "..." : text).escapingControls())\""
+        case .array(let items): "an array of \(items.count.counted("item"))"
+        case .object(let fields): "an object with \(fields.members.count.counted("key"))"
         }
-    }
-
-    public private(set) var members: [Member]
-
-    public init(_ members: [Member] = []) {
-        self.members = members
-    }
-
-    public subscript(name: String) -> JSONValue? {
-        for index in members.indices.reversed() where members[index].name == name { return members[index].value }
-        return nil
-    }
-
-    mutating func append(_ name: String, _ value: JSONValue) {
-        // As many as a call has.
-        members.reserveCapacity(4)
-        members.append(Member(name, value))
     }
 }

@@ -46,25 +46,27 @@ public struct RecentSeals: Sendable {
 
 /// How one validator has done its work lately. Silence is never provable, so it is counted, not accused (consensus.md).
 public struct ValidatorScore: Sendable, Hashable {
-    public let validator: Address
+    public var validator: Address
     /// Sealed heights that were looked at, and whose committee the validator was in.
-    public let heights: Int
+    public var heights: Int = 0
     /// Certificates without its seal. A certificate needs a quorum only, so whoever is last misses some.
-    public let sealsMissed: Int
+    public var sealsMissed: Int = 0
     /// The newest height whose certificate lacks its seal.
-    public let lastSealMissed: Height?
+    public var lastSealMissed: Height?
     /// Heights at which no commit of it was heard at all, in time or late, of `heightsHeard`.
-    public let unheard: Int
+    public var unheard: Int = 0
     /// Heights whose votes this node has heard itself, apart from the newest, whose votes may still come.
-    public let heightsHeard: Int
+    public var heightsHeard: Int = 0
     /// The newest height at which it was not heard.
-    public let lastUnheard: Height?
+    public var lastUnheard: Height?
     /// Rounds that it should have led and that led to nothing.
-    public let proposalsMissed: Int
+    public var proposalsMissed: Int = 0
     /// The newest height at which that was so.
-    public let lastProposalMissed: Height?
+    public var lastProposalMissed: Height?
     /// Contradictions that it was convicted of.
-    public let equivocations: Int
+    public var equivocations: Int = 0
+
+    package static let blank: ValidatorScore = .init(validator: .zero)
 }
 
 extension RangerState {

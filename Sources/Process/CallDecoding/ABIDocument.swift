@@ -7,13 +7,13 @@ package struct ABIDocument {
     let contracts: [CompiledContract]
 
     /// Nil if the document contains no ABI.
-    package init?(_ document: JSONTree, fileName: String? = nil) throws(CallDecodingError) {
-        var artifacts: [JSONTree] = [document]
+    package init?(_ document: JSONValue, fileName: String? = nil) throws(CallDecodingError) {
+        var artifacts: [JSONValue] = [document]
         // Ape keeps all contracts of a project in one manifest.
         if case .object(let contracts)? = document["contractTypes"] {
-            artifacts += contracts.sorted { $0.key < $1.key }.map(\.value)
+            artifacts += contracts.sortedFields.map(\.value)
         }
-        let abis = artifacts.compactMap { ($0["abi"] ?? $0).items }
+        let abis = artifacts.compactMap { ($0["abi"] ?? $0).array }
         guard !abis.isEmpty else { return nil }
         var entries: [ABIEntry] = []
         for item in abis.joined() {
@@ -24,25 +24,27 @@ package struct ABIDocument {
     }
 
     /// Nil for what has no selector: constructors, fallback functions and anonymous events.
-    private static func entry(_ item: JSONTree) throws(CallDecodingError) -> ABIEntry? {
+    private static func entry(_ item: JSONValue) throws(CallDecodingError) -> ABIEntry? {
         guard case .object = item else { throw CallDecodingError("expected an ABI entry, found \(item.summary)") }
-        guard let kind = ABIEntry.Kind(rawValue: item["type"]?.text ?? "function"), item["anonymous"] != .bool(true)
+        guard let kind = ABIEntry.Kind(rawValue: item["type"]?.string ?? "function"), item["anonymous"] != .bool(true)
         else { return nil }
-        guard let name = item["name"]?.text else { throw CallDecodingError("an ABI \(kind.rawValue) has no name") }
+        guard let name = item["name"]?.string else { throw CallDecodingError("an ABI \(kind.rawValue) has no name") }
         return ABIEntry(
             kind: kind, name: name, inputs: try fields(item["inputs"], of: name),
             outputs: try fields(item["outputs"], of: name))
     }
 
-    private static func fields(_ list: JSONTree?, of entry: String) throws(CallDecodingError) -> [ABIEntry.Field] {
+    private static func fields(_ list: JSONValue?, of entry: String) throws(CallDecodingError) -> [ABIEntry.Field] {
         var result: [ABIEntry.Field] = []
-        for item in list?.items ?? [] {
-            guard var type = item["type"]?.text else { throw CallDecodingError("a parameter of \(entry) has no type") }
+        for item in list?.array ?? [] {
+            guard var type = item["type"]?.string else {
+                throw CallDecodingError("a parameter of \(entry) has no type")
+            }
             if type.hasPrefix("tuple") {
                 type = try fields(item["components"], of: entry).typeList + type.dropFirst("tuple".count)
             }
             result.append(
-                ABIEntry.Field(name: item["name"]?.text ?? "", type: type, isIndexed: item["indexed"] == .bool(true)))
+                ABIEntry.Field(name: item["name"]?.string ?? "", type: type, isIndexed: item["indexed"] == .bool(true)))
         }
         return result
     }

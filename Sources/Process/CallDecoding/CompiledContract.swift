@@ -9,9 +9,10 @@ struct CompiledContract {
     /// Nil for an interface, and for code that still has placeholders for libraries.
     ///
     /// - Parameter fileName: Foundry records a contract's name only there.
-    init?(_ artifact: JSONTree, fileName: String?) {
-        let deployed: JSONTree? = artifact["deployedBytecode"] ?? artifact["runtimeBytecode"]?["bytecode"]
-        guard let name = artifact["contractName"]?.text ?? fileName, let text = (deployed?["object"] ?? deployed)?.text,
+    init?(_ artifact: JSONValue, fileName: String?) {
+        let deployed: JSONValue? = artifact["deployedBytecode"] ?? artifact["runtimeBytecode"]?["bytecode"]
+        guard let name = artifact["contractName"]?.string ?? fileName,
+            let text = (deployed?["object"] ?? deployed)?.string,
             let code = try? Bytes(hex: text.hasPrefix("0x") ? text : "0x" + text), !code.isEmpty
         else { return nil }
         (self.name, self.code) = (name, code)

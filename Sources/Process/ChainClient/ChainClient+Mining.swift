@@ -9,9 +9,9 @@ package enum MiningMode: Sendable {
     case timed, automine, manual
 
     /// - Parameter status: The result of `council_status`.
-    package init(status: JSONTree) {
+    package init(status: JSONValue) {
         self =
-            switch status["clock"]?["blocks"]?.text {
+            switch status["clock"]?["blocks"]?.string {
             case ChainClock.Rhythm.onDemand.name: .automine
             case ChainClock.Rhythm.byHand.name: .manual
             default: .timed

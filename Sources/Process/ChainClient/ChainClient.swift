@@ -60,21 +60,21 @@ public final class ChainClient: Sendable {
     /// Adds the other nodes of the network, if it was started by the launcher.
     public func discoverNodes() async throws(ChainError) {
         do throws(ChainError) {
-            let listed = try await request(RPCRequest("testnet_network"))["nodes"]?.items ?? []
-            nodes.add(listed.compactMap { $0["url"]?.text.flatMap { try? RPCAddress(parsing: $0) } })
+            let listed = try await request(RawRequest("testnet_network"))["nodes"]?.array ?? []
+            nodes.add(listed.compactMap { $0["url"]?.string.flatMap { try? RPCAddress(parsing: $0) } })
         } catch {
             guard error.rejection == .unknownMethod else { throw error }
         }
     }
 
     /// The result of a request that may be repeated, as every read may.
-    public func request(_ call: RPCRequest) async throws(ChainError) -> JSONTree {
+    public func request(_ call: RawRequest) async throws(ChainError) -> JSONValue {
         try await request([call])[0]
     }
 
     /// The results of requests that may be repeated. Up to `batchMax` of them go to the same node, in their order.
-    public func request(_ calls: [RPCRequest]) async throws(ChainError) -> [JSONTree] {
-        var results: [JSONTree] = []
+    public func request(_ calls: [RawRequest]) async throws(ChainError) -> [JSONValue] {
+        var results: [JSONValue] = []
         while results.count < calls.count {
             let batch = Array(calls[results.count...].prefix(Self.batchMax))
             results += try await withFailover { (node, _) throws(ChainError) in try await node.results(of: batch) }
@@ -83,7 +83,7 @@ public final class ChainClient: Sendable {
     }
 
     /// For requests that may be repeated and fail one by one: nil for each that has succeeded.
-    package func rejections(of calls: [RPCRequest]) async throws(ChainError) -> [NodeRejection?] {
+    package func rejections(of calls: [RawRequest]) async throws(ChainError) -> [NodeRejection?] {
         var results: [NodeRejection?] = []
         while results.count < calls.count {
             let batch = Array(calls[results.count...].prefix(Self.batchMax))
@@ -94,12 +94,12 @@ public final class ChainClient: Sendable {
     }
 
     /// The result of a request that must not take effect twice, such as a cheat code. It is sent to one node only.
-    public func requestOnce(_ call: RPCRequest) async throws(ChainError) -> JSONTree {
+    public func requestOnce(_ call: RawRequest) async throws(ChainError) -> JSONValue {
         try await requestOnce(call, thenRead: [])[0]
     }
 
     /// The same, followed by the results of reads from that very node. Another node may not show the effect yet.
-    public func requestOnce(_ call: RPCRequest, thenRead reads: [RPCRequest]) async throws(ChainError) -> [JSONTree] {
+    public func requestOnce(_ call: RawRequest, thenRead reads: [RawRequest]) async throws(ChainError) -> [JSONValue] {
         let node = await nodes.furthestAhead()
         return try await node.results(of: [call]) + node.results(of: reads)
     }
@@ -130,12 +130,12 @@ public final class ChainClient: Sendable {
 }
 
 extension RPCClient {
-    package func result(of call: RPCRequest) async throws(ChainError) -> JSONTree { try await results(of: [call])[0] }
+    package func result(of call: RawRequest) async throws(ChainError) -> JSONValue { try await results(of: [call])[0] }
 
     /// For a request that the node holds. A cancellation closes all connections of this client.
-    package func cancellableResult(of call: RPCRequest) async throws(ChainError) -> JSONTree {
+    package func cancellableResult(of call: RawRequest) async throws(ChainError) -> JSONValue {
         guard !Task.isCancelled else { throw .cancelled }
-        return try await withTaskCancellationHandler { () -> Result<JSONTree, ChainError> in
+        return try await withTaskCancellationHandler { () -> Result<JSONValue, ChainError> in
             do throws(ChainError) { return .success(try await result(of: call)) } catch { return .failure(error) }
         } onCancel: {
             close()
@@ -143,13 +143,13 @@ extension RPCClient {
     }
 
     /// The results of one batch. The first error is thrown, classified.
-    func results(of calls: [RPCRequest]) async throws(ChainError) -> [JSONTree] {
+    func results(of calls: [RawRequest]) async throws(ChainError) -> [JSONValue] {
         try await outcomes(of: calls).map { (outcome) throws(ChainError) in
             try outcome.mapError(ChainError.rejected).get()
         }
     }
 
-    fileprivate func outcomes(of calls: [RPCRequest]) async throws(ChainError) -> [Result<JSONTree, NodeRejection>] {
+    fileprivate func outcomes(of calls: [RawRequest]) async throws(ChainError) -> [Result<JSONValue, NodeRejection>] {
         do throws(RPCClientError) {
             return zip(calls, try await batch(calls)).map { call, answer in
                 answer.mapError { rejection(of: call, $0) }
@@ -164,7 +164,7 @@ extension RPCClient {
         }
     }
 
-    private func rejection(of call: RPCRequest, _ refusal: RPCRefusal) -> NodeRejection {
+    private func rejection(of call: RawRequest, _ refusal: RPCRefusal) -> NodeRejection {
         NodeRejection(
             node: endpoint.description, method: call.method, code: refusal.code, message: refusal.message,
             data: refusal.data)

@@ -20,7 +20,7 @@ package struct ChainSubscription: Sendable {
     private let hold: Duration
     /// It has a connection of its own, which a cancellation closes.
     private var client: RPCClient?
-    private var cursor: JSONTree = .null
+    private var cursor: JSONValue = .null
     private var isPolling: Bool = false
 
     private static let pollInterval: Duration = .milliseconds(50)
@@ -42,10 +42,10 @@ package struct ChainSubscription: Sendable {
             )
         }
         if let client, !isPolling {
-            let request: RPCRequest = RPCRequest(
+            let request: RawRequest = RawRequest(
                 ChainChange.method, .string(change.rawValue), cursor, .integer(hold.milliseconds))
             do {
-                let seen: JSONTree = cursor
+                let seen: JSONValue = cursor
                 cursor = try await client.cancellableResult(of: request)
                 return cursor != seen
             } catch {

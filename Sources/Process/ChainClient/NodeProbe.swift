@@ -29,10 +29,10 @@ package struct NodeProbe: Sendable {
     }
 
     private init(_ client: RPCClient, forGenesis: Bool) async throws(RPCClientError) {
-        let calls: [RPCRequest] =
-            [RPCRequest("eth_chainId"), .blockNumber, .latestRecovery, .liveness]
+        let calls: [RawRequest] =
+            [RawRequest("eth_chainId"), .blockNumber, .latestRecovery, .liveness]
             + (forGenesis ? [.block(.height(0))] : [])
-        var answers: [Result<JSONTree, RPCRefusal>] = []
+        var answers: [Result<JSONValue, RPCRefusal>] = []
         do { answers = try await client.batch(calls) } catch {
             // Some free plans take no batches.
             guard [.unsupported, .other].contains(ProviderError(error).cause) else { throw error }
@@ -47,12 +47,12 @@ package struct NodeProbe: Sendable {
         for case .failure(let refusal) in answers where ProviderError(refusal).cause == .throttled {
             throw .refused(refusal)
         }
-        let results: [JSONTree?] = answers.map { try? $0.get() }
+        let results: [JSONValue?] = answers.map { try? $0.get() }
         chainID = try client.number(results[0], "a chain id")
         health = NodeHealth(
             era: results[2].flatMap { try? $0.recovery()?.era } ?? 0,
             height: try client.number(results[1], "a block number"),
             hasProvenFault: results[3]?["stopped"]?.isNull == false)
-        if forGenesis { genesis = results[4]?["hash"]?.text.flatMap { try? Hash32(hex: $0) } ?? .zero }
+        if forGenesis { genesis = results[4]?["hash"]?.string.flatMap { try? Hash32(hex: $0) } ?? .zero }
     }
 }

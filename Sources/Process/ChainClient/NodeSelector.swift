@@ -124,7 +124,7 @@ package final class NodeSelector: Sendable {
     }
 
     /// Sends a request to some other nodes, and ignores their responses: the caller has an answer from its own node.
-    func sendToOthers(_ request: RPCRequest) async {
+    func sendToOthers(_ request: RawRequest) async {
         await withTaskGroup { group in
             for index in candidates(besides: [current.address]) {
                 let client = Self.client(self[index].client.address, timeout: min(timeout, Self.probeTimeout))
@@ -201,7 +201,7 @@ package final class NodeSelector: Sendable {
             // A paused node accepts connections. It must not use up the whole timeout while others could respond.
             let limit = index + 1 < addresses.count ? min(timeout, probeTimeout) : timeout
             do throws(ChainError) {
-                let answer = try await client(address, timeout: limit).results(of: [RPCRequest("eth_chainId")])[0]
+                let answer = try await client(address, timeout: limit).results(of: [RawRequest("eth_chainId")])[0]
                 return (index, try answer.uint64())
             } catch {
                 guard error.isUnavailable else { throw error }

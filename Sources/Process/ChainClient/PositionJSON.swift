@@ -5,7 +5,7 @@ import Primitives
 
 // The messages of coordination.md as JSON.
 extension Position {
-    package init(_ json: JSONTree) throws(ChainError) {
+    package init(_ json: JSONValue) throws(ChainError) {
         try self.init(
             chainID: json.field("chainId").uint64(), era: json.field("era").uint64(),
             eraID: json.field("eraId").hash32(),
@@ -14,11 +14,11 @@ extension Position {
         overridesHeight = try json["overridesHeight"]?.uint64() ?? height
     }
 
-    package var json: JSONTree {
+    package var json: JSONValue {
         [
             "chainId": .quantity(chainID), "era": .quantity(era), "eraId": .string(eraID.hex),
             "height": .quantity(height),
-            "overrides": .array(overrides.map(JSONTree.quantity)), "overridesHeight": .quantity(overridesHeight),
+            "overrides": .array(overrides.map(JSONValue.quantity)), "overridesHeight": .quantity(overridesHeight),
         ]
     }
 }
@@ -26,7 +26,7 @@ extension Position {
 extension PositionRequest {
     package static let method: String = "council_position"
 
-    package init(_ json: JSONTree) throws(ChainError) {
+    package init(_ json: JSONValue) throws(ChainError) {
         guard case .object = json else { throw .malformed("expected an object, found \(json.summary)") }
         self.init(try json.list("targets") { target throws(ChainError) in try Position(target) })
         links = try json.list("links") { link throws(ChainError) in try link.string() }
@@ -34,18 +34,18 @@ extension PositionRequest {
         (pause, resume) = try (json["pause"]?.uint64(), json["resume"]?.uint64())
     }
 
-    package var json: JSONTree {
-        var fields: [String: JSONTree] = [
-            "targets": .array(targets.map(\.json)), "links": .array(links.map(JSONTree.string)),
+    package var json: JSONValue {
+        var fields: [String: JSONValue] = [
+            "targets": .array(targets.map(\.json)), "links": .array(links.map(JSONValue.string)),
             "replay": .bool(awaitsReplay), "agents": .bool(isForAgents),
         ]
-        (fields["pause"], fields["resume"]) = (pause.map(JSONTree.quantity), resume.map(JSONTree.quantity))
+        (fields["pause"], fields["resume"]) = (pause.map(JSONValue.quantity), resume.map(JSONValue.quantity))
         return .object(fields)
     }
 }
 
 extension PositionReport {
-    package init(_ json: JSONTree) throws(ChainError) {
+    package init(_ json: JSONValue) throws(ChainError) {
         switch try json.field("progress").string() {
         case "reached": self.init(.reached)
         case "blocked": self.init(.blocked(try json.field("reason").string()))
@@ -56,15 +56,15 @@ extension PositionReport {
         (blocksAllowed, isSending) = (try json["blocksAllowed"]?.uint64(), json["isSending"] == true)
     }
 
-    package var json: JSONTree {
-        var fields: [String: JSONTree] =
+    package var json: JSONValue {
+        var fields: [String: JSONValue] =
             switch progress {
             case .reached: ["progress": "reached"]
             case .behind(let reason): ["progress": "behind", "reason": .string(reason)]
             case .blocked(let reason): ["progress": "blocked", "reason": .string(reason)]
             }
         (fields["position"], fields["node"]) = (position?.json, node?.json)
-        fields["blocksAllowed"] = blocksAllowed.map(JSONTree.quantity)
+        fields["blocksAllowed"] = blocksAllowed.map(JSONValue.quantity)
         if isSending { fields["isSending"] = true }
         return .object(fields)
     }
@@ -78,7 +78,7 @@ extension PositionReport {
 }
 
 extension NodeFacts {
-    fileprivate init(_ json: JSONTree) throws(ChainError) {
+    fileprivate init(_ json: JSONValue) throws(ChainError) {
         func addresses(_ name: String) throws(ChainError) -> [Address] {
             try json.list(name) { item throws(ChainError) in try item.accountAddress() }
         }
@@ -91,8 +91,8 @@ extension NodeFacts {
         if let oldest = json["oldestState"] { oldestState = try oldest.uint64() }
     }
 
-    fileprivate var json: JSONTree {
-        func list(_ addresses: [Address]) -> JSONTree { .array(addresses.map { .string($0.hex) }) }
+    fileprivate var json: JSONValue {
+        func list(_ addresses: [Address]) -> JSONValue { .array(addresses.map { .string($0.hex) }) }
         return [
             "address": .string(address.hex), "hash": .string(headHash.hex), "council": list(council.members),
             "quorum": .quantity(UInt64(council.quorum)), "peers": list(peers), "cut": list(cut),
@@ -103,20 +103,20 @@ extension NodeFacts {
 }
 
 extension [Absence] {
-    package init(absentIn json: JSONTree) throws(ChainError) {
+    package init(absentIn json: JSONValue) throws(ChainError) {
         self = try json.list("absent") { item throws(ChainError) in
             try Absence(item.field("name").string(), reason: item.field("reason").string())
         }
     }
 
-    package var json: JSONTree { .array(map { ["name": .string($0.name), "reason": .string($0.reason)] }) }
+    package var json: JSONValue { .array(map { ["name": .string($0.name), "reason": .string($0.reason)] }) }
 }
 
 extension RPCClient {
     package func report(on request: PositionRequest, method: String = PositionRequest.method) async throws(ChainError)
         -> PositionReport
     {
-        try PositionReport(await result(of: RPCRequest(method, request.json)))
+        try PositionReport(await result(of: RawRequest(method, request.json)))
     }
 
     package func reportOrFailure(on request: PositionRequest, method: String = PositionRequest.method) async

@@ -4,20 +4,6 @@ package import NIOCore
 internal import NIOPosix
 public import Primitives
 
-/// One method and its parameters.
-public struct RPCRequest: Sendable {
-    public let method: String
-    public let parameters: [JSONTree]
-
-    public init(_ method: String, _ parameters: JSONTree...) {
-        self.init(method, parameters: parameters)
-    }
-
-    public init(_ method: String, parameters: [JSONTree]) {
-        (self.method, self.parameters) = (method, parameters)
-    }
-}
-
 /// How a client treats its server.
 public struct RPCClientOptions: Sendable {
     /// For each call, from the moment it is made, connecting included.
@@ -76,31 +62,21 @@ public final class RPCClient: Sendable {
     }
 
     /// The result of one call.
-    public func call(_ method: String, _ parameters: JSONTree...) async throws(RPCClientError) -> JSONTree {
-        try await call(RPCRequest(method, parameters: parameters))
+    public func call(_ method: String, _ parameters: JSONValue...) async throws(RPCClientError) -> JSONValue {
+        try await call(RawRequest(method, parameters: parameters))
     }
 
     /// The result of one call.
-    public func call(_ call: RPCRequest) async throws(RPCClientError) -> JSONTree {
-        JSONTree(try await answer(to: call))
-    }
-
-    /// The results of several calls made with one request, in the order of `calls`.
-    public func batch(_ calls: [RPCRequest]) async throws(RPCClientError) -> [Result<JSONTree, RPCRefusal>] {
-        try await answers(to: calls).map { answer in answer.map { JSONTree($0) } }
-    }
-
-    /// The result of one call as it was read: for large answers, and for those of other people's nodes.
-    public func answer(to call: RPCRequest) async throws(RPCClientError) -> JSONValue {
+    public func call(_ call: RawRequest) async throws(RPCClientError) -> JSONValue {
         var writer = JSONWriter()
         writer.request(call, id: 1)
         return try result(of: try await document(answering: writer.finish()))
     }
 
-    /// The results of several calls made with one request, in the order of `calls`, as they were read.
+    /// The results of several calls made with one request, in the order of `calls`.
     ///
     /// - Throws: `.refused` also where the server refuses the batch as a whole.
-    public func answers(to calls: [RPCRequest]) async throws(RPCClientError) -> [Result<JSONValue, RPCRefusal>] {
+    public func batch(_ calls: [RawRequest]) async throws(RPCClientError) -> [Result<JSONValue, RPCRefusal>] {
         guard !calls.isEmpty else { return [] }
         var writer = JSONWriter()
         writer.array(calls.indices) { writer, index in writer.request(calls[index], id: index) }
@@ -136,7 +112,7 @@ public final class RPCClient: Sendable {
     }
 
     /// A number that a response of this node must have.
-    package func number(_ value: JSONTree?, _ name: String) throws(RPCClientError) -> UInt64 {
+    package func number(_ value: JSONValue?, _ name: String) throws(RPCClientError) -> UInt64 {
         guard let number = value?.unsigned else {
             throw .malformed(endpoint, reason: "expected \(name), found \(value?.summary ?? "nothing")")
         }
@@ -205,9 +181,10 @@ public final class RPCClient: Sendable {
     }
 
     /// A request to a server that has an HTTP API instead of JSON-RPC: a POST if it has a body, and otherwise a GET.
-    package func request(path: String, body: JSONTree?) async throws(RPCClientError) -> (status: Int, body: JSONTree) {
+    package func request(path: String, body: JSONValue?) async throws(RPCClientError) -> (status: Int, body: JSONValue)
+    {
         let answer = try await exchange(ServerQuestion(body: body?.json() ?? [], report: path))
-        return (answer.status, JSONTree(try document(try content(of: answer))))
+        return (answer.status, try document(try content(of: answer)))
     }
 
     /// Some servers answer with an error of JSON-RPC and a status to match. The first says more.

@@ -2,7 +2,7 @@ internal import JSON
 
 extension JSONWriter {
     /// One call, as JSON-RPC 2.0 writes it.
-    mutating func request(_ call: RPCRequest, id: Int) {
+    mutating func request(_ call: RawRequest, id: Int) {
         object { writer in
             writer.name("jsonrpc")
             writer.string("2.0")
@@ -14,7 +14,7 @@ extension JSONWriter {
             writer.name("method")
             writer.string(call.method)
             writer.name("params")
-            writer.array(call.parameters) { writer, parameter in writer.value(JSONValue(parameter)) }
+            writer.array(call.parameters) { writer, parameter in writer.value(parameter) }
         }
     }
 }

@@ -4,23 +4,20 @@ public import JSON
 public import Primitives
 
 // Strict readers for a node's responses. A missing or malformed value throws; it is never read as zero.
-extension JSONTree {
+extension JSONValue {
     /// A field that must be present and not null.
-    public func field(_ name: String) throws(ChainError) -> JSONTree {
+    public func field(_ name: String) throws(ChainError) -> JSONValue {
         guard let value = self[name], !value.isNull else { throw unexpected("an object with \"\(name)\"") }
         return value
     }
 
-    /// Nil for null. A `nil` literal would be read as the tree's own null here.
-    public var nonNull: JSONTree? { isNull ? Optional.none : self }
-
-    public func elements() throws(ChainError) -> [JSONTree] {
-        guard let items else { throw unexpected("an array") }
+    public func elements() throws(ChainError) -> [JSONValue] {
+        guard let items = array else { throw unexpected("an array") }
         return items
     }
 
     /// The items of an array that may be left out.
-    package func list<Item>(_ name: String, _ read: (JSONTree) throws(ChainError) -> Item) throws(ChainError) -> [Item]
+    package func list<Item>(_ name: String, _ read: (JSONValue) throws(ChainError) -> Item) throws(ChainError) -> [Item]
     {
         try (self[name]?.nonNull?.elements() ?? []).map(read)
     }
@@ -36,8 +33,6 @@ extension JSONTree {
     }
 
     package func string() throws(ChainError) -> String { try parsed("a string") { $0 } }
-
-    package static func quantity(_ value: UInt64) -> JSONTree { .string(UInt256(value).quantity) }
 
     public func uint256() throws(ChainError) -> UInt256 {
         try parsed("a hex quantity") { $0.hasPrefix("0x") && $0.utf8.count > 2 ? try UInt256(hex: $0) : nil }
@@ -61,7 +56,7 @@ extension JSONTree {
         }
     }
 
-    /// The result of `RPCRequest.latestRecovery`.
+    /// The result of `RawRequest.latestRecovery`.
     func recovery() throws(ChainError) -> RecoveryRecord? { try recoveryRecord()?.recovery }
 
     func recoveryRecord() throws(ChainError) -> Decision? {
@@ -91,7 +86,7 @@ extension JSONTree {
     }
 
     private func parsed<Value>(_ expected: String, _ parse: (String) throws -> Value?) throws(ChainError) -> Value {
-        guard let text, let value = try? parse(text) else { throw unexpected(expected) }
+        guard let text = self.string, let value = try? parse(text) else { throw unexpected(expected) }
         return value
     }
 

@@ -7,11 +7,11 @@ extension HealthReport {
     package static let method: String = "council_health"
     package static let nodeMethod: String = "council_nodeHealth"
 
-    package var json: JSONTree {
+    package var json: JSONValue {
         let findings = findings.map { finding in
             finding.json(check: checks.first { $0.findings.contains(finding) }?.name ?? "")
         }
-        let groups: [JSONTree] = validatorGroups.map { .array($0.map(JSONTree.string)) }
+        let groups: [JSONValue] = validatorGroups.map { .array($0.map(JSONValue.string)) }
         return [
             "status": .string(status.rawValue), "summary": .string(summary), "findings": .array(findings),
             "checks": .array(checks.map { ["name": .string($0.name), "inconclusive": optional($0.inconclusive)] }),
@@ -20,19 +20,19 @@ extension HealthReport {
     }
 
     /// Nil if `json` is not a report.
-    package init?(_ json: JSONTree) {
-        guard let listed = json["checks"]?.items, let findings = json["findings"]?.items else { return nil }
+    package init?(_ json: JSONValue) {
+        guard let listed = json["checks"]?.array, let findings = json["findings"]?.array else { return nil }
         var checks: [HealthCheck] = []
         for check in listed {
-            guard let name = check["name"]?.text else { return nil }
-            checks.append(HealthCheck(name, inconclusive: check["inconclusive"]?.text))
+            guard let name = check["name"]?.string else { return nil }
+            checks.append(HealthCheck(name, inconclusive: check["inconclusive"]?.string))
         }
         for entry in findings {
-            guard let check = entry["check"]?.text, let finding = HealthFinding(entry) else { return nil }
+            guard let check = entry["check"]?.string, let finding = HealthFinding(entry) else { return nil }
             checks.append(HealthCheck(check, [finding]))
         }
-        let groups: [JSONTree] = json["validatorGroups"]?.items ?? []
-        self.init(checks, validatorGroups: groups.map { ($0.items ?? []).compactMap(\.text) })
+        let groups: [JSONValue] = json["validatorGroups"]?.array ?? []
+        self.init(checks, validatorGroups: groups.map { ($0.array ?? []).compactMap(\.string) })
     }
 
     static var schema: JSONValue {
@@ -56,19 +56,19 @@ extension HealthReport {
 }
 
 extension HealthFinding {
-    fileprivate func json(check: String) -> JSONTree {
+    fileprivate func json(check: String) -> JSONValue {
         [
             "check": .string(check), "code": .string(code.name), "severity": .string(severity.rawValue),
             "subject": .string(subject), "message": .string(message), "advice": optional(advice),
         ]
     }
 
-    fileprivate init?(_ json: JSONTree) {
-        guard let code = json["code"]?.text, let severity = json["severity"]?.text.flatMap(Severity.init),
-            let subject = json["subject"]?.text, let message = json["message"]?.text
+    fileprivate init?(_ json: JSONValue) {
+        guard let code = json["code"]?.string, let severity = json["severity"]?.string.flatMap(Severity.init),
+            let subject = json["subject"]?.string, let message = json["message"]?.string
         else { return nil }
-        self.init(Code(code), severity, subject: subject, message, advice: json["advice"]?.text)
+        self.init(Code(code), severity, subject: subject, message, advice: json["advice"]?.string)
     }
 }
 
-private func optional(_ text: String?) -> JSONTree { text.map { .string($0) } ?? .null }
+private func optional(_ text: String?) -> JSONValue { text.map { .string($0) } ?? .null }

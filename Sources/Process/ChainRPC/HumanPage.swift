@@ -1,3 +1,4 @@
+import JSON
 import RPCServer
 
 /// What the server answers, in words: for whoever opens its address without asking for HTML, and at /methods.

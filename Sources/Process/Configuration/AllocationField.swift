@@ -66,19 +66,19 @@ extension JSONField {
     }
 
     private func wrongKey(_ expected: String, _ text: String) -> ConfigurationError {
-        .wrong(file: file, keyPath: keyPath, expected: expected, found: JSONTree.string(text).summary)
+        .wrong(file: file, keyPath: keyPath, expected: expected, found: JSONValue.string(text).summary)
     }
 }
 
 extension GenesisAccount {
     /// The value that `allocation` reads.
-    var json: JSONTree {
-        var members: [String: JSONTree] = ["balance": .string(balance.description)]
+    var json: JSONValue {
+        var members: [String: JSONValue] = ["balance": .string(balance.description)]
         if nonce > 0 { members["nonce"] = .string(nonce.quantity) }
         if !code.isEmpty { members["code"] = .string(code.hex) }
         if !storage.isEmpty {
             members["storage"] = .object(
-                [String: JSONTree](
+                [String: JSONValue](
                     storage.map { ($0.slot.quantity, .string($0.value.quantity)) },
                     uniquingKeysWith: { first, _ in first }))
         }

@@ -7,7 +7,7 @@ public enum ChallengePolicy: Sendable, CaseIterable {
     case fallback
     case immediately
 
-    var json: JSONTree {
+    var json: JSONValue {
         switch self {
         case .never: false
         case .fallback: "fallback"

@@ -12,7 +12,7 @@ public struct DecisionFile: Sendable {
 
     /// - Throws: Where it is no decision, or its readable part says something else than its encoding.
     public func read() throws(ConfigurationError) -> Decision {
-        try JSONTree.reading(path) { (document) throws(ConfigurationError) in
+        try JSONValue.reading(path) { (document) throws(ConfigurationError) in
             let field = JSONField(document, file: path)["decision"]
             guard let bytes = try? Bytes(hex: try field.string()), let decision = try? Decision(rlp: bytes) else {
                 throw field.fault("a recovery record written by `apply-recovery --from`")
@@ -28,7 +28,7 @@ public struct DecisionFile: Sendable {
         try SettingsFile.write(json(of: decision).json(pretty: true), to: path)
     }
 
-    private func json(of decision: Decision) -> JSONTree {
+    private func json(of decision: Decision) -> JSONValue {
         let recovery = decision.recovery
         return [
             "from": .integer(Int64(clamping: recovery.height)), "block": .string(recovery.block.hex),

@@ -22,7 +22,7 @@ public struct DevelopmentWallet: Hashable, Sendable {
         self.accounts = accounts
     }
 
-    var json: JSONTree {
+    var json: JSONValue {
         .object(["mnemonic": .string(mnemonic), "accounts": .integer(Int64(accounts))])
     }
 }

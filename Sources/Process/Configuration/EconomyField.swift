@@ -4,8 +4,8 @@ import Primitives
 
 extension EconomyRules {
     /// What `JSONField.economy` reads.
-    var json: JSONTree {
-        var members: [String: JSONTree] = [
+    var json: JSONValue {
+        var members: [String: JSONValue] = [
             "minimumStake": .integer(Int64(minimumStake)), "rangerBond": .integer(Int64(rangerBond)),
             "withdrawalDelay": .integer(Int64(withdrawalDelay)),
             "epochLength": .integer(Int64(epochLength)), "claimDelay": .integer(Int64(claimDelay)),

@@ -60,17 +60,17 @@ extension JSONField {
 
 extension [FeatureEntry] {
     /// The object that `JSONField.features()` reads.
-    var json: JSONTree { .object([String: JSONTree](uniqueKeysWithValues: map { ($0.name, $0.json) })) }
+    var json: JSONValue { .object([String: JSONValue](uniqueKeysWithValues: map { ($0.name, $0.json) })) }
 }
 
 extension FeatureEntry {
-    fileprivate var json: JSONTree {
-        var members: [String: JSONTree] = [:]
-        members["version"] = Int64(exactly: version).map { JSONTree.integer($0) } ?? .string("\(version)")
+    fileprivate var json: JSONValue {
+        var members: [String: JSONValue] = [:]
+        members["version"] = Int64(exactly: version).map { JSONValue.integer($0) } ?? .string("\(version)")
         guard !parameters.isEmpty else { return .object(members) }
         if let named = FeatureParameters(bytes: parameters) {
-            let values = named.all.map { ($0.name, JSONTree.string($0.value.description)) }
-            members["parameters"] = .object([String: JSONTree](uniqueKeysWithValues: values))
+            let values = named.all.map { ($0.name, JSONValue.string($0.value.description)) }
+            members["parameters"] = .object([String: JSONValue](uniqueKeysWithValues: values))
         } else {
             members["parameters"] = .string(parameters.hex)
         }

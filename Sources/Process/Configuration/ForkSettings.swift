@@ -46,7 +46,7 @@ public struct ForkSettings: Hashable, Sendable {
             "url", "headers", "blockNumber", "offline", "prefersCache", "stateByNumber", "cache", "cacheDirectory",
             "timeout", "retries", "retryBackoff", "keepsHardfork",
         ])
-        if case .integer(let number) = field["blockNumber"].value {
+        if let number = field["blockNumber"].value?.int64 {
             blockNumber = number
         } else if let number = try field["blockNumber"].present?.unsigned(0...Origin.numberMax) {
             blockNumber = Int64(number)
@@ -69,7 +69,7 @@ public struct ForkSettings: Hashable, Sendable {
     }
 
     package init(file: String) throws(ConfigurationError) {
-        self = try JSONTree.reading(file) { document throws(ConfigurationError) in
+        self = try JSONValue.reading(file) { document throws(ConfigurationError) in
             try ForkSettings(JSONField(document, file: file))
         }
     }
@@ -83,16 +83,16 @@ public struct ForkSettings: Hashable, Sendable {
     }
 
     package func write(to file: String) throws(ConfigurationError) {
-        var fields: [String: JSONTree] = [
+        var fields: [String: JSONValue] = [
             "headers": .texts(headers), "offline": .bool(isOffline), "prefersCache": .bool(prefersCache),
             "stateByNumber": .bool(readsByNumber), "timeout": .string("\(timeout.wholeMilliseconds)ms"),
-            "retries": .count(retries), "retryBackoff": .string("\(retryBackoff.wholeMilliseconds)ms"),
+            "retries": .integer(retries), "retryBackoff": .string("\(retryBackoff.wholeMilliseconds)ms"),
             "keepsHardfork": .bool(keepsHardfork),
         ]
-        (fields["url"], fields["blockNumber"]) = (url.map(JSONTree.string), blockNumber.map(JSONTree.integer))
-        fields["cache"] = cacheFile.map(JSONTree.string)
-        fields["cacheDirectory"] = cacheDirectory.map(JSONTree.string)
-        try SettingsFile.write(JSONTree.object(fields).json(pretty: true), to: file, mode: 0o600)
+        (fields["url"], fields["blockNumber"]) = (url.map(JSONValue.string), blockNumber.map(JSONValue.integer))
+        fields["cache"] = cacheFile.map(JSONValue.string)
+        fields["cacheDirectory"] = cacheDirectory.map(JSONValue.string)
+        try SettingsFile.write(JSONValue.object(fields).json(pretty: true), to: file, mode: 0o600)
     }
 }
 

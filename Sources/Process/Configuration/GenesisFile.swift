@@ -26,13 +26,13 @@ public struct GenesisFile: Sendable {
 
     /// Reads the genesis in `file`.
     public init(file: String) throws(ConfigurationError) {
-        self = try JSONTree.reading(file) { (document) throws(ConfigurationError) in
+        self = try JSONValue.reading(file) { (document) throws(ConfigurationError) in
             try Self(document: document, file: file)
         }
     }
 
     /// Reads a parsed document; `file` names it in errors.
-    public init(document: JSONTree, file: String) throws(ConfigurationError) {
+    public init(document: JSONValue, file: String) throws(ConfigurationError) {
         let root = JSONField(document, file: file)
         try root.object([
             "chainId", "timestampMilliseconds", "gasLimit", "baseFeePerGas", "rules", "council", "alloc",
@@ -63,7 +63,7 @@ public struct GenesisFile: Sendable {
     }
 
     /// The document that `init(document:file:)` reads.
-    public var json: JSONTree {
+    public var json: JSONValue {
         [
             "chainId": .integer(Int64(clamping: genesis.rules.chainID)),
             "timestampMilliseconds": .integer(Int64(clamping: genesis.timestampMilliseconds)),
@@ -78,7 +78,7 @@ public struct GenesisFile: Sendable {
                     ]
                 }),
             "alloc": .object(
-                [String: JSONTree](
+                [String: JSONValue](
                     genesis.writtenAccounts.map { ($0.address.hex, $0.json) },
                     uniquingKeysWith: { first, _ in first })),
         ]
@@ -101,8 +101,8 @@ extension JSONField {
 }
 
 extension ChainRules {
-    fileprivate var json: JSONTree {
-        var members: [String: JSONTree] = [
+    fileprivate var json: JSONValue {
+        var members: [String: JSONValue] = [
             "transactionGasMax": .integer(Int64(clamping: transactionGasMax)),
             "blockReward": .string(blockReward.description),
             "rewardSplit": [

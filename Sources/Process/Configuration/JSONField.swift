@@ -9,13 +9,13 @@ package struct JSONField {
     /// From the root: "council[2].publicKey"; empty at the root.
     let keyPath: String
     /// nil where the key is absent.
-    package let value: JSONTree?
+    package let value: JSONValue?
 
-    package init(_ document: JSONTree, file: String) {
+    package init(_ document: JSONValue, file: String) {
         self.init(file: file, keyPath: "", value: document)
     }
 
-    private init(file: String, keyPath: String, value: JSONTree?) {
+    private init(file: String, keyPath: String, value: JSONValue?) {
         (self.file, self.keyPath, self.value) = (file, keyPath, value)
     }
 
@@ -38,7 +38,9 @@ package struct JSONField {
     /// The members of an object, sorted by key.
     package func members() throws(ConfigurationError) -> [(key: String, field: JSONField)] {
         guard case .object(let members) = value else { throw fault("an object") }
-        return members.keys.sorted().map { ($0, self[$0]) }
+        return members.sortedFields.map {
+            ($0, JSONField(file: file, keyPath: keyPath.isEmpty ? $0 : "\(keyPath).\($0)", value: $1))
+        }
     }
 
     package func array(max: Int) throws(ConfigurationError) -> [JSONField] {
@@ -87,8 +89,9 @@ package struct JSONField {
         let expected =
             "an amount such as \"5000 KLAY\", or peb below 2^256 as an integer, a decimal string or a 0x hex string"
         switch value {
-        case .integer(let number) where number >= 0: return UInt256(UInt64(number))
-        case .wide(let number): return number
+        case .number(let digits):
+            guard let amount = try? UInt256(decimal: digits) else { throw fault(expected) }
+            return amount
         default:
             guard let word,
                 let amount = (try? UInt256(decimal: word)) ?? (try? UInt256(hex: word)) ?? UInt256(inKLAY: word)

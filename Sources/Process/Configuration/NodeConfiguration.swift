@@ -134,12 +134,12 @@ public struct NodeConfiguration: Hashable, Sendable {
     /// limits (none), rulesChange (none), decisionKey (none), deciders (none), pruneHistory (none),
     /// recoverByItself (false), account (none), parentNode (none), relayKey (none), rangersChallenge (false).
     public init(file: String) throws(ConfigurationError) {
-        self = try JSONTree.reading(file) { (document) throws(ConfigurationError) in
+        self = try JSONValue.reading(file) { (document) throws(ConfigurationError) in
             try Self(document: document, file: file)
         }
     }
 
-    private init(document: JSONTree, file: String) throws(ConfigurationError) {
+    private init(document: JSONValue, file: String) throws(ConfigurationError) {
         let root = JSONField(document, file: file)
         try root.object(Self.keys + ToolEmulation.keys)
         func path(_ key: String) throws(ConfigurationError) -> String {
@@ -198,8 +198,8 @@ public struct NodeConfiguration: Hashable, Sendable {
     }
 
     /// The document that `init(file:)` reads. Paths are written as they stand.
-    public var json: JSONTree {
-        var members: [String: JSONTree] = [
+    public var json: JSONValue {
+        var members: [String: JSONValue] = [
             "name": .string(name),
             "role": .string(role.rawValue),
             "key": .string(keyPath),

@@ -15,7 +15,7 @@ public enum NodeHosts: Hashable, Sendable {
     public static let byName = NodeHosts.pattern(placeholder)
 
     /// Reads what `json` gives.
-    public init(_ json: JSONTree, file: String) throws(ConfigurationError) {
+    public init(_ json: JSONValue, file: String) throws(ConfigurationError) {
         self = try JSONField(json, file: file).nodeHosts()
     }
 
@@ -27,7 +27,7 @@ public enum NodeHosts: Hashable, Sendable {
         }
     }
 
-    public var json: JSONTree {
+    public var json: JSONValue {
         switch self {
         case .pattern(let text): .string(text)
         case .named(let hosts): .object(hosts.mapValues { .string($0) })

@@ -116,8 +116,8 @@ extension JSONField {
 
 extension [NodeLimit: UInt64] {
     /// The object that `nodeLimits` reads.
-    var json: JSONTree {
-        var members: [String: JSONTree] = [:]
+    var json: JSONValue {
+        var members: [String: JSONValue] = [:]
         for (limit, value) in self {
             members[limit.rawValue] = limit.isTime ? .string(limit.text(value)) : .integer(Int64(clamping: value))
         }

@@ -4,7 +4,7 @@ import Primitives
 
 extension ParentTerms {
     /// What `JSONField.parentTerms` reads.
-    var json: JSONTree {
+    var json: JSONValue {
         [
             "chainId": .integer(Int64(clamping: chainID)), "identity": .string(identity.hex),
             "council": .string(council.hex), "committeeSizeMax": .integer(Int64(clamping: committeeSizeMax)),

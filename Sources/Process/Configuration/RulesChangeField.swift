@@ -13,5 +13,5 @@ extension JSONField {
 }
 
 extension RulesChange {
-    var json: JSONTree { .object(["version": .integer(Int64(version)), "height": .integer(Int64(height))]) }
+    var json: JSONValue { .object(["version": .integer(Int64(version)), "height": .integer(Int64(height))]) }
 }

@@ -33,10 +33,10 @@ public struct ShippedFile: Sendable {
         guard let file = embeddedFiles(in: "configs").first(where: { $0.path == path }) else {
             throw .senseless(file: path, reason: "this file was not embedded when the program was built")
         }
-        return try JSONField(JSONTree(parsing: Bytes(file.text.utf8), file: path), file: path)[key].data()
+        return try JSONField(JSONValue(parsing: Bytes(file.text.utf8), file: path), file: path)[key].data()
     }
 
-    package func document() throws(ConfigurationError) -> JSONTree {
-        try JSONTree(parsing: Bytes(text.utf8), file: "\(name).json")
+    package func document() throws(ConfigurationError) -> JSONValue {
+        try JSONValue(parsing: Bytes(text.utf8), file: "\(name).json")
     }
 }

@@ -102,7 +102,7 @@ public struct TestnetManifest: Hashable, Sendable {
     /// The keys that options have set.
     package var optionKeys: Set<String> = []
     /// The keys that its file names, as they stand there: what is asked of a network that exists already.
-    public private(set) var document: [String: JSONTree] = [:]
+    public private(set) var document: [String: JSONValue] = [:]
 
     public init() {}
 
@@ -129,17 +129,17 @@ public struct TestnetManifest: Hashable, Sendable {
 
     /// Reads `file` over the defaults.
     public init(file: String) throws(ConfigurationError) {
-        self = try JSONTree.reading(file) { (document) throws(ConfigurationError) in
+        self = try JSONValue.reading(file) { (document) throws(ConfigurationError) in
             try Self(document: document, file: file)
         }
     }
 
     /// Reads a parsed document; `file` names it in errors.
-    public init(document: JSONTree, file: String) throws(ConfigurationError) {
+    public init(document: JSONValue, file: String) throws(ConfigurationError) {
         self.init()
         let root = JSONField(document, file: file)
         try root.object(Self.keys)
-        if case .object(let members) = document { self.document = members }
+        if case .object(let members) = document { self.document = members.dictionary }
         emulation = try ToolEmulation(root)
         if let tool = emulation.tool { emulate(tool) }
         council = try root["council"].present?.integer(1...Self.councilMax) ?? council

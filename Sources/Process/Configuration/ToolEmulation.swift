@@ -48,15 +48,15 @@ public struct ToolEmulation: Hashable, Sendable {
         slotsPerEpoch = try root["slotsPerEpoch"].present?.unsigned(0...Self.slotsPerEpochMax)
         suggestedTip = try root["suggestedTip"].present?.amount()
         guard let offset = root["clockOffset"].present else { return }
-        guard case .integer(let milliseconds) = offset.value,
+        guard let milliseconds = offset.value?.int64,
             Override.Change.clockOffset(milliseconds: milliseconds).problem == nil
         else { throw offset.fault("a number of milliseconds") }
         clockOffset = milliseconds
     }
 
     /// The fields that differ from the default.
-    var fields: [String: JSONTree] {
-        var fields: [String: JSONTree] = [:]
+    var fields: [String: JSONValue] {
+        var fields: [String: JSONValue] = [:]
         if let tool { fields["like"] = .string(tool.rawValue) }
         if let automine { fields["automine"] = .bool(automine) }
         if autoImpersonate { fields["autoImpersonate"] = true }
@@ -104,7 +104,7 @@ extension TestnetManifest {
     package mutating func adopt(genesisFile path: String) throws(ConfigurationError) -> (
         number: Height?, coinbase: Address?
     ) {
-        let (read, number, coinbase): (TestnetManifest, Height?, Address?) = try JSONTree.reading(path) {
+        let (read, number, coinbase): (TestnetManifest, Height?, Address?) = try JSONValue.reading(path) {
             [self] document throws(ConfigurationError) in
             let root: JSONField = JSONField(document, file: path)
             var manifest: TestnetManifest = self

@@ -1,6 +1,6 @@
 public import JSON
 
-extension JSONTree {
+extension JSONValue {
     /// The document as YAML for people to read and edit, with sorted keys.
     public var yaml: String { lines.joined(separator: "\n") + "\n" }
 
@@ -8,7 +8,7 @@ extension JSONTree {
     private var lines: [String] {
         switch self {
         case .object(let members) where !members.isEmpty:
-            members.keys.sorted().flatMap { key in Self.entry("\(Self.scalar(key)):", members[key] ?? .null) }
+            members.sortedFields.flatMap { key, value in Self.entry("\(Self.scalar(key)):", value) }
         case .array(let items) where !items.isEmpty:
             items.flatMap { item in
                 let lines = item.lines
@@ -18,7 +18,7 @@ extension JSONTree {
         }
     }
 
-    private static func entry(_ key: String, _ value: JSONTree) -> [String] {
+    private static func entry(_ key: String, _ value: JSONValue) -> [String] {
         switch value {
         case .object(let members) where !members.isEmpty: [key] + value.indented
         case .array(let items) where !items.isEmpty: [key] + value.indented
@@ -51,6 +51,6 @@ extension JSONTree {
             && text.utf8.allSatisfy { byte in
                 (65...90).contains(byte & 0xdf) || (48...57).contains(byte) || "-_./".utf8.contains(byte)
             }
-        return isPlain ? text : String(decoding: JSONTree.string(text).json(), as: UTF8.self)
+        return isPlain ? text : String(decoding: JSONValue.string(text).json(), as: UTF8.self)
     }
 }

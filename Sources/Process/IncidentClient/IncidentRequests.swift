@@ -2,23 +2,23 @@ package import ChainClient
 package import JSON
 package import Primitives
 
-extension RPCRequest {
-    package static func injectionRecords(from height: Height) -> RPCRequest {
-        RPCRequest("testnet_injectionRecords", .quantity(height))
+extension RawRequest {
+    package static func injectionRecords(from height: Height) -> RawRequest {
+        RawRequest("testnet_injectionRecords", .quantity(height))
     }
 
     /// - Parameter cursor: Nil to get the present one at once.
-    package static func nextEvent(after cursor: UInt64?, timeout: Duration) -> RPCRequest {
-        RPCRequest("testnet_waitForEvent", cursor.map(JSONTree.quantity) ?? .null, .integer(timeout.milliseconds))
+    package static func nextEvent(after cursor: UInt64?, timeout: Duration) -> RawRequest {
+        RawRequest("testnet_waitForEvent", cursor.map(JSONValue.quantity) ?? .null, .integer(timeout.milliseconds))
     }
 
-    package static func setClockSkew(_ skew: Duration) -> RPCRequest {
-        RPCRequest("testnet_setClockSkew", .integer(skew.milliseconds))
+    package static func setClockSkew(_ skew: Duration) -> RawRequest {
+        RawRequest("testnet_setClockSkew", .integer(skew.milliseconds))
     }
 
-    static let clockSkew: RPCRequest = RPCRequest("testnet_clockSkew")
+    static let clockSkew: RawRequest = RawRequest("testnet_clockSkew")
 
-    static func members(at height: Height) -> RPCRequest { RPCRequest("council_members", .quantity(height)) }
+    static func members(at height: Height) -> RawRequest { RawRequest("council_members", .quantity(height)) }
 }
 
 extension RPCClient {
@@ -26,10 +26,10 @@ extension RPCClient {
     private static let faultPagesMax: Int = 1_000
 
     /// All pages of `ranger_getFaults`.
-    package func provenFaults() async throws(RPCClientError) -> [JSONTree] {
-        var faults: [JSONTree] = []
+    package func provenFaults() async throws(RPCClientError) -> [JSONValue] {
+        var faults: [JSONValue] = []
         for _ in 0..<Self.faultPagesMax {
-            let page: [JSONTree] = try await call(.faults(from: UInt64(faults.count))).items ?? []
+            let page: [JSONValue] = try await call(.faults(from: UInt64(faults.count))).array ?? []
             guard !page.isEmpty else { return faults }
             faults += page
         }

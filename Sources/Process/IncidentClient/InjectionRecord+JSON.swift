@@ -6,7 +6,7 @@ package import Primitives
 
 // The format of `testnet_injectionRecords` and of a node's file. It extends that of `testnet_injections`.
 extension InjectionRecord {
-    package init(_ json: JSONTree, of node: Address) throws(ChainError) {
+    package init(_ json: JSONValue, of node: Address) throws(ChainError) {
         let status: Status
         switch try json.field("status").string() {
         case "waiting": status = .waiting
@@ -14,16 +14,16 @@ extension InjectionRecord {
         case "applied": status = .applied
         default:
             status = .missed(
-                try json.field("reason").string(), json["cause"]?.text.flatMap(MissCause.init) ?? .impossible)
+                try json.field("reason").string(), json["cause"]?.string.flatMap(MissCause.init) ?? .impossible)
         }
         try self.init(
             node: node, fault: json.field("fault").string(), height: json.field("height").uint64(), status: status)
         (id, round, era) = try (json.countOrZero("id"), json.countOrZero("round"), json["era"]?.nonNull?.uint64())
-        (level, actor) = (json["level"]?.text ?? "", try json["node"]?.nonNull?.accountAddress())
+        (level, actor) = (json["level"]?.string ?? "", try json["node"]?.nonNull?.accountAddress())
         if json["culprits"]?.nonNull != nil { culprits = try json.addresses("culprits") }
-        for block in json["blocks"]?.items ?? [] { blocks.append(try block.hash32()) }
-        if case .object(let counts) = json["matches"] { matches = counts.compactMapValues(\.unsigned) }
-        expectedRule = json["expectedRule"]?.text
+        for block in json["blocks"]?.array ?? [] { blocks.append(try block.hash32()) }
+        if case .object(let counts) = json["matches"] { matches = counts.dictionary.compactMapValues(\.unsigned) }
+        expectedRule = json["expectedRule"]?.string
         for (name, flag) in Self.flags { self[keyPath: flag] = json[name] == true }
     }
 
@@ -34,13 +34,13 @@ extension InjectionRecord {
         ]
     }
 
-    package var json: JSONTree {
-        var fields: [String: JSONTree] = [
+    package var json: JSONValue {
+        var fields: [String: JSONValue] = [
             "id": .quantity(id), "fault": .string(fault), "level": .string(level), "height": .quantity(height),
             "round": .quantity(round), "blocks": .texts(blocks.map(\.hex)),
-            "matches": .object(matches.mapValues(JSONTree.quantity)),
+            "matches": .object(matches.mapValues(JSONValue.quantity)),
         ]
-        fields["era"] = era.map(JSONTree.quantity) ?? .null
+        fields["era"] = era.map(JSONValue.quantity) ?? .null
         fields["node"] = actor.map { .string($0.hex) } ?? .null
         fields["culprits"] = culprits.map { .texts($0.map(\.hex)) } ?? .null
         fields["expectedRule"] = expectedRule.map { .string($0) } ?? .null
@@ -61,7 +61,7 @@ extension RPCClient {
     package func injectionRecords(of node: Address, from height: Height = 0) async throws(ChainError)
         -> [InjectionRecord]
     {
-        let response: JSONTree
+        let response: JSONValue
         do throws(ChainError) { response = try await result(of: .injectionRecords(from: height)) } catch {
             guard error.rejection == .unknownMethod else { throw error }
             response = try await result(of: .injections)
@@ -70,7 +70,7 @@ extension RPCClient {
     }
 }
 
-extension JSONTree {
+extension JSONValue {
     func addresses(_ name: String) throws(ChainError) -> [Address] {
         try list(name) { item throws(ChainError) in try item.accountAddress() }
     }

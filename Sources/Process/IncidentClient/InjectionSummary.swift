@@ -46,17 +46,17 @@ package struct InjectionSummary: Sendable {
             + (outcome.injection.repeats && outcome.isArmed ? "; repeats" : "")
     }
 
-    package var json: JSONTree {
+    package var json: JSONValue {
         let injection: InjectionRecord = outcome.injection
         return [
-            "id": .count(injection.id), "fault": .string(injection.fault), "level": .string(injection.level),
-            "era": injection.era.map { .count($0) } ?? .null, "height": .count(injection.height),
-            "round": .count(injection.round),
+            "id": .integer(injection.id), "fault": .string(injection.fault), "level": .string(injection.level),
+            "era": injection.era.map { .integer($0) } ?? .null, "height": .integer(injection.height),
+            "round": .integer(injection.round),
             "verdict": .string(verdict.rawValue), "armed": .bool(outcome.isArmed),
             "discarded": .bool(outcome.isDiscarded),
             "culprits": .texts(culprits),
             "blocks": .texts((outcome.blocks + occurrences.flatMap(\.blocks)).distinct.map(\.hex)),
-            "occurrences": .array(occurrences.map { .count($0.injection.height) }),
+            "occurrences": .array(occurrences.map { .integer($0.injection.height) }),
             "proofs": .texts(proofs.map(\.id.hex).distinct), "knownTo": .texts(holders),
             "reason": reason.map { .string($0) } ?? .null, "text": .string(text),
         ]

@@ -68,7 +68,7 @@ package struct NetworkInquiry: Sendable {
     package func skews() async throws(ChainError) -> [(node: String, skew: Duration)] {
         try await ask { client, answer throws(ChainError) in
             do throws(ChainError) {
-                guard case .integer(let skew) = try await client.result(of: .clockSkew) else {
+                guard let skew = try await client.result(of: .clockSkew).int64 else {
                     throw .malformed("the clock skew is no number")
                 }
                 answer.skew = .milliseconds(skew)
@@ -123,7 +123,7 @@ extension HeightView {
     fileprivate mutating func readStatus(_ client: RPCClient) async throws(ChainError) {
         // This block is on disk, so its certificate can be read.
         head = try await client.result(of: .blockNumber).uint64()
-        let status: JSONTree = try await client.result(of: .liveness)
+        let status: JSONValue = try await client.result(of: .liveness)
         peers = try status.addresses("peers")
         guard let stop = status["stopped"]?.nonNull else { return }
         halt = try (stop.field("lastGoodHeight").uint64(), stop["cause"] == "fork", stop.field("reason").string())
@@ -141,20 +141,20 @@ extension HeightView {
         guard let members = try await client.result(of: .members(at: height)).nonNull else { return }
         let quorum: Int = Int(clamping: try members.field("quorum").uint64())
         committee = (try members.addresses("committee"), quorum)
-        for item in try await client.result(of: .rounds(height))["rounds"]?.items ?? [] {
+        for item in try await client.result(of: .rounds(height))["rounds"]?.array ?? [] {
             var round: RoundSummary = try RoundSummary(
                 height: height, round: item.field("round").uint64(), proposer: item.field("proposer").accountAddress(),
                 proposed: item["proposal"]?.nonNull?.hash32(), prepares: item.addresses("preparesFrom"),
                 commits: item.addresses("commitsFrom"), quorum: quorum, isDecided: item["verdict"] == "sealed")
             round.otherPrepares = Int(clamping: try item.countOrZero("otherPrepares"))
             round.otherCommits = Int(clamping: try item.countOrZero("otherCommits"))
-            round.rejection = item["rejection"]?.text
+            round.rejection = item["rejection"]?.string
             rounds.append(round)
         }
     }
 
     fileprivate mutating func readProofs(_ client: RPCClient) async throws(ChainError) {
-        let faults: [JSONTree]
+        let faults: [JSONValue]
         do throws(RPCClientError) { faults = try await client.provenFaults() } catch {
             throw .unavailable(reason: error.description)
         }
@@ -164,7 +164,7 @@ extension HeightView {
                 height: fault.field("height").uint64(), block: fault.field("block").hash32(),
                 guilty: fault.addresses("guilty"))
             (proof.expected, proof.found) = try (fault.field("expected").string(), fault.field("found").string())
-            (proof.headline, proof.isDiscarded) = (fault["summary"]?.text ?? proof.rule, fault["discarded"] == true)
+            (proof.headline, proof.isDiscarded) = (fault["summary"]?.string ?? proof.rule, fault["discarded"] == true)
             proof.refutesBlock = !["PAIR", "FORK"].contains(try fault.field("kind").string())
             proofs.append(proof)
         }

@@ -14,14 +14,14 @@ extension RPCMethod {
             "Returns the chain, era, height and pending cheat codes. With {targets}, it first waits briefly to reach those positions.",
             [.optional("request", Parameter.Kind("object: targets"))], result: "object",
             .asking { arguments, writer throws(RPCError) in
-                writer.value(JSONValue(await report(try arguments.positionRequest()).json))
+                writer.value(await report(try arguments.positionRequest()).json)
             })
     }
 }
 
 extension Arguments {
     package func positionRequest() throws(RPCError) -> PositionRequest {
-        do throws(ChainError) { return try PositionRequest(self[0].map(JSONTree.init) ?? [:]) } catch {
+        do throws(ChainError) { return try PositionRequest(self[0] ?? [:]) } catch {
             guard case .malformed(let reason) = error else { throw .invalidArgument(0, error.description) }
             throw .invalidArgument(0, reason)
         }
@@ -29,7 +29,7 @@ extension Arguments {
 
     func timeout(_ index: Int) throws(RPCError) -> Duration {
         guard let value = self[index] else { return NetworkOperation.timeout }
-        guard let count = JSONTree(value).unsigned, count > 0 else {
+        guard let count = value.unsigned, count > 0 else {
             throw .invalidArgument(index, "expected a positive number of milliseconds")
         }
         return min(.milliseconds(count), NetworkOperation.timeout)
@@ -63,7 +63,7 @@ extension Coordinator {
                     .connectedBarrier, with: services, timeout: arguments.timeout(0)
                 ).confirmed("timed out")
                 writer.value(
-                    JSONValue(.object(["position": done.position.json, "absent": done.absent.json]) as JSONTree))
+                    .object(["position": done.position.json, "absent": done.absent.json]) as JSONValue)
             })
     }
 

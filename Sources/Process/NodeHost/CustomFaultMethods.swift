@@ -25,7 +25,7 @@ extension Coordinator {
                 [.required("fault", .fault)], result: "object",
                 .asking { arguments, writer throws(RPCError) in
                     writer.value(
-                        JSONValue(try await self.host.preview(of: context.faultRequest(arguments).request).json))
+                        try await self.host.preview(of: context.faultRequest(arguments).request).json)
                 }),
             RPCMethod(
                 "testnet_buildBlock", "Returns the next block unsigned, as a fault file for testnet_proposeBlock.",
@@ -33,7 +33,7 @@ extension Coordinator {
                 .asking { _, writer throws(RPCError) in
                     try await self.waitForNodes()
                     try await self.waitForTransactions()
-                    writer.value(JSONValue(JSONTree(valuesByPath: try await self.host.preview(of: nil).settings)))
+                    writer.value(JSONValue(valuesByPath: try await self.host.preview(of: nil).settings))
                 }),
             RPCMethod(
                 "testnet_proposeBlock",
@@ -51,9 +51,9 @@ extension Coordinator {
                         request.level = level
                     }
                     request.edits.merge(
-                        JSONTree.object(["recipients": arguments[2].map(JSONTree.init) ?? .null]).valuesByPath
+                        JSONValue.object(["recipients": arguments[2] ?? .null]).valuesByPath
                     ) { $1 }
-                    writer.value(JSONValue(try await self.propose(request).json))
+                    writer.value(try await self.propose(request).json)
                 }),
         ]
     }
@@ -79,7 +79,7 @@ extension Coordinator {
             (request.level.map { ["--level", $0.rawValue] } ?? []) + request.edits.flatMap { ["--set", "\($0)=\($1)"] }
         let outcome: NetworkOutcome = try await network.run(words).orRPCError()
         guard outcome.exitCode == 0 else { throw .server(outcome.text) }
-        guard let id = (try? JSONTree(parsing: Bytes(outcome.text.utf8), file: "inject"))?["id"]?.unsigned else {
+        guard let id = (try? JSONValue(parsing: Bytes(outcome.text.utf8), file: "inject"))?["id"]?.unsigned else {
             throw .server("cannot tell whether the fault is scheduled: \(outcome.text)")
         }
         if waits { _ = try await host.submit([.mine(step: nil, run: 0)]).orRPCError() }
@@ -130,7 +130,7 @@ extension Host {
 }
 
 extension FaultPreview {
-    fileprivate var json: JSONTree {
+    fileprivate var json: JSONValue {
         [
             "verdict": .string(verdict.rawValue), "rule": rule.map { .string($0.rawValue) } ?? .null,
             "reason": reason.map { .string($0) } ?? .null,

@@ -19,7 +19,7 @@ struct PositionExchange {
 
     /// A node responds only once it serves clients, as it does by JSON-RPC.
     var isOpen: Bool = false
-    fileprivate var held: [(peer: PeerNumber, id: JSONTree, request: PositionRequest, expiry: Duration)] = []
+    fileprivate var held: [(peer: PeerNumber, id: JSONValue, request: PositionRequest, expiry: Duration)] = []
     fileprivate var lastID: Int64 = 0
     /// This node's requests, each with its response once that has come.
     fileprivate var asked: [Int64: (peer: PeerNumber, report: PositionReport?)] = [:]
@@ -47,8 +47,8 @@ extension Host {
         else { return false }
         guard bytes.count <= PositionExchange.bytesMax, positionExchange.isOpen, !hasStopped else { return true }
         do {
-            let json: JSONTree = JSONTree(try JSONParser.parse(bytes))
-            let id: JSONTree = try json.field("id")
+            let json: JSONValue = try JSONParser.parse(bytes)
+            let id: JSONValue = try json.field("id")
             if tag == MessageTag.positionRequest {
                 let request: PositionRequest = try PositionRequest(json.field("request"))
                 if positionExchange.held.count == PositionExchange.heldRequestsMax {
@@ -56,7 +56,7 @@ extension Host {
                 }
                 positionExchange.held.append((peer, id, request, uptime + PositionExchange.timeout))
                 answerPositionRequests()
-            } else if case .integer(let id) = id, positionExchange.asked[id]?.peer == peer {
+            } else if let id = id.int64, positionExchange.asked[id]?.peer == peer {
                 positionExchange.asked[id]?.report = try PositionReport(json.field("report"))
                 changes.notify()
             }
@@ -76,7 +76,7 @@ extension Host {
                 positionExchange.held.append(entry)
                 continue
             }
-            let response: JSONTree = ["id": entry.id, "report": currentReport(on: entry.request).json]
+            let response: JSONValue = ["id": entry.id, "report": currentReport(on: entry.request).json]
             let respond: @Sendable (isolated Host) -> Void = { [peer = entry.peer] in
                 $0.send(response, as: MessageTag.positionResponse, to: peer)
             }
@@ -84,9 +84,9 @@ extension Host {
         }
     }
 
-    private func send(_ json: JSONTree, as tag: Hash32, to peer: PeerNumber) {
+    private func send(_ json: JSONValue, as tag: Hash32, to peer: PeerNumber) {
         var writer: JSONWriter = JSONWriter()
-        writer.value(JSONValue(json))
+        writer.value(json)
         send(Message.accessList(block: tag, list: Bytes(writer.finish().readableBytesView)).encoded, to: [peer])
     }
 

@@ -81,7 +81,7 @@ struct HostOverrides: OverrideService {
         for node in await coordinator.network?.running(besides: host.publicKey.address) ?? [] {
             do {
                 let answer = try await node.call(.snapshotContent(key))
-                if let text = answer.text { return try Bytes(hex: text) }
+                if let text = answer.string { return try Bytes(hex: text) }
             } catch {
                 failure = error
             }

@@ -43,7 +43,7 @@ struct HostPool: PoolService {
     }
 
     private func drop(_ selection: PoolSelection, at node: NetworkNode) async throws -> Int {
-        let filter: [String: JSONTree] =
+        let filter: [String: JSONValue] =
             switch selection {
             case .all: [:]
             case .transaction(let hash): ["hash": .string(hash.hex)]

@@ -17,7 +17,7 @@ extension Coordinator {
                 + "halt or stall, or else the latest block.", [.optional("height", .quantity)], result: "object",
             .asking { arguments, writer throws(RPCError) in
                 let height: Height? = try arguments.readOptional(0, quantityArgument)
-                writer.value(JSONValue(try await self.inquire { try await $0.explanation(of: height).json }))
+                writer.value(try await self.inquire { try await $0.explanation(of: height).json })
             })
     }
 
@@ -29,7 +29,7 @@ extension Coordinator {
                 result: "array of objects",
                 .asking { _, writer throws(RPCError) in
                     writer.value(
-                        JSONValue(try await self.inquire { JSONTree.array(try await $0.injections().map(\.json)) }))
+                        try await self.inquire { JSONValue.array(try await $0.injections().map(\.json)) })
                 }),
             RPCMethod(
                 "testnet_injectionRecords",
@@ -39,7 +39,7 @@ extension Coordinator {
                 .asking { arguments, writer throws(RPCError) in
                     let first: Height = try arguments.readOptional(0, quantityArgument) ?? 0
                     let records: [InjectionRecord] = await self.host.injectionRecords.filter { $0.height >= first }
-                    writer.value(JSONValue(JSONTree.array(records.map(\.json))))
+                    writer.value(JSONValue.array(records.map(\.json)))
                 }),
             RPCMethod(
                 "testnet_waitForEvent",
@@ -53,15 +53,15 @@ extension Coordinator {
                     }
                     let cursor: UInt64 = signal.count
                     await self.host.writeSealed()
-                    let result: JSONTree = [
+                    let result: JSONValue = [
                         "cursor": .quantity(cursor), "injections": .quantity(await self.host.injections.version),
                     ]
-                    writer.value(JSONValue(result))
+                    writer.value(result)
                 }),
             RPCMethod(
                 "testnet_clockSkew", "Returns by how many milliseconds this node's clock is skewed.", result: "number",
                 .asking { _, writer throws(RPCError) in
-                    writer.value(JSONValue(JSONTree.integer(await self.host.clockSkew.milliseconds)))
+                    writer.value(JSONValue.integer(await self.host.clockSkew.milliseconds))
                 }),
             RPCMethod(
                 "testnet_setClockSkew",
@@ -69,7 +69,7 @@ extension Coordinator {
                 [.required("skew", .milliseconds)], result: "null",
                 .asking { arguments, writer throws(RPCError) in
                     let limit: Int64 = Injection.clockSkewMax.milliseconds
-                    guard case .integer(let skew)? = arguments[0].map(JSONTree.init), (-limit...limit).contains(skew)
+                    guard let skew = arguments[0]?.int64, (-limit...limit).contains(skew)
                     else {
                         throw .invalidArgument(0, "expected a whole number of milliseconds from -\(limit) to \(limit)")
                     }

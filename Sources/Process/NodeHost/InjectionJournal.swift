@@ -27,7 +27,7 @@ struct InjectionJournal: Sendable {
     /// - Parameter resumed: The injections that the new process takes up again.
     mutating func load(for node: Address, resuming resumed: [Injection]) throws {
         guard FileManager.default.fileExists(atPath: recordsPath) else { return }
-        let records: [InjectionRecord] = try JSONTree(file: recordsPath).elements().map {
+        let records: [InjectionRecord] = try JSONValue(file: recordsPath).elements().map {
             try InjectionRecord($0, of: node)
         }
         retire(
@@ -50,6 +50,6 @@ struct InjectionJournal: Sendable {
     }
 
     func store(_ records: [InjectionRecord]) throws(ConfigurationError) {
-        try SettingsFile.write(JSONTree.array((past + records).map(\.json)).json(), to: recordsPath)
+        try SettingsFile.write(JSONValue.array((past + records).map(\.json)).json(), to: recordsPath)
     }
 }

@@ -35,7 +35,7 @@ extension LaunchedNetwork {
 
 extension NetworkNode {
     /// Calls a JSON-RPC method of the node.
-    func call(_ request: RPCRequest) async throws -> JSONTree {
+    func call(_ request: RawRequest) async throws -> JSONValue {
         let client = RPCClient(try RPCAddress(parsing: url).endpoint)
         defer { client.close() }
         return try await client.call(request)

@@ -49,7 +49,7 @@ struct NetworkRollbacks: RollbackService {
         let record: RecoveryRecord?? = try chosen.withLock { $0 }.map { outcome throws(RPCError) in try outcome.get() }
         if case .some(nil) = record { return nil }
         let done: OperationReceipt = try result.confirmed("the rollback has begun, and will spread")
-        return record?.map { ($0, JSONValue(done.absent.json)) }
+        return record?.map { ($0, done.absent.json) }
     }
 
     private func plan(_ request: RollbackRequest, isRecovery: Bool) async throws(RPCError) -> RollbackPlan {

@@ -8,7 +8,7 @@ extension RPCClient {
     package func nodeHealth() async throws(RPCClientError) -> HealthReport? {
         // Programs without the first method return only their own checks from the second.
         for method in [HealthReport.nodeMethod, HealthReport.method] {
-            switch try await batch([RPCRequest(method)])[0] {
+            switch try await batch([RawRequest(method)])[0] {
             case .success(let answer):
                 guard let report = HealthReport(answer) else {
                     throw .malformed(endpoint, reason: "expected a health report")

@@ -96,7 +96,7 @@ package final class RollbackGuard: Sendable {
             let account: Address = try folder.account()
             guard let total = deposits[account], !total.isZero else { continue }
             // Other methods include the cheat codes that followed the block, which the rollback discards.
-            let request = RPCRequest.accountProof(of: account, at: height)
+            let request = RawRequest.accountProof(of: account, at: height)
             let balance: UInt256 = try await chain.request(request).field("balance").uint256()
             guard balance <= total else { continue }
             return "would leave the \(kind.noun) \(folder.name) \(balance.formattedKLAY), too little to deposit "
@@ -136,7 +136,7 @@ package final class RollbackGuard: Sendable {
             return nil
         }
         let reason: String =
-            report.status?["findings"]?.items?.first?["message"]?.text
+            report.status?["findings"]?.array?.first?["message"]?.string
             ?? "it is not running. Run `firetower \(kind.name) start \(report.name)\(option)`"
         return "the \(kind.noun) \(report.name) could not send them again: \(reason)"
     }

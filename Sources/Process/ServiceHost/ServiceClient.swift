@@ -19,8 +19,8 @@ package struct ServiceClient: Sendable {
     ///
     /// - Throws: `.unavailable` if the node does not respond, and `.failed` if it refuses.
     @discardableResult
-    package func request(_ path: String, _ body: JSONTree? = nil) async throws(ChainError) -> JSONTree {
-        let answer: JSONTree
+    package func request(_ path: String, _ body: JSONValue? = nil) async throws(ChainError) -> JSONValue {
+        let answer: JSONValue
         do {
             guard let endpoint = try folder.endpoints()?.api else {
                 throw ChainError.unavailable(reason: "it has never run")
@@ -29,7 +29,7 @@ package struct ServiceClient: Sendable {
         } catch {
             throw .unavailable(reason: "the \(folder.kind.noun) \(folder.name): \(error)")
         }
-        guard let message = answer["error"]?["message"]?.text else { return answer }
+        guard let message = answer["error"]?["message"]?.string else { return answer }
         throw .failed("\(folder.name) refuses", reason: message)
     }
 
@@ -41,9 +41,9 @@ package struct ServiceClient: Sendable {
     }
 
     /// - Throws: Also if another node has taken the port.
-    package func status() async throws(ChainError) -> JSONTree {
+    package func status() async throws(ChainError) -> JSONValue {
         let status = try await request("/v1/status")
-        guard status["name"]?.text == folder.name else {
+        guard status["name"]?.string == folder.name else {
             throw .unavailable(reason: "another program has the port of the \(folder.kind.noun) \(folder.name)")
         }
         return status
@@ -56,7 +56,7 @@ package struct ServiceReport: Sendable {
     package let role: String
     package let url: String?
     /// Nil if the node does not respond.
-    package let status: JSONTree?
+    package let status: JSONValue?
 
     private static let timeout = Duration.seconds(2)
 
@@ -74,9 +74,9 @@ package struct ServiceReport: Sendable {
         }
     }
 
-    package var json: JSONTree {
+    package var json: JSONValue {
         [
-            "name": .string(name), "role": .string(role), "url": url.map(JSONTree.string) ?? .null,
+            "name": .string(name), "role": .string(role), "url": url.map(JSONValue.string) ?? .null,
             "status": status ?? .null,
         ]
     }

@@ -77,7 +77,7 @@ package struct ServiceFolder: Sendable {
     /// The configuration comes last, because it makes the directory a service's.
     ///
     /// - Parameter configuration: It must have the fields `role` and `account`.
-    package func create(_ configuration: JSONTree, key: AccountKey, records: String, marker: String) throws {
+    package func create(_ configuration: JSONValue, key: AccountKey, records: String, marker: String) throws {
         try createDirectory()
         try NodeKeyFile.write(key, to: path("key"))
         try RecordFile.create(at: path(records))
@@ -86,7 +86,7 @@ package struct ServiceFolder: Sendable {
     }
 
     package func document() throws -> JSONField {
-        JSONField(try JSONTree(file: path("config.json")), file: path("config.json"))
+        JSONField(try JSONValue(file: path("config.json")), file: path("config.json"))
     }
 
     package func account() throws -> Address { try document()["account"].address() }
@@ -132,7 +132,7 @@ package struct ServiceFolder: Sendable {
     /// have the same accounts.
     package func endpoints() throws -> Endpoints? {
         guard has("ports.json") else { return nil }
-        let ports = JSONField(try JSONTree(file: path("ports.json")), file: path("ports.json"))
+        let ports = JSONField(try JSONValue(file: path("ports.json")), file: path("ports.json"))
         guard try ports["of"].string() == realPath else { return nil }
         func endpoint(_ port: JSONField) throws -> Endpoint {
             Endpoint(host: Self.host, port: try port.integer(1...65_535))
@@ -141,9 +141,9 @@ package struct ServiceFolder: Sendable {
     }
 
     package func publish(_ endpoints: Endpoints) throws {
-        var ports: [String: JSONTree] = ["api": .integer(Int64(endpoints.api.port)), "of": .string(realPath)]
+        var ports: [String: JSONValue] = ["api": .integer(Int64(endpoints.api.port)), "of": .string(realPath)]
         ports["link"] = endpoints.link.map { .integer(Int64($0.port)) }
-        try SettingsFile.write(JSONTree.object(ports).json(pretty: true), to: path("ports.json"))
+        try SettingsFile.write(JSONValue.object(ports).json(pretty: true), to: path("ports.json"))
     }
 }
 

@@ -67,7 +67,7 @@ package struct ServiceMonitor: Sendable {
                 + "does not respond.", result: "array of objects",
             .asking { _, writer throws(RPCError) in
                 do {
-                    writer.value(JSONValue(.array(try await reports().map(\.json))))
+                    writer.value(.array(try await reports().map(\.json)))
                 } catch {
                     throw .server(error.readableDescription)
                 }
@@ -92,12 +92,12 @@ package struct ServiceMonitor: Sendable {
             ]
         }
         // A report has one finding for each code and subject, and a node can have the same problem several times.
-        let byCode: [String: [JSONTree]] = Dictionary(grouping: status["findings"]?.items ?? []) {
-            $0["code"]?.text ?? ""
+        let byCode: [String: [JSONValue]] = Dictionary(grouping: status["findings"]?.array ?? []) {
+            $0["code"]?.string ?? ""
         }
         return byCode.sorted { $0.key < $1.key }.map { code, findings in
-            let messages: [String] = findings.compactMap { $0["message"]?.text }
-            let advice: [String] = Set(findings.compactMap { $0["advice"]?.text }).sorted()
+            let messages: [String] = findings.compactMap { $0["message"]?.string }
+            let advice: [String] = Set(findings.compactMap { $0["advice"]?.string }).sorted()
             return HealthFinding(
                 HealthFinding.Code(code), .warning, subject: node.name, messages.joined(separator: "; "),
                 advice: advice.isEmpty ? nil : advice.joined(separator: " "))

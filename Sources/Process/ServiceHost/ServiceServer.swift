@@ -19,9 +19,9 @@ package struct ServiceRequest: Sendable {
 package typealias ServiceResponder = ClientResponder
 
 extension ClientResponder {
-    package func respond(_ status: HTTPResponseStatus, _ document: JSONTree) {
+    package func respond(_ status: HTTPResponseStatus, _ document: JSONValue) {
         var writer = JSONWriter()
-        writer.value(JSONValue(document))
+        writer.value(document)
         respond(.json(status, writer.finish()))
     }
 }
@@ -46,7 +46,7 @@ extension RPCServer {
                 body: client.body, lastEvent: head.headers.first(name: "Last-Event-ID").flatMap { UInt64($0) })
             guard request.method == "POST", request.path == ["v1", "position"] else { return serve(request, responder) }
             do {
-                let wanted: PositionRequest = try PositionRequest(JSONTree(parsing: request.body, file: "the request"))
+                let wanted: PositionRequest = try PositionRequest(JSONValue(parsing: request.body, file: "the request"))
                 Task { responder.respond(.ok, await follower.report(on: wanted).json) }
             } catch { responder.respond(.badRequest, .refusal("invalidRequest", error.readableDescription)) }
         }

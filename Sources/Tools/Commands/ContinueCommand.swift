@@ -51,11 +51,11 @@ struct ContinueCommand: ResultCommand {
         }
     }
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         try perform()
         let record: Decision = try DecisionFile(path: decision).read()
         return [
-            "height": .count(record.recovery.height), "era": .count(record.recovery.era),
+            "height": .integer(record.recovery.height), "era": .integer(record.recovery.era),
             "signers": .texts(record.seals.map(\.validator)), "applied": .bool(!sign && from == nil),
         ]
     }

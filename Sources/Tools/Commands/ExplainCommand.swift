@@ -17,7 +17,7 @@ struct ExplainCommand: ResultCommand {
     @OptionGroup var options: FolderOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let network: LocalNetwork = try options.network()
         let explanation: HeightExplanation = try await FaultLab(network).inquiry().explanation(of: height)
         for line in explanation.lines { say(line) }

@@ -117,7 +117,7 @@ struct FaultListCommand: AsyncParsableCommand {
             }
             for fault in stored where fault.height >= since {
                 let guilty: [Address] = known.filter { $0.height == fault.height }.flatMap {
-                    $0.fault["guilty"]?.items ?? []
+                    $0.fault["guilty"]?.array ?? []
                 }.compactMap(\.address)
                 guard fault.guilty.allSatisfy(guilty.contains) else {
                     throw TestnetError.operation(

@@ -55,7 +55,7 @@ package struct Feature: Sendable {
     /// Lines for the end of `status`.
     package var statusLines: (@Sendable (LocalNetwork) async -> [String])?
     /// Fields for each node's object in `status --json`.
-    package var statusFields: (@Sendable (LocalNetwork) async -> [String: JSONTree])?
+    package var statusFields: (@Sendable (LocalNetwork) async -> [String: JSONValue])?
     /// Runs `load` on a network that the feature routes for. It returns nil for any other.
     package var load: (@Sendable (LocalNetwork, LoadOptions) async throws -> LoadSummary?)?
     /// By name, what `simulate --feature` runs. Each loads its contracts, and returns the run of one seed.

@@ -29,10 +29,10 @@ struct FundCommand: ResultCommand {
         guard !rootOnly || options.child == nil else { throw ValidationError("--root-only conflicts with --child") }
     }
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let network: LocalNetwork = try options.network()
         let (address, peb): (Address, UInt256) = (try account.address(in: network), amount.peb)
-        var fields: [String: JSONTree] = ["address": .string(address.hex)]
+        var fields: [String: JSONValue] = ["address": .string(address.hex)]
         let entry: EntryPoint? = rootOnly ? nil : try network.entryPoint()
         if let entry {
             let balance: UInt256 = try await interruptible { try await pay(address, through: entry, of: network) }

@@ -119,7 +119,7 @@ struct InjectCommand: AsyncParsableCommand {
             if printsFile {
                 _ = try known(name)
                 return sayJSON(
-                    JSONTree(
+                    JSONValue(
                         valuesByPath: try edits.definition(named: name, seed: seed, level: level, in: nil).settings))
             }
             if dryRun { return try await preview(name) }
@@ -152,7 +152,7 @@ struct InjectCommand: AsyncParsableCommand {
         let absent: [String] = network.record.council.filter { !network.isRunning($0) }.map(\.name)
         guard !json else {
             return sayJSON([
-                "cancelled": .count(count), "underWay": .array(underWay.map(\.json)), "absent": .texts(absent),
+                "cancelled": .integer(count), "underWay": .array(underWay.map(\.json)), "absent": .texts(absent),
             ])
         }
         say(count == 0 ? "no pending fault to cancel" : "cancelled \(count.counted("fault"))")
@@ -172,8 +172,8 @@ struct InjectCommand: AsyncParsableCommand {
         let scheduled = try await FaultLab(network).inject(order)
         guard !json else {
             return sayJSON([
-                "fault": .string(name), "level": .string(scheduled.level), "height": .count(scheduled.height),
-                "round": .count(scheduled.round), "id": .count(scheduled.id),
+                "fault": .string(name), "level": .string(scheduled.level), "height": .integer(scheduled.height),
+                "round": .integer(scheduled.round), "id": .integer(scheduled.id),
             ])
         }
         say(Self.announcement(fault, order.custom, scheduled))
@@ -239,12 +239,12 @@ struct InjectCommand: AsyncParsableCommand {
     }
 
     private func preview(_ name: String) async throws {
-        let result: JSONTree = try await answering {
+        let result: JSONValue = try await answering {
             let network: LocalNetwork = try options.network()
             return try await FaultLab(network).dryRun(order(of: known(name), in: network))
         }
         guard !json else { return sayJSON(result) }
-        guard let reason = result["reason"]?.text else { return say("The block is still valid.") }
+        guard let reason = result["reason"]?.string else { return say("The block is still valid.") }
         say(
             result["verdict"] == "provable"
                 ? "The block breaks the rule \(reason)."

@@ -32,7 +32,7 @@ struct MineCommand: ResultCommand {
         }
     }
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let network: LocalNetwork = try LocalNetwork(options.network().folder.top)
         let rules: ChainRules = try network.genesis().rules
         guard rules.isForDevelopment else {
@@ -56,7 +56,7 @@ struct MineCommand: ResultCommand {
             }
         }
         say("mined \(blocks.counted("block")); chain \(chain.chainID) is at block \(height)")
-        return ["blocks": .count(blocks), "height": .count(height)]
+        return ["blocks": .integer(blocks), "height": .integer(height)]
     }
 
     private func batchSize(on chain: ChainClient, under rules: ChainRules) async throws(ChainError) -> UInt64 {

@@ -26,11 +26,11 @@ package struct NetworkProcess: Sendable {
 
     var processID: Int32? { process.state == .stopped ? nil : process.identity?.id }
 
-    var json: JSONTree {
+    var json: JSONValue {
         [
             "name": .string(name), "state": .string(process.state.rawValue),
-            "pid": processID.map(JSONTree.count) ?? .null,
-            "url": url.map(JSONTree.string) ?? .null, "disabled": .bool(isDisabled),
+            "pid": processID.map(JSONValue.integer) ?? .null,
+            "url": url.map(JSONValue.string) ?? .null, "disabled": .bool(isDisabled),
         ]
     }
 }
@@ -77,5 +77,5 @@ struct ProcessOptions: ParsableArguments {
     }
 
     /// The process as it is now. A service may have moved to another port.
-    func json() throws -> JSONTree { try resolve(to: "inspect").target.json }
+    func json() throws -> JSONValue { try resolve(to: "inspect").target.json }
 }

@@ -15,7 +15,7 @@ struct ReadyCommand: ResultCommand {
     @OptionGroup var configuration: ConfigurationOption
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let settings = try configuration.settings()
         let client = RPCClient(settings.rpc)
         defer { client.close() }

@@ -18,7 +18,7 @@ package protocol ServiceFleet: Sendable {
     init(network: LocalNetwork, executable: String)
 
     /// Whether a service with this status has completed its start.
-    func isReady(_ node: ServiceFolder, status: JSONTree) async throws -> Bool
+    func isReady(_ node: ServiceFolder, status: JSONValue) async throws -> Bool
 }
 
 extension ServiceFleet {
@@ -156,9 +156,9 @@ extension ServiceFleet {
     /// One line for each health finding, with commands that select this network.
     package func findingLines(of reports: [ServiceReport]) -> [String] {
         reports.flatMap { report -> [String] in
-            (report.status?["findings"]?.items ?? []).map { finding -> String in
-                let advice: String = Invocation.pastable(finding["advice"]?.text ?? "", in: network.folder.path)
-                return "\(report.name): \(finding["message"]?.text ?? ""). \(advice)"
+            (report.status?["findings"]?.array ?? []).map { finding -> String in
+                let advice: String = Invocation.pastable(finding["advice"]?.string ?? "", in: network.folder.path)
+                return "\(report.name): \(finding["message"]?.string ?? ""). \(advice)"
             }
         }
     }
@@ -180,8 +180,8 @@ extension ServiceFleet {
     @discardableResult
     package func wait(
         for what: String, at node: ServiceFolder, path: String? = nil, within timeout: Duration = Self.timeout,
-        through period: Duration? = nil, until condition: (JSONTree) async throws -> Bool
-    ) async throws -> JSONTree {
+        through period: Duration? = nil, until condition: (JSONValue) async throws -> Bool
+    ) async throws -> JSONValue {
         if let period {
             return try await network.chainClient().mining {
                 try await wait(for: what, at: node, path: path, within: timeout + period, until: condition)

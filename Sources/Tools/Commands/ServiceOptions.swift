@@ -16,7 +16,7 @@ package struct ServiceOptions: ParsableArguments {
 
     package init() {}
 
-    package func print(_ document: JSONTree, or text: @autoclosure () -> String) {
+    package func print(_ document: JSONValue, or text: @autoclosure () -> String) {
         if json { sayJSON(document) } else { say(text()) }
     }
 

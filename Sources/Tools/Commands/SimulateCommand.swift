@@ -145,7 +145,7 @@ struct SimulateCommand: ResultCommand {
         guard blocks == nil || honest else { throw ValidationError("--blocks requires --honest") }
     }
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         if let file = scenario { return try runLab(file) }
         let fault: FaultDefinition? =
             edits.isGiven
@@ -177,12 +177,12 @@ struct SimulateCommand: ResultCommand {
                 try tally.failed.prefix(Self.smallMax).forEach { try explain($0.seed, fault) }
             }
         }
-        let failed: [JSONTree] = tally.failed.map {
+        let failed: [JSONValue] = tally.failed.map {
             ["seed": .string("\($0.seed)"), "violation": .string("\($0.violation)")]
         }
         return try verdict(
             failed.isEmpty && (!reachAll || tally.isCovered),
-            ["seeds": .count(tally.seeds), "blocks": .count(tally.blocks), "failed": .array(failed)])
+            ["seeds": .integer(tally.seeds), "blocks": .integer(tally.blocks), "failed": .array(failed)])
     }
 
     /// The names of the simulations that the options select in place of the council's.
@@ -214,11 +214,11 @@ struct SimulateCommand: ResultCommand {
         say("  trace it with: \(replay(seed)) --shrink")
         guard let settings = smallest.injections.first?.custom?.settings else { return }
         let path: String = "fault-\(seed).json"
-        try SettingsFile.write(JSONTree(valuesByPath: settings).json(pretty: true), to: path)
+        try SettingsFile.write(JSONValue(valuesByPath: settings).json(pretty: true), to: path)
         say("  run its fault on real processes with: \(Invocation.testnet("inject --file \(path) --seed \(seed)"))")
     }
 
-    private func runLab(_ file: String) throws -> JSONTree {
+    private func runLab(_ file: String) throws -> JSONValue {
         var scenario = try Scenario(at: file, vocabulary: Feature.scenarioVocabulary)
         if let chosenSeed { scenario.seed = chosenSeed }
         let (assessment, events) = try Simulation.run(scenario, keepsTrace: trace)

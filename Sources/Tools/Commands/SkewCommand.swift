@@ -29,7 +29,7 @@ struct SkewCommand: ResultCommand {
         }
     }
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let skew: Duration = (ahead?.duration ?? .zero) - (behind?.duration ?? .zero)
         try await FaultLab(options.network()).skewClock(of: node, by: skew)
         let state: String? = ahead.map { "\($0) ahead" } ?? behind.map { "\($0) behind" }

@@ -18,7 +18,7 @@ struct SaveSnapshotCommand: ResultCommand {
     @OptionGroup var options: FolderOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         try options.network().requireOwnProcesses(to: "copy the nodes' data")
         try Snapshots.requireRoot(options.folder)
         let entry: Snapshots.Entry = try await options.folder.whileShardsAreLocked {
@@ -35,7 +35,7 @@ struct ListSnapshotsCommand: ResultCommand {
     @OptionGroup var options: FolderOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         _ = try options.network()
         let entries = try Snapshots(options.folder).list()
         for line in Reports.snapshots(entries.map { ($0.name, $0.height, $0.savedAt) }) { say(line) }
@@ -73,7 +73,7 @@ struct RestoreSnapshotCommand: ResultCommand {
         }
     }
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         place.noteSkippedNetwork()
         let target = to.map { NetworkFolder($0) } ?? options.folder
         let height = try await Snapshots(options.folder).restore(name, to: target)
@@ -96,10 +96,12 @@ struct RestoreSnapshotCommand: ResultCommand {
         for hook in Feature.installed.compactMap(\.afterUp) { try await hook(network, false) }
         try await ChildStarter(executable: try program.path(), movesPorts: to != nil).start(below: network, report: say)
         say("restored \(name) at block \(height): \(network.record.nodes.first?.url ?? "")")
-        return ["name": .string(name), "height": .count(height), "network": try network.overview()]
+        return ["name": .string(name), "height": .integer(height), "network": try network.overview()]
     }
 }
 
 extension Snapshots.Entry {
-    fileprivate var json: JSONTree { ["name": .string(name), "height": .count(height), "savedAt": .count(savedAt)] }
+    fileprivate var json: JSONValue {
+        ["name": .string(name), "height": .integer(height), "savedAt": .integer(savedAt)]
+    }
 }

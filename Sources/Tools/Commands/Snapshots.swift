@@ -71,7 +71,7 @@ struct Snapshots {
             Set(heads).count == 1
             ? heads[0] : try NewEra(of: folder.record().nodes, in: NetworkFolder(part)).lastBlock()
         let entry = Entry(name: name, height: height, savedAt: WallClock.milliseconds / 1_000)
-        let note: JSONTree = [
+        let note: JSONValue = [
             "height": .integer(Int64(clamping: entry.height)), "savedAt": .integer(Int64(clamping: entry.savedAt)),
         ]
         try SettingsFile.write(note.json(pretty: true), to: "\(part)/\(Self.noteName)", mode: 0o600)
@@ -158,7 +158,7 @@ struct Snapshots {
     func list() throws -> [Entry] {
         guard files.fileExists(atPath: place) else { return [] }
         let entries = try files.contentsOfDirectory(atPath: place).filter { !$0.hasPrefix(".") }.map { name in
-            let note = try JSONTree(file: "\(place)/\(name)/\(Self.noteName)")
+            let note = try JSONValue(file: "\(place)/\(name)/\(Self.noteName)")
             let fields: JSONField = JSONField(note, file: "\(place)/\(name)/\(Self.noteName)")
             return try Entry(name: name, height: fields["height"].unsigned(), savedAt: fields["savedAt"].unsigned())
         }

@@ -33,7 +33,7 @@ struct FaultShowCommand: AsyncParsableCommand {
         say("fault \(id)")
         let advice: String? = await NetworkRollback(network).recoveryAdvice()
         // The node's own advice is general. That of the network names the validators, and replaces it.
-        let text: [String] = (answer["text"]?.items ?? []).compactMap(\.text)
+        let text: [String] = (answer["text"]?.array ?? []).compactMap(\.string)
             .filter { advice == nil || !$0.contains("`firetower recover`") }
         for line in Reports.explanation(text, network) { say(line) }
         if let advice { say("\n\(advice)") }
@@ -54,10 +54,10 @@ struct FaultSaveCommand: ResultCommand {
     @OptionGroup var options: FolderOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let network = try options.network()
         let (id, evidence) = try await FaultLab(network).evidence(id)
-        let saved: JSONTree = [
+        let saved: JSONValue = [
             "id": .string("\(id)"), "file": .string(file), "genesisHash": .string(network.record.genesisHash.hex),
         ]
         guard bundle else {
@@ -147,7 +147,7 @@ struct LoadCommand: ResultCommand {
         return LoadOptions.Call(contract, input)
     }
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         var load = LoadOptions(
             transfersPerSecond: tps > 0 ? tps : nil, duration: duration.duration,
             kind: LoadOptions.Kind(rawValue: kind) ?? .transfer, senders: senders)

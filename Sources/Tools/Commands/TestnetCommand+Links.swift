@@ -32,7 +32,7 @@ struct PartitionCommand: ResultCommand {
         }
     }
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let network = try options.network()
         let cut = try await Links(network).partition(parsed)
         say("cut: \(cut.map(\.description).joined(separator: " "))")
@@ -70,12 +70,12 @@ struct DelayCommand: ResultCommand {
         }
     }
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let network = try options.network()
         let edges = try await Links(network).delay(
             links.choice, by: delay.duration, jitter: jitter.duration, seed: seed)
         let names = edges.map(\.description).joined(separator: " ")
-        let result: JSONTree = [
+        let result: JSONValue = [
             "links": .texts(edges.map(\.description)), "delay": .string("\(delay)"), "jitter": .string("\(jitter)"),
         ]
         guard delay.duration + jitter.duration > .zero else {
@@ -97,7 +97,7 @@ struct HealCommand: ResultCommand {
     @OptionGroup var options: FolderOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let network: LocalNetwork = try options.network()
         try await Links(network).heal()
         let absent: [Absence] =

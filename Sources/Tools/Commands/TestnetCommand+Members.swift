@@ -41,13 +41,13 @@ struct AddCommand: ResultCommand {
         }
     }
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let hooks = Feature.installed.compactMap(\.membership)
         let membership = Membership(try options.network(), executable: try program.path(), hooks: hooks) { say($0) }
         // A misspelled name must not leave the council half changed.
         for name in nodes.dropFirst() { _ = try options.network().record.node(name) }
-        return try await interruptible { () throws(TestnetError) -> JSONTree in
-            var (membership, all): (Membership, [JSONTree]) = (membership, [])
+        return try await interruptible { () throws(TestnetError) -> JSONValue in
+            var (membership, all): (Membership, [JSONValue]) = (membership, [])
             let names: [String?] = nodes.isEmpty ? Array(repeating: nil, count: count) : nodes.distinct.map { $0 }
             for node in names {
                 let added: NodeRecord =
@@ -75,7 +75,7 @@ struct RemoveCommand: ResultCommand {
     @OptionGroup var options: FolderOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let hooks = Feature.installed.compactMap(\.membership)
         let membership = Membership(try options.network(), executable: try program.path(), hooks: hooks) { say($0) }
         let before: String? = try options.network().record.nodes.first?.url
@@ -123,7 +123,7 @@ struct VoteCommand: ResultCommand {
         }
     }
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         guard let known, let values = known.values(named: value) else {
             preconditionFailure("`validate` has checked them")
         }
@@ -132,7 +132,7 @@ struct VoteCommand: ResultCommand {
             try await membership.set(known, to: values, from: height?.wish)
         }
         return [
-            "parameter": .string(known.name), "values": .texts(values), "height": first == 0 ? .null : .count(first),
+            "parameter": .string(known.name), "values": .texts(values), "height": first == 0 ? .null : .integer(first),
         ]
     }
 }

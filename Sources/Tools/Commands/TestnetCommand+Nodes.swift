@@ -35,7 +35,7 @@ struct StatusCommand: AsyncParsableCommand {
         // Processes on other hosts cannot be seen from here.
         let services: [NetworkProcess] = network.record.hosts == nil ? try network.services() : []
         if json {
-            var fields: [String: JSONTree] = [
+            var fields: [String: JSONValue] = [
                 "health": health.report.json, "services": .array(services.map(\.json)),
                 "childChains": .texts(network.folder.descendants.map(\.name)),
             ]
@@ -103,7 +103,7 @@ struct StopCommand: ResultCommand {
     @OptionGroup var target: ProcessOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let (network, node) = try target.resolve(to: "stop")
         let end = try await network.stop(node.process)
         guard end != .wasNotRunning else { throw TestnetError.notRunning(node: node.name) }
@@ -120,7 +120,7 @@ struct StartCommand: ResultCommand {
     @OptionGroup var target: ProcessOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let (network, node) = try target.resolve(to: "start")
         guard node.process.state != .stopped else { return try await start(target, executable: program.path()) }
         let isPaused = node.process.state == .paused
@@ -139,7 +139,7 @@ struct RestartCommand: ResultCommand {
     @OptionGroup var target: ProcessOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let (network, node) = try target.resolve(to: "restart")
         let executable = try program.path()
         say(try await network.stop(node.process).text(node.name))
@@ -147,11 +147,11 @@ struct RestartCommand: ResultCommand {
     }
 }
 
-private func start(_ options: ProcessOptions, executable: String) async throws -> JSONTree {
+private func start(_ options: ProcessOptions, executable: String) async throws -> JSONValue {
     let (network, target) = try options.resolve(to: "start")
     try await leavingRunning(in: network) { try await target.start(executable) }
-    let started: JSONTree = try options.json()
-    say("\(target.name) is listening at \(started["url"]?.text ?? "-")")
+    let started: JSONValue = try options.json()
+    say("\(target.name) is listening at \(started["url"]?.string ?? "-")")
     return started
 }
 
@@ -183,7 +183,7 @@ struct ResyncCommand: ResultCommand {
     @OptionGroup var target: ProcessOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let network: LocalNetwork = try target.options.network()
         let node: NodeRecord = try network.record.node(target.node)
         let executable = try program.path()
@@ -206,7 +206,7 @@ struct KillCommand: ResultCommand {
     @OptionGroup var target: ProcessOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let (network, node) = try target.resolve(to: "kill")
         guard try await network.kill(node.process) != .wasNotRunning else {
             throw TestnetError.notRunning(node: node.name)
@@ -224,7 +224,7 @@ struct PauseCommand: ResultCommand {
     @OptionGroup var target: ProcessOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let node: NetworkProcess = try target.resolve(to: "pause").target
         try await node.process.setPaused(true)
         say("\(node.name) paused")
@@ -239,7 +239,7 @@ struct ResumeCommand: ResultCommand {
     @OptionGroup var target: ProcessOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let (network, node) = try target.resolve(to: "resume")
         let wasPaused = node.process.state == .paused
         try await interruptible { () throws(TestnetError) in

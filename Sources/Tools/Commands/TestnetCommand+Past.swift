@@ -25,7 +25,7 @@ struct RecoverCommand: ResultCommand {
     @OptionGroup var options: FolderOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let network = try options.network()
         let way = NetworkRollback(network)
         try way.requireOwnDecision()
@@ -54,8 +54,8 @@ struct RecoverCommand: ResultCommand {
                 "warning: the child chain \(name) has the rules of an older version, and will receive no more "
                     + "messages. Withdraw its funds afterwards with \(Invocation.testnet("reset", in: child.path))\n")
         }
-        let removed: JSONTree = .texts(guilty.map(\.name))
-        guard !dryRun else { return ["recovered": false, "height": .count(fault.lastGood), "removed": removed] }
+        let removed: JSONValue = .texts(guilty.map(\.name))
+        guard !dryRun else { return ["recovered": false, "height": .integer(fault.lastGood), "removed": removed] }
         let outcome = try await interruptible { () throws(TestnetError) in
             try await way.rollBack(from: fault.lastGood, without: guilty, keepsTransactions: true)
         }
@@ -83,7 +83,7 @@ struct RollbackCommand: ResultCommand {
     @OptionGroup var options: FolderOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let way = NetworkRollback(try options.network())
         let (height, keeps) = (height, keepTransactions)
         let outcome = try await interruptible { () throws(TestnetError) in
@@ -96,8 +96,8 @@ struct RollbackCommand: ResultCommand {
 }
 
 extension NetworkRollback.Outcome {
-    fileprivate var fields: [String: JSONTree] {
-        ["height": .count(height), "absent": absent.json, "keptTransactions": .count(transactions.1)]
+    fileprivate var fields: [String: JSONValue] {
+        ["height": .integer(height), "absent": absent.json, "keptTransactions": .integer(transactions.1)]
     }
 
     fileprivate var nodes: String {

@@ -44,7 +44,7 @@ struct PrepareCommand: ResultCommand {
         guard image == nil || kubernetes != nil else { throw ValidationError("--image requires --kubernetes") }
     }
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         genesis.warnOfHardfork()
         var wishes = Up.Wishes()
         wishes.manifest = try manifest.map { try TestnetManifest(file: $0) }

@@ -54,7 +54,7 @@ struct DownCommand: ResultCommand {
     @OptionGroup var options: FolderOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         try await options.folder.down { say($0) }
         return ["directory": .string(options.folder.path), "state": "stopped"]
     }
@@ -74,7 +74,7 @@ struct ResetCommand: ResultCommand {
 
     private var options: FolderOptions { place.withoutSearch }
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         place.noteSkippedNetwork()
         if options.child != nil, !now, try options.folder.holdsNetwork() {
             for hook in Feature.installed.compactMap(\.beforeChildReset).reversed() { try await hook(options.folder) }

@@ -92,7 +92,7 @@ struct UpCommand: ResultCommand {
         if basePort != 0 { try checkOption(basePort, 1024...TestnetManifest.basePortMax, "base-port") }
     }
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         place.noteSkippedNetwork()
         genesis.warnOfHardfork()
         var wishes = Up.Wishes()

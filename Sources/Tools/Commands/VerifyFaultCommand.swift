@@ -42,7 +42,7 @@ struct VerifyFaultCommand: ResultCommand {
         }
     }
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let input = try Self.reading { try Self.content(of: file) }
         if BlockBundle.isBundle(input) { return try verifyBlock(input) }
         let known = try Self.reading { try genesis.map { try GenesisFile(file: $0).genesis } }
@@ -62,15 +62,16 @@ struct VerifyFaultCommand: ResultCommand {
             return try verdict(
                 true,
                 [
-                    "kind": .string(fault.kind.name), "rule": .string("\(fault.rule)"), "height": .count(fault.height),
+                    "kind": .string(fault.kind.name), "rule": .string("\(fault.rule)"),
+                    "height": .integer(fault.height),
                     "block": .string("\(fault.block)"), "sealed": .bool(fault.isSealed), "guilty": .texts(fault.guilty),
                     "genesisHash": .string(genesis.hash.hex),
                     "genesisTrusted": .bool(known != nil || expectedHash != nil),
                     "origin": genesis.origin.map {
                         [
-                            "chainId": .count($0.chainID), "number": .count($0.pin.number),
+                            "chainId": .integer($0.chainID), "number": .integer($0.pin.number),
                             "hash": .string($0.pin.hash.hex), "signer": .string($0.signer.hex),
-                            "trustedValues": .count(trusted),
+                            "trustedValues": .integer(trusted),
                         ]
                     } ?? .null,
                 ])

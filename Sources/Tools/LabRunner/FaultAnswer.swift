@@ -176,7 +176,7 @@ public struct FaultAnswer: Sendable {
     // MARK: For programs
 
     /// Times in milliseconds since the fault.
-    public var json: JSONTree {
+    public var json: JSONValue {
         [
             "fault": .string(fault), "level": .string(scheduled.level),
             "height": .integer(Int64(clamping: height)), "round": .integer(Int64(clamping: scheduled.round)),
@@ -188,9 +188,9 @@ public struct FaultAnswer: Sendable {
             "missing": .array(missing.map { .string($0) }),
             "proofs": .array(assessment.proofs.map(LabReport.json)),
             "convicted": .texts(convicted),
-            "id": .count(scheduled.id), "verdict": .string(verdict.rawValue), "culprits": .texts(culprits),
+            "id": .integer(scheduled.id), "verdict": .string(verdict.rawValue), "culprits": .texts(culprits),
             "blocks": .texts((outcome?.blocks ?? []).map(\.hex)),
-            "attempts": .count((outcome?.missedAttempts.count ?? 0) + 1),
+            "attempts": .integer((outcome?.missedAttempts.count ?? 0) + 1),
             "wrongAccusations": .array(assessment.wrongAccusations.map { .string($0) }),
             "didNotHappen": absence.map { .string($0) } ?? .null,
         ]

@@ -125,10 +125,10 @@ struct LabClients: Sendable {
         var code: Int64?
         do throws(RPCClientError) {
             let answer = try await client.post(body)
-            let document = try? JSONTree(parsing: answer, file: "answer")
+            let document = try? JSONValue(parsing: answer, file: "answer")
             // A batch that is refused as a whole gets one error in an array.
-            let error = document?["error"] ?? document?.items?.first?["error"]
-            if case .integer(let refusal)? = error?["code"] { code = refusal }
+            let error = document?["error"] ?? document?.array?.first?["error"]
+            if let refusal = error?["code"]?.int64 { code = refusal }
         } catch {
             switch error {
             case .httpStatus(_, let status), .busy(_, let status, _): code = Int64(status)

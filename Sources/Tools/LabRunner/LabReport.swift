@@ -133,7 +133,7 @@ public struct LabReport: Sendable {
     }
 
     /// For programs: times in milliseconds.
-    public var json: JSONTree {
+    public var json: JSONValue {
         [
             "scenarios": .array(rows.map(Self.json)), "green": .bool(isGreen),
             "faultsDetected": .integer(Int64(faults.green)), "faults": .integer(Int64(faults.all)),
@@ -142,7 +142,7 @@ public struct LabReport: Sendable {
         ]
     }
 
-    static func json(_ proof: Assessment.ShownProof) -> JSONTree {
+    static func json(_ proof: Assessment.ShownProof) -> JSONValue {
         [
             "id": .string(proof.id.hex), "kind": .string(proof.kind), "rule": .string(proof.rule),
             "bytes": .integer(Int64(proof.byteCount)),
@@ -151,8 +151,8 @@ public struct LabReport: Sendable {
     }
 
     /// One row for programs.
-    public static func json(_ row: Row) -> JSONTree {
-        func time(_ duration: Duration?) -> JSONTree { duration.map { .integer($0.milliseconds) } ?? .null }
+    public static func json(_ row: Row) -> JSONValue {
+        func time(_ duration: Duration?) -> JSONValue { duration.map { .integer($0.milliseconds) } ?? .null }
         let assessment = row.assessment
         return [
             "name": .string(row.scenario.name), "fault": .string(row.scenario.fault ?? ""),

@@ -54,7 +54,7 @@ struct LabTraffic: Sendable {
             }
             // The client's node may be cut off, so every validator gets the newest transactions directly.
             let calls = senders.compactMap(\.pending.last).map {
-                RPCRequest.send($0.transaction.envelope)
+                RawRequest.send($0.transaction.envelope)
             }
             for client in validators where !calls.isEmpty { _ = try? await client.batch(calls) }
         } while await Poll(every: Self.turn).next()

@@ -124,7 +124,7 @@ struct LabWatch: Sendable {
     /// - Returns: The version of the node's injection records. Nil if it is down, busy or too old, and must be polled.
     private func nextEvent(_ client: RPCClient, _ known: inout Known) async -> UInt64? {
         do throws(ChainError) {
-            let event: JSONTree = try await client.cancellableResult(
+            let event: JSONValue = try await client.cancellableResult(
                 of: .nextEvent(after: known.eventCursor, timeout: readsCounts ? Self.countsInterval : Self.idleInterval)
             )
             known.eventCursor = try event.field("cursor").uint64()
@@ -149,7 +149,7 @@ struct LabWatch: Sendable {
 
     /// What the node has seen before the watch began.
     private func past(of node: NodeRecord, _ client: RPCClient, in era: UInt64?) async throws(RPCClientError) -> Known {
-        let answers = try await client.batch([RPCRequest.blockNumber, RPCRequest.rangerStatus])
+        let answers = try await client.batch([RawRequest.blockNumber, RawRequest.rangerStatus])
         var known = Known()
         known.head = try client.number(answers[0].value(), "a block number")
         known.past = known.head
@@ -162,12 +162,12 @@ struct LabWatch: Sendable {
     // MARK: Blocks and flags
 
     private func readChain(_ node: NodeRecord, _ client: RPCClient, _ known: inout Known) async throws(RPCClientError) {
-        var calls = [RPCRequest.blockNumber, RPCRequest.faults(from: known.faults)]
+        var calls = [RawRequest.blockNumber, RawRequest.faults(from: known.faults)]
         let awaited = node.role == .council ? notebook.awaited.compactMap(\.height).min() : nil
-        if let awaited { calls.append(RPCRequest.rounds(awaited)) }
+        if let awaited { calls.append(RawRequest.rounds(awaited)) }
         let answers = try await client.batch(calls)
         if let awaited, let summary = try? answers[2].get() { readRounds(summary, at: awaited) }
-        if let faults = try answers[1].value().items {
+        if let faults = try answers[1].value().array {
             tellFaults(faults, node, after: known)
             known.faults += UInt64(faults.count)
         }
@@ -182,15 +182,15 @@ struct LabWatch: Sendable {
     }
 
     /// A round has begun for whoever has its proposal or has left the one before.
-    private func readRounds(_ summary: JSONTree, at height: Height) {
-        let rounds = summary["rounds"]?.items ?? []
+    private func readRounds(_ summary: JSONValue, at height: Height) {
+        let rounds = summary["rounds"]?.array ?? []
         let proposed = rounds.filter { $0["proposal"].map { !$0.isNull } ?? false }.compactMap { $0["round"]?.unsigned }
         let begun: [UInt64] = proposed + [summary["currentRound"]?.unsigned].compactMap { $0 == 0 ? nil : $0 }
         guard let round = begun.max() else { return }
         notebook.tell { $0.tellProgress(to: height, round: summary["sealed"] == true ? nil : round) }
     }
 
-    private func tellFaults(_ faults: [JSONTree], _ node: NodeRecord, after known: Known) {
+    private func tellFaults(_ faults: [JSONValue], _ node: NodeRecord, after known: Known) {
         notebook.tell { seen in
             for fault in faults {
                 guard let id = fault["id"]?.hash, let height = fault["height"]?.unsigned else {
@@ -201,9 +201,9 @@ struct LabWatch: Sendable {
                 guard height > known.past else { continue }
                 if let first = known.era, let era = fault["era"]?.unsigned, era < first { continue }
                 var flag: Observations.Flag = Observations.Flag(
-                    node: node.name, at: seen.now, id: id, kind: fault["kind"]?.text ?? "?",
-                    rule: fault["rule"]?.text ?? "?", height: height, block: fault["block"]?.hash ?? .zero,
-                    guilty: (fault["guilty"]?.items ?? []).compactMap(\.address))
+                    node: node.name, at: seen.now, id: id, kind: fault["kind"]?.string ?? "?",
+                    rule: fault["rule"]?.string ?? "?", height: height, block: fault["block"]?.hash ?? .zero,
+                    guilty: (fault["guilty"]?.array ?? []).compactMap(\.address))
                 if let era = fault["era"]?.unsigned { flag.era = era }
                 seen.tell(flag)
             }
@@ -217,8 +217,8 @@ struct LabWatch: Sendable {
         let answers = try await client.batch(
             heights.flatMap { height in
                 [
-                    RPCRequest.block(.height(height)),
-                    RPCRequest.certificate(of: .height(height)),
+                    RawRequest.block(.height(height)),
+                    RawRequest.certificate(of: .height(height)),
                 ]
             })
         for (index, height) in heights.enumerated() {
@@ -229,7 +229,7 @@ struct LabWatch: Sendable {
                     Observations.Block(
                         node: node.name, at: seen.now, height: height, hash: hash,
                         round: certificate["round"]?.unsigned ?? 0,
-                        sealers: (certificate["seals"]?.items ?? []).compactMap { $0["validator"]?.address }))
+                        sealers: (certificate["seals"]?.array ?? []).compactMap { $0["validator"]?.address }))
                 seen.tellProgress(to: height, round: nil)
             }
         }
@@ -238,7 +238,7 @@ struct LabWatch: Sendable {
     // MARK: Counts
 
     private func readCounts(_ node: NodeRecord, _ client: RPCClient) async throws(RPCClientError) {
-        let answers = try await client.batch([RPCRequest.rangerStatus, RPCRequest.councilScores])
+        let answers = try await client.batch([RawRequest.rangerStatus, RawRequest.councilScores])
         let status = try answers[0].value()
         notebook.tell { seen in
             if let reports = status["rejectedReports"]?.unsigned, let peers = status["penalisedPeers"]?.unsigned {
@@ -251,8 +251,8 @@ struct LabWatch: Sendable {
         tellScores(scores, node)
     }
 
-    private func tellScores(_ scores: JSONTree, _ node: NodeRecord) {
-        let entries = scores["validators"]?.items ?? scores["scores"]?.items ?? scores.items ?? []
+    private func tellScores(_ scores: JSONValue, _ node: NodeRecord) {
+        let entries = scores["validators"]?.array ?? scores["scores"]?.array ?? scores.array ?? []
         notebook.tell { seen in
             for entry in entries {
                 let subject = (entry["validator"] ?? entry["address"])?.address
@@ -316,8 +316,8 @@ struct LabWatch: Sendable {
     }
 }
 
-extension Result<JSONTree, RPCRefusal> {
-    func value() throws(RPCClientError) -> JSONTree {
+extension Result<JSONValue, RPCRefusal> {
+    func value() throws(RPCClientError) -> JSONValue {
         switch self {
         case .success(let value): return value
         case .failure(let refusal): throw .refused(refusal)

@@ -63,7 +63,7 @@ public struct ScenarioRunner: Sendable {
         var manifest: TestnetManifest = .init()
         if let settings = scenario.settings?.manifest {
             manifest = try configured { () throws(ConfigurationError) in
-                try TestnetManifest(document: JSONTree(parsing: settings, file: scenario.name), file: scenario.name)
+                try TestnetManifest(document: JSONValue(parsing: settings, file: scenario.name), file: scenario.name)
             }
         }
         manifest.standbyValidators = scenario.newcomers.count

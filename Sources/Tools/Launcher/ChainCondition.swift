@@ -35,7 +35,7 @@ public struct ChainCondition: Sendable {
     let names: [Address: String]
 
     /// For `status --json`.
-    var json: JSONTree {
+    var json: JSONValue {
         [
             "goesOn": .bool(goesOn), "cause": cause.map { .string($0.rawValue) } ?? .null,
             "height": height.map { .integer(Int64(clamping: $0)) } ?? .null,

@@ -11,7 +11,7 @@ struct ConsoleFollower {
     private static let timeout = Duration.seconds(1)
 
     private var clients: [String: RPCClient] = [:]
-    private var cursors: [String: JSONTree] = [:]
+    private var cursors: [String: JSONValue] = [:]
     /// Nodes without the method: their chain is not for development, or they run an older version.
     private var unsupported: Set<String> = []
     /// By block hash, the number of lines that were seen.
@@ -45,18 +45,18 @@ struct ConsoleFollower {
     }
 
     /// The lines in a result of debug_getConsoleLogs that no node has returned before.
-    mutating func newLines(in answer: JSONTree, of node: String) -> [String] {
+    mutating func newLines(in answer: JSONValue, of node: String) -> [String] {
         var lines: [String] = []
-        for line in answer["lines"]?.items ?? [] {
+        for line in answer["lines"]?.array ?? [] {
             var place = "eth_call"
-            if let block = line["blockHash"]?.text, let index = line["index"]?.unsigned,
+            if let block = line["blockHash"]?.string, let index = line["index"]?.unsigned,
                 let height = line["blockNumber"]?.unsigned
             {
                 guard index >= seen[block, default: 0] else { continue }
                 if seen.updateValue(index &+ 1, forKey: block) == nil { seenOrder.append(block) }
                 place = "block \(height)"
             }
-            lines.append(WatchFrame.cut("console.log [\(place)]: \(line["message"]?.text ?? "")", .max))
+            lines.append(WatchFrame.cut("console.log [\(place)]: \(line["message"]?.string ?? "")", .max))
         }
         let forgotten = max(0, seenOrder.count - Self.blocksMax)
         for block in seenOrder.prefix(forgotten) { seen[block] = nil }

@@ -61,12 +61,12 @@ extension LocalNetwork {
     }
 
     /// What `up --json` prints: network.json, with the entry point and the descendants.
-    package func overview() throws(TestnetError) -> JSONTree {
+    package func overview() throws(TestnetError) -> JSONValue {
         guard case .object(var fields) = record.json else { return record.json }
         fields["directory"] = .string(folder.path)
         fields["childChains"] = .texts(folder.descendants.map(\.name))
         if let entry = try entryPoint() {
-            fields[entry.name] = ["rpcUrl": .string(entry.url), "chainId": .count(entry.chainID)]
+            fields[entry.name] = ["rpcUrl": .string(entry.url), "chainId": .integer(entry.chainID)]
         }
         return .object(fields)
     }

@@ -69,9 +69,9 @@ extension FaultLab {
             .isEmpty ? smaller : plan
     }
 
-    private func refusals(of request: RPCRequest, at nodes: [NodeRecord]) async throws(TestnetError) -> [RPCRefusal] {
+    private func refusals(of request: RawRequest, at nodes: [NodeRecord]) async throws(TestnetError) -> [RPCRefusal] {
         try await together(nodes) { node throws(TestnetError) -> RPCRefusal? in
-            let results: [Result<JSONTree, RPCRefusal>] = try await ask(node) { client throws(RPCClientError) in
+            let results: [Result<JSONValue, RPCRefusal>] = try await ask(node) { client throws(RPCClientError) in
                 try await client.batch([request])
             }
             return if case .failure(let refusal) = results[0] { refusal } else { nil }
@@ -79,7 +79,7 @@ extension FaultLab {
     }
 
     /// The response to `testnet_dryRun`.
-    package func dryRun(_ order: FaultOrder) async throws(TestnetError) -> JSONTree {
+    package func dryRun(_ order: FaultOrder) async throws(TestnetError) -> JSONValue {
         guard let node = network.record.council.first(where: network.isRunning) else { throw network.isDown }
         return try await call(
             .dryRun(InjectionPlan(order: order, actor: nil, nodes: [], all: []).request(at: 1, onlyChecking: false)),
@@ -91,12 +91,12 @@ extension FaultLab {
     ) async throws(TestnetError) -> Attempt {
         let (order, actor, nodes): (FaultOrder, NodeRecord?, [NodeRecord]) = (plan.order, plan.actor, plan.nodes)
         var height: Height = wanted
-        func send(to nodes: [NodeRecord], onlyChecking: Bool = false) async throws(TestnetError) -> [JSONTree] {
+        func send(to nodes: [NodeRecord], onlyChecking: Bool = false) async throws(TestnetError) -> [JSONValue] {
             try await call(.inject(plan.request(at: height, onlyChecking: onlyChecking)), on: nodes)
         }
         do throws(TestnetError) {
             // If one node would refuse the order, none gets it.
-            var previews: [JSONTree] = try await send(to: nodes, onlyChecking: true)
+            var previews: [JSONValue] = try await send(to: nodes, onlyChecking: true)
             // A chain that has advanced during the check will also advance while the nodes get the order.
             if order.height.isFlexible, case let now = try await self.head(of: nodes), now > head {
                 height = max(height, now + 2 + 2 * (now - head))
@@ -105,14 +105,14 @@ extension FaultLab {
             // The initiator is last. If it is in time, so are all others, and if not, the block is valid.
             let initiator: [NodeRecord] = nodes.filter { $0.address == previews.first?["initiator"]?.address }
             if let late = Self.lateness(in: previews) { return late }
-            var responses: [JSONTree] = try await send(to: nodes.filter { !initiator.contains($0) })
+            var responses: [JSONValue] = try await send(to: nodes.filter { !initiator.contains($0) })
             responses += try await send(to: initiator)
             if let late = Self.lateness(in: responses) { return late }
             height = responses.compactMap { $0["height"]?.unsigned }.max() ?? height
             return .scheduled(
                 Scheduled(
                     height: height, round: responses.compactMap { $0["round"]?.unsigned }.max() ?? 0,
-                    level: responses.compactMap { $0["level"]?.text }.first ?? order.level ?? "",
+                    level: responses.compactMap { $0["level"]?.string }.first ?? order.level ?? "",
                     isAtOnce: actor?.role == .ranger, actor: actor?.address, nodes: nodes.map(\.name), id: plan.id,
                     mayMove: responses.contains { $0["mayMove"] == true }))
         } catch {
@@ -130,7 +130,7 @@ extension FaultLab {
         return network.record.nodes.naming(text)
     }
 
-    private static func lateness(in responses: [JSONTree]) -> Attempt? {
+    private static func lateness(in responses: [JSONValue]) -> Attempt? {
         guard let height = responses.first(where: { $0["tooLate"] == true })?["height"]?.unsigned else { return nil }
         return .tooLate(for: height, cannotInject(at: height, "the block is already proposed"))
     }

@@ -112,8 +112,8 @@ public struct FaultLab: Sendable {
     }
 
     func call(
-        _ request: RPCRequest, on nodes: [NodeRecord]
-    ) async throws(TestnetError) -> [JSONTree] {
+        _ request: RawRequest, on nodes: [NodeRecord]
+    ) async throws(TestnetError) -> [JSONValue] {
         try await together(nodes) { node throws(TestnetError) in
             try await ask(node) { client throws(RPCClientError) in try await client.call(request) }
         }
@@ -159,8 +159,8 @@ public struct FaultLab: Sendable {
                 watchmen.watching.append(ranger.name)
                 continue
             }
-            watchmen.standing.append((ranger.name, stopped["reason"]?.text ?? "the chain is invalid"))
-            watchmen.isForked = watchmen.isForked || stopped["cause"]?.text == "fork"
+            watchmen.standing.append((ranger.name, stopped["reason"]?.string ?? "the chain is invalid"))
+            watchmen.isForked = watchmen.isForked || stopped["cause"]?.string == "fork"
         }
         return watchmen
     }
@@ -169,32 +169,33 @@ public struct FaultLab: Sendable {
     public struct Flag: Sendable {
         public let ranger: String
         /// The ranger's own words: id, kind, rule, height, round, block, guilty, expected, found, …
-        public let fault: JSONTree
+        public let fault: JSONValue
 
-        public var id: String { fault["id"]?.text ?? "" }
+        public var id: String { fault["id"]?.string ?? "" }
 
         /// Nodes may have different proofs of one fault, and keep none against a proposer that has also sealed the block.
         func covers(_ other: Flag) -> Bool {
             height == other.height && era == other.era && isDrill == other.isDrill
                 && (kind == other.kind || fault["block"] == other.fault["block"])
-                && Set(fault["guilty"]?.items ?? []).isSuperset(of: other.fault["guilty"]?.items ?? [])
+                && Set(fault["guilty"]?.array ?? []).isSuperset(of: other.fault["guilty"]?.array ?? [])
         }
 
-        var guiltyCount: Int { fault["guilty"]?.items?.count ?? 0 }
+        var guiltyCount: Int { fault["guilty"]?.array?.count ?? 0 }
 
         /// For `faults --json`: the ranger's words with its name, counts as plain numbers, and the guilty by name.
-        public func json(_ name: (String) -> String) -> JSONTree {
+        public func json(_ name: (String) -> String) -> JSONValue {
             guard case .object(var members) = fault else { return fault }
             for key in ["height", "round", "firstSeen", "proofSize"] {
                 if let number = members[key]?.unsigned { members[key] = .integer(Int64(clamping: number)) }
             }
             members["ranger"] = .string(ranger)
-            members["guiltyNames"] = .array((fault["guilty"]?.items ?? []).compactMap(\.text).map { .string(name($0)) })
+            members["guiltyNames"] = .array(
+                (fault["guilty"]?.array ?? []).compactMap(\.string).map { .string(name($0)) })
             return .object(members)
         }
 
-        public var kind: String { fault["kind"]?.text ?? "?" }
-        public var rule: String { fault["rule"]?.text ?? "?" }
+        public var kind: String { fault["kind"]?.string ?? "?" }
+        public var rule: String { fault["rule"]?.string ?? "?" }
         public var height: Height { fault["height"]?.unsigned ?? 0 }
 
         /// Whether the block was wrong on purpose, and its author has said so.
@@ -217,7 +218,7 @@ public struct FaultLab: Sendable {
         /// One line for people: who did what. A node of an earlier version has no words for it.
         var summary: String {
             (isDrill ? "A drill: " : isUndone ? "Undone by a rollback: " : isDiscarded ? "Recovered: " : "")
-                + (fault["summary"]?.text ?? "\(kind) \(rule) at height \(height)")
+                + (fault["summary"]?.string ?? "\(kind) \(rule) at height \(height)")
         }
     }
 
@@ -250,13 +251,13 @@ public struct FaultLab: Sendable {
 
     /// What the fault means whose id begins with `id`, or the first in rank, in lines for people, from a ranger that has
     /// it.
-    public func explanation(_ id: String?) async throws(TestnetError) -> (id: String, answer: JSONTree) {
+    public func explanation(_ id: String?) async throws(TestnetError) -> (id: String, answer: JSONValue) {
         let flags = try await flags()
         guard let wanted = id ?? flags.filter({ !$0.isDrill }).ranked.first?.id else {
             throw .operation("nothing to explain", reason: "no fault is known to \(observers.map(\.name).enumeration)")
         }
         let match = try match(wanted, among: flags)
-        var answers: [JSONTree] = []
+        var answers: [JSONValue] = []
         let holders: [String] = flags.filter { $0.id == match }.map(\.ranger)
         // A validator may have built the proof, and then only that one has the access list.
         let needsList: Bool = flags.contains { $0.id == match && $0.rule == "accessListRoot" }
@@ -264,7 +265,7 @@ public struct FaultLab: Sendable {
             let answer = try await ask(node) { client throws(RPCClientError) in
                 try await client.call(.faultExplanation(match))
             }
-            if answer["text"]?.items != nil { answers.append(answer) }
+            if answer["text"]?.array != nil { answers.append(answer) }
         }
         // Who still has the block's list of writes can name what differs.
         if let best = answers.first(where: { $0["divergence"]?.isNull == false }) ?? answers.first {
@@ -323,7 +324,7 @@ extension [FaultLab.Flag] {
     var ranked: [FaultLab.Flag] { sorted { $1.rank.lexicographicallyPrecedes($0.rank) } }
 }
 
-extension JSONTree {
+extension JSONValue {
     /// What a fault is shown with, in the answer of `ranger_getFault`; older nodes have the bare proof.
-    package var evidence: Bytes? { (self["evidence"] ?? self["proof"])?.text.flatMap { try? Bytes(hex: $0) } }
+    package var evidence: Bytes? { (self["evidence"] ?? self["proof"])?.string.flatMap { try? Bytes(hex: $0) } }
 }

@@ -36,7 +36,7 @@ extension FaultLab {
     }
 
     private func unfinishedWork(of node: NodeRecord, through head: Height) async throws(TestnetError) -> String? {
-        let status: JSONTree = try await call(.rangerStatus, on: [node])[0]
+        let status: JSONValue = try await call(.rangerStatus, on: [node])[0]
         if let count = status["pendingEvidence"]?.unsigned, count > 0 { return "is still checking proposals or proofs" }
         if let stopped = status["stopped"]?.nonNull {
             return stopped["fault"]?.nonNull == nil ? "has halted at a fault that it has not proven" : nil

@@ -19,8 +19,8 @@ extension LocalNetwork {
             try await Faucet(self, on: chain).pay([(address, amount)])
             return try await onChain { () throws(ChainError) in try await chain.balance(of: address) }
         }
-        let mint = RPCRequest.addBalance(amount, to: address)
-        let balance = RPCRequest.balance(of: address, at: .latest)
+        let mint = RawRequest.addBalance(amount, to: address)
+        let balance = RawRequest.balance(of: address, at: .latest)
         return try await chain.reportingStalls { () throws(TestnetError) in
             // Agents and proofs see an override only once a block has it. A block must not take transactions that a
             // test holds back, though.

@@ -12,8 +12,8 @@ struct InjectionPlan: Sendable {
     var id: UInt64 = 0
 
     /// The parameter of `testnet_inject`.
-    func request(at height: Height, onlyChecking: Bool) -> JSONTree {
-        var request: [String: JSONTree] = [
+    func request(at height: Height, onlyChecking: Bool) -> JSONValue {
+        var request: [String: JSONValue] = [
             "fault": .string(order.fault), "height": .string(height.quantity), "seed": .string(order.seed.quantity),
         ]
         if let level = order.level ?? order.custom?.level.rawValue { request["level"] = .string(level) }

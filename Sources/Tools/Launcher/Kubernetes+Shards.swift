@@ -6,14 +6,14 @@ internal import Primitives
 // The shards of a root, and their router.
 extension Kubernetes {
     /// Empty if the network has no shards.
-    func shardObjects() throws(TestnetError) -> [JSONTree] {
+    func shardObjects() throws(TestnetError) -> [JSONValue] {
         guard let rules = try network.genesis().rules.shards else { return [] }
         guard network.record.hosts == .byName else {
             throw .operation(
                 "cannot write the shards for Kubernetes",
                 reason: "their nodes know each other by other host names. Prepare a new directory with --containers")
         }
-        var (objects, chains): ([JSONTree], [(path: String, network: LocalNetwork)]) = ([], [("", network)])
+        var (objects, chains): ([JSONValue], [(path: String, network: LocalNetwork)]) = ([], [("", network)])
         for number in rules.numbers {
             var part = Kubernetes(try LocalNetwork(network.folder.shard(number)), image: image)
             part.shard = NetworkFolder.name(ofShard: number)
@@ -23,7 +23,7 @@ extension Kubernetes {
         return try objects + routerObjects(of: chains)
     }
 
-    func text(of path: String) throws(TestnetError) -> JSONTree {
+    func text(of path: String) throws(TestnetError) -> JSONValue {
         .string(
             String(
                 decoding: try configured { () throws(ConfigurationError) in try SettingsFile.read(path) }, as: UTF8.self
@@ -31,7 +31,7 @@ extension Kubernetes {
     }
 
     /// The router is also the shards' operator, so its Secret is the network's directory without the chains.
-    private func routerObjects(of chains: [(path: String, network: LocalNetwork)]) throws(TestnetError) -> [JSONTree] {
+    private func routerObjects(of chains: [(path: String, network: LocalNetwork)]) throws(TestnetError) -> [JSONValue] {
         let (endpoint, config) = (network.routerEndpoint, "\(NetworkFolder.routerName)/config.json")
         var paths: [String] = [config]
         for (path, chain) in chains {
@@ -40,17 +40,17 @@ extension Kubernetes {
             paths += (["network.json", "genesis.json"] + chain.record.nodes.map { "\($0.name)/config.json" } + keys).map
             { path + $0 }
         }
-        var files: [String: JSONTree] = [:]
+        var files: [String: JSONValue] = [:]
         for path in paths { files[path.replacing("/", with: ".")] = try text(of: "\(network.folder.path)/\(path)") }
-        let items: [JSONTree] = paths.map { ["key": .string($0.replacing("/", with: ".")), "path": .string($0)] }
+        let items: [JSONValue] = paths.map { ["key": .string($0.replacing("/", with: ".")), "path": .string($0)] }
         // Like a ranger, except that it has one port and is not behind the root's Service.
         var router = self
         router.shard = "shards"
         let node = NodeRecord(
             name: "router", role: .ranger, address: .zero, rewardAddress: nil, rpc: endpoint, webSocket: nil,
             listen: endpoint)
-        let port: JSONTree = .integer(Int64(endpoint.port))
-        let container: JSONTree = router.container(node).setting([
+        let port: JSONValue = .integer(Int64(endpoint.port))
+        let container: JSONValue = router.container(node).setting([
             "args": [
                 "shards", "run", "--config", .string("\(Self.settingsPath)/\(config)"), "--data",
                 .string(Self.dataPath),
@@ -61,7 +61,7 @@ extension Kubernetes {
                 ["name": "node", "mountPath": .string(Self.settingsPath), "readOnly": true],
             ],
         ])
-        let pod: JSONTree = router.pod(node).setting([
+        let pod: JSONValue = router.pod(node).setting([
             "containers": [container],
             "volumes": [
                 [
@@ -72,7 +72,7 @@ extension Kubernetes {
                 ]
             ],
         ])
-        let service: JSONTree = [
+        let service: JSONValue = [
             "selector": ["app.kubernetes.io/instance": .string(NetworkFolder.routerName)],
             "ports": [["name": "rpc", "port": port]],
         ]

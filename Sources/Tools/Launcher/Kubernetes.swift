@@ -17,7 +17,7 @@ public struct Kubernetes: Sendable {
     }
 
     /// What the image runs as; the number stands in docker/Dockerfile.
-    static let user: JSONTree = 999
+    static let user: JSONValue = 999
     /// So much one ConfigMap holds.
     static let configMapBytesMax = 1 << 20
     /// The name of the Service for clients that do not mind which node answers.
@@ -36,7 +36,7 @@ public struct Kubernetes: Sendable {
         try (chainObjects() + shardObjects()).map(\.yaml).joined(separator: "---\n")
     }
 
-    func chainObjects() throws(TestnetError) -> [JSONTree] {
+    func chainObjects() throws(TestnetError) -> [JSONValue] {
         var objects = [try genesis()]
         for node in network.record.nodes {
             objects += [try secret(node), service(node), statefulSet(node, running: pod(node))]
@@ -47,24 +47,24 @@ public struct Kubernetes: Sendable {
     }
 
     func object(
-        _ kind: String, _ name: String, api: String = "v1", of node: NodeRecord? = nil, _ members: [String: JSONTree]
-    ) -> JSONTree {
+        _ kind: String, _ name: String, api: String = "v1", of node: NodeRecord? = nil, _ members: [String: JSONValue]
+    ) -> JSONValue {
         let marks = node.map(labels) ?? ["app.kubernetes.io/name": .string(application)]
-        let own: [String: JSONTree] = [
+        let own: [String: JSONValue] = [
             "apiVersion": .string(api), "kind": .string(kind),
             "metadata": ["name": .string(name), "labels": .object(marks)],
         ]
         return .object(own.merging(members) { own, _ in own })
     }
 
-    private func labels(_ node: NodeRecord) -> [String: JSONTree] {
+    private func labels(_ node: NodeRecord) -> [String: JSONValue] {
         [
             "app.kubernetes.io/name": .string(application), "app.kubernetes.io/instance": .string(name(of: node)),
             "app.kubernetes.io/component": .string(node.role.rawValue),
         ]
     }
 
-    private func genesis() throws(TestnetError) -> JSONTree {
+    private func genesis() throws(TestnetError) -> JSONValue {
         let bytes = try configured { () throws(ConfigurationError) in
             TextEncoding.utf8(try SettingsFile.read(network.folder.genesisPath))
         }
@@ -75,7 +75,7 @@ public struct Kubernetes: Sendable {
                     "its genesis is \(bytes.count.counted("byte")), but a ConfigMap is limited to "
                     + Self.configMapBytesMax.grouped)
         }
-        var files: [String: JSONTree] = ["genesis.json": .string(String(decoding: bytes, as: UTF8.self))]
+        var files: [String: JSONValue] = ["genesis.json": .string(String(decoding: bytes, as: UTF8.self))]
         if shard != nil {
             files[ShardRules.nodesFileName] = try text(of: "\(network.folder.path)/\(ShardRules.nodesFileName)")
         }
@@ -83,7 +83,7 @@ public struct Kubernetes: Sendable {
     }
 
     /// The node's configuration with the paths and names of its pod. It is a secret too: it may hold a mnemonic.
-    private func secret(_ node: NodeRecord) throws(TestnetError) -> JSONTree {
+    private func secret(_ node: NodeRecord) throws(TestnetError) -> JSONValue {
         let folder = network.folder
         let (key, settings) = try configured { () throws(ConfigurationError) in
             (try SettingsFile.read(folder.keyPath(of: node.name)), try podSettings(node))
@@ -116,7 +116,7 @@ public struct Kubernetes: Sendable {
     }
 
     /// Without an address of its own: the name leads to the pod, wherever that is now.
-    private func service(_ node: NodeRecord) -> JSONTree {
+    private func service(_ node: NodeRecord) -> JSONValue {
         object(
             "Service", name(of: node), of: node,
             [
@@ -132,7 +132,7 @@ public struct Kubernetes: Sendable {
     }
 
     /// JSON-RPC of whichever node is ready.
-    private var clients: JSONTree {
+    private var clients: JSONValue {
         object(
             "Service", application,
             [
@@ -144,7 +144,7 @@ public struct Kubernetes: Sendable {
     }
 
     /// Lets machines be emptied one after another without ending the council's quorum; nil where each member counts.
-    private func budget(sparing tolerance: Int) -> JSONTree? {
+    private func budget(sparing tolerance: Int) -> JSONValue? {
         guard tolerance > 0 else { return nil }
         return object(
             "PodDisruptionBudget", "\(application)-council", api: "policy/v1",
@@ -164,7 +164,7 @@ public struct Kubernetes: Sendable {
         [("rpc", node.rpc.port), ("peers", node.listen.port)] + (node.webSocket.map { [("websocket", $0.port)] } ?? [])
     }
 
-    func statefulSet(_ node: NodeRecord, running pod: JSONTree) -> JSONTree {
+    func statefulSet(_ node: NodeRecord, running pod: JSONValue) -> JSONValue {
         object(
             "StatefulSet", name(of: node), api: "apps/v1", of: node,
             [
@@ -184,7 +184,7 @@ public struct Kubernetes: Sendable {
             ])
     }
 
-    func pod(_ node: NodeRecord) -> JSONTree {
+    func pod(_ node: NodeRecord) -> JSONValue {
         [
             "automountServiceAccountToken": false, "enableServiceLinks": false,
             "securityContext": [
@@ -211,8 +211,8 @@ public struct Kubernetes: Sendable {
         ]
     }
 
-    func container(_ node: NodeRecord) -> JSONTree {
-        func probe(_ path: String, every seconds: Int64, failures: Int64) -> JSONTree {
+    func container(_ node: NodeRecord) -> JSONValue {
+        func probe(_ path: String, every seconds: Int64, failures: Int64) -> JSONValue {
             [
                 "httpGet": ["path": .string(path), "port": "rpc"], "periodSeconds": .integer(seconds),
                 "timeoutSeconds": 5, "failureThreshold": .integer(failures),

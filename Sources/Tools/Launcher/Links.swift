@@ -175,7 +175,7 @@ public struct Links: Sendable {
     }
 
     private func send(to node: NodeRecord, seed: UInt64) async throws(RPCClientError) {
-        let orders: [JSONTree] = faults(of: node.name).map { $0.fault.order($0.peer.hex) }
+        let orders: [JSONValue] = faults(of: node.name).map { $0.fault.order($0.peer.hex) }
         _ = try await network.client(node).call(.setLinks(orders, seed: seed))
     }
 
@@ -211,11 +211,11 @@ public struct Links: Sendable {
         guard System.exists(path) else { return [:] }
         let path = path
         let document = try configured { () throws(ConfigurationError) in
-            try JSONTree(parsing: try SettingsFile.read(path), file: path)
+            try JSONValue(parsing: try SettingsFile.read(path), file: path)
         }
         var state: [Edge: Disturbance] = [:]
-        for item in document.items ?? [] {
-            guard let one = item["one"]?.text, let other = item["other"]?.text else {
+        for item in document.array ?? [] {
+            guard let one = item["one"]?.string, let other = item["other"]?.string else {
                 throw .operation(
                     "cannot read \(path)", reason: "expected a list of links, found \(item.summary); remove the file")
             }
@@ -229,7 +229,7 @@ public struct Links: Sendable {
         return state
     }
 
-    private static func json(_ state: [Edge: Disturbance]) -> JSONTree {
+    private static func json(_ state: [Edge: Disturbance]) -> JSONValue {
         .array(
             state.sorted { $0.key < $1.key }.map { edge, disturbance in
                 [
@@ -243,7 +243,7 @@ public struct Links: Sendable {
 }
 
 extension Links.Disturbance {
-    fileprivate func order(_ node: String) -> JSONTree {
+    fileprivate func order(_ node: String) -> JSONValue {
         [
             "node": .string(node), "cut": .bool(isCut), "delay": .string(delay.wholeMilliseconds.quantity),
             "jitter": .string(jitter.wholeMilliseconds.quantity), "loss": .string(lossPercent.quantity),

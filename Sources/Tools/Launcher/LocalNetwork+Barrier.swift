@@ -25,9 +25,9 @@ extension LocalNetwork {
             let slice: Duration = max(
                 .milliseconds(1),
                 min(NetworkOperation.timeout, timeout.map { start + $0 - .now } ?? NetworkOperation.timeout))
-            let request: RPCRequest = RPCRequest.barrier(timeout: slice, includingServices: includingServices)
+            let request: RawRequest = RawRequest.barrier(timeout: slice, includingServices: includingServices)
             do throws(ChainError) {
-                let result: JSONTree = try await client(coordinator, timeout: slice + Self.responseMargin)
+                let result: JSONValue = try await client(coordinator, timeout: slice + Self.responseMargin)
                     .cancellableResult(of: request)
                 return try (Position(result.field("position")), [Absence](absentIn: result))
             } catch {

@@ -49,7 +49,7 @@ extension LocalNetwork {
         _ demand: Demand, _ genesis: Genesis, _ report: (String) -> Void
     ) throws(TestnetError) -> LocalNetwork {
         guard !demand.keys.isEmpty else { return self }
-        var (changedKeys, documents): (Set<String>, [(path: String, json: JSONTree)]) = ([], [])
+        var (changedKeys, documents): (Set<String>, [(path: String, json: JSONValue)]) = ([], [])
         var record = record
         record.move(
             to: demand.keys.contains("basePort") ? demand.manifest.basePort : record.basePort,
@@ -57,7 +57,7 @@ extension LocalNetwork {
         for (old, new) in zip(self.record.nodes, record.nodes) {
             let path = folder.configPath(of: old.name)
             let (current, document) = try configured { () throws(ConfigurationError) in
-                (try NodeConfiguration(file: path), try JSONTree(file: path))
+                (try NodeConfiguration(file: path), try JSONValue(file: path))
             }
             var before = TestnetManifest(current, of: self.record)
             if genesis.baseFeePerGas.isZero { before.baseFeePerGas = 0 }
@@ -88,14 +88,14 @@ extension LocalNetwork {
         guard runningNodes.isEmpty, record.nodes.allSatisfy({ System.exists(folder.configPath(of: $0.name)) })
         else { return }
         try configured { () throws(ConfigurationError) in
-            var settings: [(path: String, configuration: NodeConfiguration, document: JSONTree)] = []
+            var settings: [(path: String, configuration: NodeConfiguration, document: JSONValue)] = []
             for node in record.nodes {
                 let path = folder.configPath(of: node.name)
-                settings.append((path, try NodeConfiguration(file: path), try JSONTree(file: path)))
+                settings.append((path, try NodeConfiguration(file: path), try JSONValue(file: path)))
             }
             guard settings.allSatisfy({ $0.configuration.decisionKey == nil && $0.configuration.allowFaultInjection })
             else { return }
-            let key = JSONTree.string(NodeKey().secret.hex)
+            let key = JSONValue.string(NodeKey().secret.hex)
             for (path, _, document) in settings {
                 try SettingsFile.write(document.with(["decisionKey": key]).json(pretty: true), to: path, mode: 0o600)
             }
@@ -128,9 +128,9 @@ struct Demand {
     /// Those of them that the last manifest did not ask for in the same way.
     private let newKeys: Set<String>
     /// The keys of the last manifest.
-    private let last: [String: JSONTree]
+    private let last: [String: JSONValue]
 
-    init(_ wishes: Up.Wishes, after last: [String: JSONTree], isFork: Bool = false) {
+    init(_ wishes: Up.Wishes, after last: [String: JSONValue], isFork: Bool = false) {
         manifest = wishes.merged
         var options: Set<String> = Set(wishes.genesis.keys)
         if wishes.council != nil { options.insert("council") }
@@ -350,7 +350,7 @@ extension TestnetManifest {
     /// Keeps what the file of this manifest asked for, to know later what was changed in it.
     func remember(in folder: NetworkFolder) throws(ConfigurationError) {
         guard document != folder.lastManifest else { return }
-        try SettingsFile.write(JSONTree.object(document).json(pretty: true), to: folder.manifestPath, mode: 0o600)
+        try SettingsFile.write(JSONValue.object(document).json(pretty: true), to: folder.manifestPath, mode: 0o600)
     }
 }
 
@@ -359,9 +359,9 @@ extension NetworkFolder {
     var manifestPath: String { "\(path)/manifest.json" }
 
     /// Empty in a network that was made without one, or before they were kept.
-    fileprivate var lastManifest: [String: JSONTree] {
-        guard case .object(let members) = try? JSONTree(file: manifestPath) else { return [:] }
-        return members
+    fileprivate var lastManifest: [String: JSONValue] {
+        guard case .object(let members) = try? JSONValue(file: manifestPath) else { return [:] }
+        return members.dictionary
     }
 }
 
@@ -379,18 +379,18 @@ extension NetworkRecord {
     }
 }
 
-extension JSONTree {
+extension JSONValue {
     /// The members that are not the same in `other`, as they are there; nil for those that it lacks.
-    fileprivate func changes(to other: JSONTree) -> [String: JSONTree?] {
-        guard case .object(let old) = self, case .object(let new) = other else { return [:] }
-        var changes: [String: JSONTree?] = [:]
+    fileprivate func changes(to other: JSONValue) -> [String: JSONValue?] {
+        guard let old = object?.dictionary, let new = other.object?.dictionary else { return [:] }
+        var changes: [String: JSONValue?] = [:]
         for key in Set(old.keys).union(new.keys) where old[key] != new[key] {
             changes.updateValue(new[key], forKey: key)
         }
         return changes
     }
 
-    func with(_ changes: [String: JSONTree?]) -> JSONTree {
+    func with(_ changes: [String: JSONValue?]) -> JSONValue {
         guard case .object(var members) = self else { return self }
         for (key, value) in changes { members[key] = value }
         return .object(members)

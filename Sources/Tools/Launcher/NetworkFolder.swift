@@ -54,9 +54,9 @@ public struct NetworkFolder: Hashable, Sendable {
         let names = try System.contents(of: path)
         let isLocked = names.contains(Self.lockName)
         if System.exists(recordPath) {
-            let json = try? JSONTree(file: recordPath)
+            let json = try? JSONValue(file: recordPath)
             // A record that a crash cut off says nothing, but the mark beside it does.
-            guard json?["firetower"]?.text == NetworkRecord.marker || (json == nil && isLocked) else {
+            guard json?["firetower"]?.string == NetworkRecord.marker || (json == nil && isLocked) else {
                 throw .notOurs(directory: path)
             }
             return true

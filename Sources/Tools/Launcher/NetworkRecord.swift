@@ -110,8 +110,8 @@ extension NetworkRecord {
     }
 
     /// Addresses are written as JSON-RPC writes them: scripts compare the two.
-    var json: JSONTree {
-        var members: [String: JSONTree] = [
+    var json: JSONValue {
+        var members: [String: JSONValue] = [
             "firetower": .string(Self.marker),
             "version": .integer(Int64(Self.version)),
             "chainId": .integer(Int64(chainID)),
@@ -134,10 +134,10 @@ extension NetworkRecord {
     }
 
     init(file: String) throws(ConfigurationError) {
-        let root = try JSONTree(file: file)
+        let root = try JSONValue(file: file)
         // Earlier versions let everybody read the keys in it. Who is not the owner has no say in this.
         try? SettingsFile.makePrivate(file)
-        guard root["firetower"]?.text == Self.marker else {
+        guard root["firetower"]?.string == Self.marker else {
             throw .wrong(file: file, keyPath: "firetower", expected: "\"\(Self.marker)\"", found: root.summary)
         }
         guard root["version"]?.unsigned == Self.version else {
@@ -149,21 +149,21 @@ extension NetworkRecord {
             .missing(file: file, keyPath: keyPath, expected: "the value written when the network was created")
         }
         guard let chainID = root["chainId"]?.unsigned else { throw missing("chainId") }
-        guard let hashText = root["genesisHash"]?.text, let hash = try? Hash32(hex: hashText) else {
+        guard let hashText = root["genesisHash"]?.string, let hash = try? Hash32(hex: hashText) else {
             throw missing("genesisHash")
         }
         guard let basePort = root["basePort"]?.unsigned, basePort <= 65_535 else { throw missing("basePort") }
-        guard let blockTime = root["blockTime"]?.text.flatMap({ Duration(text: $0) }) else {
+        guard let blockTime = root["blockTime"]?.string.flatMap({ Duration(text: $0) }) else {
             throw missing("blockTime")
         }
-        guard let mnemonic = root["mnemonic"]?.text else { throw missing("mnemonic") }
+        guard let mnemonic = root["mnemonic"]?.string else { throw missing("mnemonic") }
         var nodes: [NodeRecord] = []
-        for (index, item) in (root["nodes"]?.items ?? []).enumerated() {
+        for (index, item) in (root["nodes"]?.array ?? []).enumerated() {
             guard let node = NodeRecord(item) else { throw missing("nodes[\(index)]") }
             nodes.append(node)
         }
         var accounts: [AccountRecord] = []
-        for (index, item) in (root["accounts"]?.items ?? []).enumerated() {
+        for (index, item) in (root["accounts"]?.array ?? []).enumerated() {
             guard let account = AccountRecord(item) else { throw missing("accounts[\(index)]") }
             accounts.append(account)
         }
@@ -175,7 +175,7 @@ extension NetworkRecord {
 }
 
 extension NodeRecord {
-    package var json: JSONTree {
+    package var json: JSONValue {
         [
             "name": .string(name), "role": .string(role.rawValue), "address": .string(address.hex),
             "rewardAddress": rewardAddress.map { .string($0.hex) } ?? .null, "rpcUrl": .string(url),
@@ -185,24 +185,24 @@ extension NodeRecord {
         ]
     }
 
-    init?(_ json: JSONTree) {
-        guard let name = json["name"]?.text, let role = json["role"]?.text.flatMap(NodeRole.init(rawValue:)),
-            let address = json["address"]?.text.flatMap({ try? Address(hex: $0) }),
-            let rpc = json["rpc"]?.text.flatMap({ try? Endpoint(parsing: $0) }),
-            let listen = json["listen"]?.text.flatMap({ try? Endpoint(parsing: $0) })
+    init?(_ json: JSONValue) {
+        guard let name = json["name"]?.string, let role = json["role"]?.string.flatMap(NodeRole.init(rawValue:)),
+            let address = json["address"]?.string.flatMap({ try? Address(hex: $0) }),
+            let rpc = json["rpc"]?.string.flatMap({ try? Endpoint(parsing: $0) }),
+            let listen = json["listen"]?.string.flatMap({ try? Endpoint(parsing: $0) })
         else { return nil }
-        let reward = json["rewardAddress"]?.text.flatMap { try? Address(hex: $0) }
+        let reward = json["rewardAddress"]?.string.flatMap { try? Address(hex: $0) }
         self.init(
             name: name, role: role, address: address, rewardAddress: reward, rpc: rpc,
-            webSocket: json["webSocket"]?.text.flatMap({ try? Endpoint(parsing: $0) }), listen: listen)
+            webSocket: json["webSocket"]?.string.flatMap({ try? Endpoint(parsing: $0) }), listen: listen)
     }
 }
 
 extension AccountRecord {
-    init?(_ json: JSONTree) {
-        guard let address = json["address"]?.text.flatMap({ try? Address(hex: $0) }),
-            let secret = json["privateKey"]?.text.flatMap({ try? Hash32(hex: $0) }),
-            let balance = json["balance"]?.text.flatMap({ try? UInt256(decimal: $0) })
+    init?(_ json: JSONValue) {
+        guard let address = json["address"]?.string.flatMap({ try? Address(hex: $0) }),
+            let secret = json["privateKey"]?.string.flatMap({ try? Hash32(hex: $0) }),
+            let balance = json["balance"]?.string.flatMap({ try? UInt256(decimal: $0) })
         else { return nil }
         self.init(address: address, secret: secret, balance: balance)
     }

@@ -114,10 +114,10 @@ public struct NodeStatus: Sendable {
     }
 
     /// For `status --json`. Every key is always there; what is not known is null.
-    public func json(in condition: ChainCondition, adding fields: [String: JSONTree] = [:]) -> JSONTree {
-        func number(_ value: UInt64?) -> JSONTree { value.map { .integer(Int64(clamping: $0)) } ?? .null }
-        func text(_ value: String?) -> JSONTree { value.map { .string($0) } ?? .null }
-        var members: [String: JSONTree] = [
+    public func json(in condition: ChainCondition, adding fields: [String: JSONValue] = [:]) -> JSONValue {
+        func number(_ value: UInt64?) -> JSONValue { value.map { .integer(Int64(clamping: $0)) } ?? .null }
+        func text(_ value: String?) -> JSONValue { value.map { .string($0) } ?? .null }
+        var members: [String: JSONValue] = [
             "name": .string(node.name), "role": .string(node.role.rawValue),
             "address": .string(node.address.checksummed),
             "pid": processID.map { .integer(Int64($0)) } ?? .null, "state": .string(state.rawValue),
@@ -219,42 +219,42 @@ public final class StatusReader: Sendable {
     ) async throws(RPCClientError) -> Height? {
         let isRanger = status.node.role == .ranger
         let answers = try await client.batch([
-            RPCRequest.block(.latest),
-            RPCRequest.peerCount,
-            RPCRequest.certificate(of: .latest),
-            isRanger ? RPCRequest.rangerStatus : RPCRequest.currentRound,
-            RPCRequest.liveness,
-            RPCRequest.councilMembers,
+            RawRequest.block(.latest),
+            RawRequest.peerCount,
+            RawRequest.certificate(of: .latest),
+            isRanger ? RawRequest.rangerStatus : RawRequest.currentRound,
+            RawRequest.liveness,
+            RawRequest.councilMembers,
         ])
         if let head = try? answers[0].get() {
             status.height = head["number"]?.unsigned
-            status.headHash = head["hash"]?.text
+            status.headHash = head["hash"]?.string
             status.headTime = head["timestamp"]?.unsigned
-            status.beneficiary = head["miner"]?.text
-            status.overrides = (head["overrides"]?.items ?? []).map {
-                [$0["kind"], $0["address"]].compactMap(\.?.text).joined(separator: " of ")
+            status.beneficiary = head["miner"]?.string
+            status.overrides = (head["overrides"]?.array ?? []).map {
+                [$0["kind"], $0["address"]].compactMap(\.?.string).joined(separator: " of ")
             }
         }
         status.peers = (try? answers[1].get())?.unsigned
         if let certificate = try? answers[2].get() {
             status.round = certificate["round"]?.unsigned
-            status.sealers = (certificate["seals"]?.items ?? []).compactMap { $0["validator"]?.text }
+            status.sealers = (certificate["seals"]?.array ?? []).compactMap { $0["validator"]?.string }
         }
         if let watch = try? answers[4].get() {
             status.stopped = watch["stopped"].flatMap(NodeStatus.Stop.init)
-            status.halted = watch["halted"]?.text
+            status.halted = watch["halted"]?.string
             status.silentThrough = watch["silentThrough"]?.unsigned
-            status.links = watch["peers"]?.items?.compactMap(\.address)
-            status.banned = (watch["banned"]?.items ?? []).compactMap(\.address)
+            status.links = watch["peers"]?.array?.compactMap(\.address)
+            status.banned = (watch["banned"]?.array ?? []).compactMap(\.address)
             status.secondsAhead = (watch["clock"]?["aheadMilliseconds"]?.unsigned ?? 0) / 1_000
             status.secondsBehind = (watch["clock"]?["behindMilliseconds"]?.unsigned ?? 0) / 1_000
             status.rolledBackAt = watch["clock"]?["wentBackAt"]?.unsigned
             status.awaited = NodeStatus.awaited(watch)
-            status.keyClashes = (watch["keyClashes"]?.items ?? []).compactMap { $0["node"]?.text }
+            status.keyClashes = (watch["keyClashes"]?.array ?? []).compactMap { $0["node"]?.string }
         }
-        status.council = (try? answers[5].get())?["members"]?.items?.compactMap { $0["address"]?.address }
+        status.council = (try? answers[5].get())?["members"]?.array?.compactMap { $0["address"]?.address }
         if let sealers = try? answers[5].get(), let quorum = sealers["quorum"]?.unsigned {
-            status.committee = ((sealers["committee"]?.items ?? []).compactMap(\.address), Int(clamping: quorum))
+            status.committee = ((sealers["committee"]?.array ?? []).compactMap(\.address), Int(clamping: quorum))
         }
         let clockHeight: Height? = (try? answers[4].get())?["headHeight"]?.unsigned
         guard let answer = try? answers[3].get() else { return clockHeight }
@@ -269,7 +269,7 @@ public final class StatusReader: Sendable {
 
 extension NodeStatus {
     /// What the next block waits for, by the answer to `council_status`; nil where one comes by itself.
-    static func awaited(_ answer: JSONTree) -> String? {
+    static func awaited(_ answer: JSONValue) -> String? {
         switch MiningMode(status: answer) {
         case .automine: "a transaction"
         case .manual: "a mining call such as evm_mine"
@@ -279,7 +279,7 @@ extension NodeStatus {
 }
 
 extension NodeStatus.RangerStatus {
-    init(_ json: JSONTree) {
+    init(_ json: JSONValue) {
         self.init(
             validatedHeight: json["validatedHeight"]?.unsigned, followedHeight: json["followedHeight"]?.unsigned,
             faults: json["faults"]?.unsigned, rejectedReports: json["rejectedReports"]?.unsigned)
@@ -287,19 +287,20 @@ extension NodeStatus.RangerStatus {
 }
 
 extension NodeStatus.Stop {
-    init?(_ json: JSONTree) {
-        guard let height = json["lastGoodHeight"]?.unsigned, let reason = json["reason"]?.text else { return nil }
+    init?(_ json: JSONValue) {
+        guard let height = json["lastGoodHeight"]?.unsigned, let reason = json["reason"]?.string else { return nil }
         self.init(
-            lastGoodHeight: height, reason: reason, fault: json["fault"]?.text, advice: json["advice"]?.text ?? "")
+            lastGoodHeight: height, reason: reason, fault: json["fault"]?.string, advice: json["advice"]?.string ?? "")
     }
 }
 
 extension NodeStatus.Deciding {
-    init?(_ json: JSONTree) {
+    init?(_ json: JSONValue) {
         guard let height = json["height"]?.unsigned, let current = json["currentRound"]?.unsigned,
-            let round = json["rounds"]?.items?.first(where: { $0["round"]?.unsigned == current })
+            let round = json["rounds"]?.array?.first(where: { $0["round"]?.unsigned == current })
         else { return nil }
         self.init(
-            height: height, round: current, proposer: round["proposer"]?.text ?? "", verdict: round["verdict"]?.text)
+            height: height, round: current, proposer: round["proposer"]?.string ?? "", verdict: round["verdict"]?.string
+        )
     }
 }

@@ -75,7 +75,7 @@ public struct Readiness: Sendable {
             let client: RPCClient = network.client(node, timeout: .seconds(2))
             defer { client.close() }
             // The node that is late is reported instead.
-            do { if let problem = try await client.call(.forkStatus)["problem"]?.text { return problem } } catch {
+            do { if let problem = try await client.call(.forkStatus)["problem"]?.string { return problem } } catch {
                 continue
             }
         }
@@ -178,9 +178,9 @@ extension LocalNetwork {
 extension RPCClient {
     /// Block 0 of a fork is the origin's, so a fork names its genesis elsewhere.
     func genesisHash() async throws(RPCClientError) -> String? {
-        do { return try await call(.forkStatus)["genesisHash"]?.text } catch {
+        do { return try await call(.forkStatus)["genesisHash"]?.string } catch {
             guard case .refused(let refusal) = error, refusal.code == RPCRefusal.unknownMethod else { throw error }
         }
-        return try await call(.block(.height(0)))["hash"]?.text
+        return try await call(.block(.height(0)))["hash"]?.string
     }
 }

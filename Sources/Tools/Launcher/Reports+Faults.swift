@@ -98,7 +98,7 @@ extension FaultLab.Flag {
         guard let id = fault["id"]?.hash, let block = fault["block"]?.hash, let era, !isDrill else { return nil }
         var proof: ProofSummary = .init(
             id: id, rule: rule, era: era, height: height, block: block,
-            guilty: (fault["guilty"]?.items ?? []).compactMap(\.address))
+            guilty: (fault["guilty"]?.array ?? []).compactMap(\.address))
         proof.isDiscarded = isDiscarded
         return proof
     }

@@ -90,7 +90,7 @@ package struct WatchFrame {
 
     /// Whom a proof convicts. Whoever has stopped because of it is honest.
     private var guilty: Set<String> {
-        Set(flags.flatMap { ($0.fault["guilty"]?.items ?? []).compactMap { $0.text?.lowercased() } })
+        Set(flags.flatMap { ($0.fault["guilty"]?.array ?? []).compactMap { $0.string?.lowercased() } })
     }
 
     private var table: [String] {

@@ -47,7 +47,7 @@ package struct LoadObserver: Sendable {
 
     /// - Returns: Also the last height of the run of derived blocks that it is in, or its own.
     private func transactions(of height: Height) async throws(RPCClientError) -> (hashes: [Hash32], end: Height) {
-        let block = try await client.answer(to: RPCRequest.block(.height(height)))
+        let block = try await client.call(RawRequest.block(.height(height)))
         guard let hashes = block["transactions"]?.array else {
             throw .malformed(client.endpoint, reason: "block \(height) has no list of transactions")
         }

@@ -168,18 +168,18 @@ package struct LoadSender: Sendable {
         let answer = try await client.post(body)
         // An answer without this word refuses nothing; reading thousands of hashes would only cost the nodes' time.
         guard Self.contains(answer, Array("\"error\"".utf8)) else { return [] }
-        let document: JSONTree
+        let document: JSONValue
         do throws(ConfigurationError) {
-            document = try JSONTree(parsing: answer, file: client.endpoint.description)
+            document = try JSONValue(parsing: answer, file: client.endpoint.description)
         } catch {
             throw .malformed(client.endpoint, reason: error.description)
         }
-        return (document.items ?? [document]).compactMap { item in
+        return (document.array ?? [document]).compactMap { item in
             guard let error = item["error"] else { return nil }
-            let code: Int64 = if case .integer(let code)? = error["code"] { code } else { 0 }
+            let code: Int64 = if let code = error["code"]?.int64 { code } else { 0 }
             let position = item["id"]?.unsigned.map { Int(clamping: $0) } ?? 0
             guard position < items.count else { return nil }
-            return (position, RPCRefusal(code: code, message: error["message"]?.text ?? "no message"))
+            return (position, RPCRefusal(code: code, message: error["message"]?.string ?? "no message"))
         }
     }
 

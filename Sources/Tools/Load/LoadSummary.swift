@@ -7,19 +7,19 @@ import Primitives
 package struct LoadSummary: Sendable {
     package let lines: [String]
     package let hasSucceeded: Bool
-    package let fields: [String: JSONTree]
+    package let fields: [String: JSONValue]
 
     package init(
         lines: [String], hasSucceeded: Bool, counts: (sent: Int, included: Int, failed: Int), elapsed: Duration,
         latencies: Percentiles
     ) {
-        func latency(_ percent: Double) -> JSONTree {
-            latencies.value(at: percent).map { .count($0.microseconds) } ?? .null
+        func latency(_ percent: Double) -> JSONValue {
+            latencies.value(at: percent).map { .integer($0.microseconds) } ?? .null
         }
         (self.lines, self.hasSucceeded) = (lines, hasSucceeded)
         fields = [
-            "sent": .count(counts.sent), "included": .count(counts.included), "failed": .count(counts.failed),
-            "perSecond": .count(elapsed > .zero ? Int((Double(counts.included) / elapsed.inSeconds).rounded()) : 0),
+            "sent": .integer(counts.sent), "included": .integer(counts.included), "failed": .integer(counts.failed),
+            "perSecond": .integer(elapsed > .zero ? Int((Double(counts.included) / elapsed.inSeconds).rounded()) : 0),
             "latencyMicroseconds": ["p50": latency(50), "p99": latency(99)],
         ]
     }

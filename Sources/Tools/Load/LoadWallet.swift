@@ -59,9 +59,9 @@ struct LoadWallet {
             }
             guard isAnyQueued else { return more }
             let waiting = try await onChain { () throws(ChainError) in
-                try await chain.request(more.map { RPCRequest.poolContent($0.address) })
+                try await chain.request(more.map { RawRequest.poolContent($0.address) })
             }
-            let nothing = JSONTree.object([:])
+            let nothing = JSONValue.object([:])
             keys += zip(more, waiting).filter { ($1["queued"] ?? nothing) == nothing }.map(\.0)
         }
         return keys

@@ -18,7 +18,7 @@ package struct FaultFile: Sendable {
     }
 
     private init(name: String, bytes: Bytes) throws(ConfigurationError) {
-        let document: JSONTree = try JSONTree(settings: bytes, file: name)
+        let document: JSONValue = try JSONValue(settings: bytes, file: name)
         guard case .object = document else { throw .senseless(file: name, reason: "expected an object") }
         guard document["steps"] == nil, document["fault"] == nil else {
             throw .senseless(
@@ -30,7 +30,7 @@ package struct FaultFile: Sendable {
 
     /// The error with the line and column of its key. Nil if the file does not have that.
     package func placed(_ error: FaultFileError) -> ConfigurationError? {
-        JSONTree.place(of: error.keyPath, in: bytes).map {
+        JSONValue.place(of: error.keyPath, in: bytes).map {
             .senseless(file: "\(name): line \($0.line), column \($0.column)", reason: error.description)
         }
     }

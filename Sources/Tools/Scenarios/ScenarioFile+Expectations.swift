@@ -74,7 +74,7 @@ extension JSONField {
         case .refused:
             var codes: [Int64] = []
             for field in try self["codes"].array(max: 16) {
-                guard case .integer(let code) = field.value else { throw field.fault("an integer error code") }
+                guard let code = field.value?.int64 else { throw field.fault("an integer error code") }
                 codes.append(code)
             }
             guard !codes.isEmpty else { throw self["codes"].fault("at least one code") }

@@ -20,7 +20,8 @@ extension NetworkSettings {
     private static let accountsMin: Int = 10
 
     /// Nil if the file sets nothing beyond the basic keys.
-    init?(_ settings: [String: JSONTree], as manifest: TestnetManifest, in root: JSONField) throws(ConfigurationError) {
+    init?(_ settings: [String: JSONValue], as manifest: TestnetManifest, in root: JSONField) throws(ConfigurationError)
+    {
         if let key = ["hosts", "parent", "parentNode"].first(where: { settings[$0] != nil }) {
             throw root[key].fault("no such key, because a scenario starts a root chain on this machine")
         }
@@ -29,7 +30,7 @@ extension NetworkSettings {
         }
         let keys: [String] = settings.keys.filter { !Self.basicKeys.contains($0) }.sorted()
         guard !keys.isEmpty else { return nil }
-        self.init(manifest: JSONTree.object(settings).json())
+        self.init(manifest: JSONValue.object(settings).json())
         processKeys = keys.filter { !Self.simulatedKeys.contains($0) && !Self.clientKeys.contains($0) }
         (committeeSizeMax, gasLimit, blockReward) = (manifest.committeeSizeMax, manifest.gasLimit, manifest.blockReward)
         (rewardSplit, hardfork, codeBytesMax) = (manifest.rewardSplit, manifest.hardfork, manifest.codeBytesMax)
@@ -51,7 +52,7 @@ extension JSONField {
             throw self["parameter"].fault("a parameter that exists without \"economy\"")
         }
         let text: String? =
-            if case .integer(let number) = self["value"].value { "\(number)" } else { self["value"].value?.text }
+            if let number = self["value"].value?.int64 { "\(number)" } else { self["value"].value?.string }
         guard let values = text.flatMap(parameter.values(named:)) else { throw self["value"].fault(parameter.meaning) }
         return .set(parameter, values)
     }

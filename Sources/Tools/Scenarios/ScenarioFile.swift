@@ -12,7 +12,7 @@ extension Scenario {
 
     /// Reads `file`, whose name must be the scenario's.
     package init(file: String, vocabulary: ScenarioVocabulary = .init()) throws(ConfigurationError) {
-        self = try JSONTree.reading(file) { (document) throws(ConfigurationError) in
+        self = try JSONValue.reading(file) { (document) throws(ConfigurationError) in
             let scenario: Scenario
             do throws(ConfigurationError) {
                 scenario = try Scenario(unchecked: JSONField(document, file: file), file: file, vocabulary)
@@ -38,14 +38,14 @@ extension Scenario {
 
     /// The name of the file with the line and column of a key.
     private static func place(of keyPath: String, in file: String) throws(ConfigurationError) -> String {
-        JSONTree.place(of: keyPath, in: try SettingsFile.read(file)).map {
+        JSONValue.place(of: keyPath, in: try SettingsFile.read(file)).map {
             "\(file): line \($0.line), column \($0.column)"
         } ?? file
     }
 
     /// Reads a parsed document; `file` names it in errors.
     package init(
-        document: JSONTree, file: String, vocabulary: ScenarioVocabulary = .init()
+        document: JSONValue, file: String, vocabulary: ScenarioVocabulary = .init()
     ) throws(ConfigurationError) {
         try self.init(unchecked: JSONField(document, file: file), file: file, vocabulary)
         if let problem { throw .senseless(file: file, reason: problem.description) }
@@ -58,7 +58,7 @@ extension Scenario {
         guard root["timeout"].value == nil || root["patience"].value == nil else {
             throw .senseless(file: file, reason: "timeout and patience are two names for one setting: set only timeout")
         }
-        var settings: [String: JSONTree] = [:]
+        var settings: [String: JSONValue] = [:]
         for key in TestnetManifest.keys { settings[key] = root[key].value }
         let manifest: TestnetManifest = try .init(document: .object(settings), file: file)
         _ = try root["rangers"].present?.integer(1...Self.rangersMax)

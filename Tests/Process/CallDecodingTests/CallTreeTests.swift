@@ -18,7 +18,7 @@ struct CallTreeTests {
         """
 
     private static func document(_ text: String) throws -> ABIDocument? {
-        try ABIDocument(JSONTree(JSONParser.parse(Bytes(text.utf8))))
+        try ABIDocument(JSONParser.parse(Bytes(text.utf8)))
     }
 
     private static func call(

@@ -25,20 +25,20 @@ struct ResponseTests {
         #expect(NodeRejection.Kind(code: -32000, message: "execution reverted: already known") == .reverted)
     }
 
-    @Test(arguments: [nil, "", "0x", "0xzz", "latest", -1, true, [], ["a": 1]] as [JSONTree])
-    func `a malformed number is an error, not zero`(json: JSONTree) {
+    @Test(arguments: [.null, "", "0x", "0xzz", "latest", -1, true, [], ["a": 1]] as [JSONValue])
+    func `a malformed number is an error, not zero`(json: JSONValue) {
         #expect(throws: ChainError.self) { try json.uint64() }
         #expect(throws: ChainError.self) { try json.uint256() }
     }
 
     @Test func `null is no value`() {
-        #expect([JSONTree.null, 0].compactMap(\.nonNull) == [0])
+        #expect([JSONValue.null, 0].compactMap(\.nonNull) == [0])
     }
 
     @Test func `a number is read in its own width`() throws {
-        let wide: JSONTree = "0x10000000000000000"
+        let wide: JSONValue = "0x10000000000000000"
         #expect(try wide.uint256() == UInt256(UInt64.max) + 1)
         #expect(throws: ChainError.self) { try wide.uint64() }
-        #expect(try JSONTree.string("0x2a").uint64() == 42)
+        #expect(try JSONValue.string("0x2a").uint64() == 42)
     }
 }

@@ -286,7 +286,6 @@ import Validation
     }
 }
 
-extension JSONValue: ExpressibleByIntegerLiteral, ExpressibleByFloatLiteral {
-    init(integerLiteral value: Int) { self = .integer(value) }
+extension JSONValue: ExpressibleByFloatLiteral {
     init(floatLiteral value: Double) { self = .number("\(value)") }
 }

@@ -76,7 +76,7 @@ import Testing
         ("address", #""0x01""#), ("uint256", "null"),
     ]) func `what does not fit its type is refused`(type: String, value: String) throws {
         let data = try Self.read(Self.message(type, value))
-        #expect(throws: ArgumentError.self) { try data.digest() }
+        #expect(throws: JSONMismatch.self) { try data.digest() }
     }
 
     @Test func `types and depth are limited`() throws {
@@ -87,18 +87,18 @@ import Testing
             #"{"types":{"EIP712Domain":[]\#(types)},"primaryType":"T0","domain":{},"message":\#(value)}"#
         }
         _ = try Self.read(data(types(TypedData.typesMax - 1))).digest()
-        #expect(throws: ArgumentError.self) { try Self.read(data(types(TypedData.typesMax))) }
+        #expect(throws: JSONMismatch.self) { try Self.read(data(types(TypedData.typesMax))) }
         let members = Array(repeating: #"{"name":"x","type":"T0"}"#, count: TypedData.membersMax + 1)
-        #expect(throws: ArgumentError.self) {
+        #expect(throws: JSONMismatch.self) {
             try Self.read(data(#","T0":[\#(members.joined(separator: ","))]"#))
         }
         func nested(_ depth: Int) -> String { depth == 0 ? "{}" : #"{"x":\#(nested(depth - 1))}"# }
         let own = #","T0":[{"name":"x","type":"T0"}]"#
         _ = try Self.read(data(own, value: nested(TypedData.depthMax - 2))).digest()
         let deep = try Self.read(data(own, value: nested(TypedData.depthMax)))
-        #expect(throws: ArgumentError.self) { try deep.digest() }
+        #expect(throws: JSONMismatch.self) { try deep.digest() }
         for broken in ["{}", "7", #"{"types":{}}"#, data(types(0)), #""x""#] {
-            #expect(throws: ArgumentError.self) { try Self.read(broken) }
+            #expect(throws: JSONMismatch.self) { try Self.read(broken) }
         }
     }
 }

@@ -21,8 +21,8 @@ struct ScenarioFileTests {
         #expect(Set(scenarios.map(\.name)).count == scenarios.count)
     }
 
-    private func parse(_ change: (inout [String: JSONTree]) -> Void) throws(ConfigurationError) -> Scenario {
-        var members: [String: JSONTree] = [
+    private func parse(_ change: (inout [String: JSONValue]) -> Void) throws(ConfigurationError) -> Scenario {
+        var members: [String: JSONValue] = [
             "name": "sample", "summary": "A sample.", "fault": "kill", "level": "D",
             "steps": [
                 ["height": 2, "do": "kill", "nodes": ["cn4"], "expect": [["see": "nothing-flagged", "for": "1s"]]]
@@ -32,7 +32,7 @@ struct ScenarioFileTests {
         return try Scenario(document: .object(members), file: "sample.json")
     }
 
-    private func complaint(_ change: (inout [String: JSONTree]) -> Void) -> String {
+    private func complaint(_ change: (inout [String: JSONValue]) -> Void) -> String {
         do throws(ConfigurationError) {
             return "accepted: \(try parse(change))"
         } catch {
@@ -54,14 +54,15 @@ struct ScenarioFileTests {
         #expect(scenario.council == 7 && scenario.settings?.committeeSizeMax == 4)
         #expect(scenario.settings?.processKeys == ["pruneHistory"])
         #expect(try parse { $0["validators"] = 5 }.settings == nil)
-        for (key, value) in [("hosts", "{node}.example.org"), ("accounts", 2), ("rangers", 0)] as [(String, JSONTree)] {
+        for (key, value) in [("hosts", "{node}.example.org"), ("accounts", 2), ("rangers", 0)] as [(String, JSONValue)]
+        {
             #expect(throws: ConfigurationError.self) { try parse { $0[key] = value } }
         }
     }
 
     @Test
     func `steps name the validators that earlier steps have added`() throws {
-        let quiet: JSONTree = [["see": "nothing-flagged", "for": "1s"]]
+        let quiet: JSONValue = [["see": "nothing-flagged", "for": "1s"]]
         let scenario = try parse {
             $0["steps"] = [
                 ["do": "add", "role": "validator"], ["do": "add"], ["do": "remove", "node": "cn6"],
@@ -74,7 +75,7 @@ struct ScenarioFileTests {
                 .addNew("cn5"), .addNew("cn6"), .remove("cn6"), .add("cn6"), .set(.committeeSize, [4]),
             ])
         for step in [["do": "add", "node": "rn1", "expect": quiet], ["do": "remove", "node": "cn5", "expect": quiet]]
-            as [JSONTree]
+            as [JSONValue]
         {
             #expect(throws: ConfigurationError.self) { try parse { $0["steps"] = [step] } }
         }
@@ -89,7 +90,7 @@ struct ScenarioFileTests {
 
     @Test
     func `duplicate and stall are other names for twin and standstill`() throws {
-        func scenario(_ action: JSONTree, _ expected: JSONTree) throws -> Scenario {
+        func scenario(_ action: JSONValue, _ expected: JSONValue) throws -> Scenario {
             try parse { $0["steps"] = [["do": action, "node": "cn4", "expect": [["see": expected, "for": "1s"]]]] }
         }
         #expect(try scenario("duplicate", "stall") == scenario("twin", "standstill"))
@@ -108,7 +109,7 @@ struct ScenarioFileTests {
         #expect(complaint { $0["level"] = "Q" }.hasPrefix("sample.json: level: expected one of P, S"))
         #expect(complaint { $0["steps"] = nil }.hasPrefix("sample.json: steps is missing"))
         #expect(complaint { $0["fault"] = "flood of frogs" }.contains("unknown fault flood of frogs"))
-        func step(_ step: JSONTree) -> String { complaint { $0["steps"] = [step] } }
+        func step(_ step: JSONValue) -> String { complaint { $0["steps"] = [step] } }
         #expect(step(["do": "explode"]).hasPrefix("sample.json: steps[0].do: expected one of nothing, inject"))
         #expect(step(["do": "kill", "nodes": []]).contains("steps[0].nodes: expected at least one node name"))
         #expect(step(["do": "kill", "nodes": ["cn4"], "node": "cn4"]).contains("unknown key steps[0].node"))
@@ -142,7 +143,7 @@ struct ScenarioFileTests {
 
     @Test
     func `a mistake in an expectation is told with its place`() {
-        func expect(_ expectation: JSONTree) -> String {
+        func expect(_ expectation: JSONValue) -> String {
             complaint { $0["steps"] = [["do": "heal", "expect": [expectation]]] }
         }
         #expect(expect(["see": "ghosts"]).contains("steps[0].expect[0].see: expected one of flagged"))

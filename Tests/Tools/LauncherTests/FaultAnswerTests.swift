@@ -74,7 +74,7 @@ struct `The answer to a fault` {
             for requirement in DetectionRequirement.allCases {
                 let answer = answer(noticed: detectors.map { ($0, 5, "cn1") }, require: requirement, running: running)
                 #expect(answer.isNoticed == met.contains(requirement), "\(requirement), running: \(running)")
-                #expect(answer.missing == silent && answer.json["require"]?.text == requirement.rawValue)
+                #expect(answer.missing == silent && answer.json["require"]?.string == requirement.rawValue)
             }
         }
     }
@@ -114,7 +114,7 @@ struct `The answer to a fault` {
         #expect(all.detections.map(\.by) == ["rn1", "rn2"] && all.assessment.convicted == ["cn1"])
         let one = answer(noticed: [("rn2", 7, "cn1")])
         #expect(one.isNoticed && one.missing == ["rn1"] && one.absence == nil)
-        #expect(one.json["detectedBy"]?.items?.first?["after"] == .integer(7))
+        #expect(one.json["detectedBy"]?.array?.first?["after"] == .integer(7))
     }
 
     @Test

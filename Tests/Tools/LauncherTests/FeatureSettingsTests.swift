@@ -19,7 +19,7 @@ struct `The features of a manifest` {
         InstalledFeatures.install([feature])
     }
 
-    private func manifest(_ features: JSONTree) throws -> TestnetManifest {
+    private func manifest(_ features: JSONValue) throws -> TestnetManifest {
         try TestnetManifest(document: ["features": features], file: "m.json")
     }
 
@@ -36,8 +36,8 @@ struct `The features of a manifest` {
         arguments: [
             true, ["version": 2], ["parameters": "0x010203"],
             ["version": 1, "parameters": ["window": 60, "bond": "5 KLAY"]],
-        ] as [JSONTree])
-    func `reach the genesis file with their accounts`(setting: JSONTree) throws {
+        ] as [JSONValue])
+    func `reach the genesis file with their accounts`(setting: JSONValue) throws {
         let manifest = try manifest(["ledger": setting])
         let genesis = try genesis(manifest)
         #expect(genesis.rules.version == 11 && genesis.rules.features.withoutAmendments == manifest.features)
@@ -45,7 +45,7 @@ struct `The features of a manifest` {
     }
 
     @Test func `leave the rules at version 10 if none is enabled`() throws {
-        var settings: [String: JSONTree] = ["ledger": false]
+        var settings: [String: JSONValue] = ["ledger": false]
         for amendment in ChainFeature.amendments { settings[amendment.name] = false }
         #expect(try genesis(manifest(.object(settings))).rules.version == 10)
     }
@@ -62,8 +62,8 @@ struct `The features of a manifest` {
             (["court": true], "court is built in"), (["two words": true], "expected a feature name"),
             (["ledger": 1], "features.ledger: expected true, false, or an object"),
             (["ledger": ["parameters": ["A": 1]]], "features.ledger.parameters: expected a name"),
-        ] as [(JSONTree, String)])
-    func `are checked when it is read`(features: JSONTree, message: String) {
+        ] as [(JSONValue, String)])
+    func `are checked when it is read`(features: JSONValue, message: String) {
         let error = #expect(throws: ConfigurationError.self) { try manifest(features) }
         #expect(error?.description.contains(message) == true)
     }

@@ -47,7 +47,7 @@ struct `A genesis file` {
     ])
     func `takes accounts as geth writes them, and as people do`(alloc: String) throws {
         let folder = try TemporaryFolder()
-        let read = try JSONTree(file: folder.write(alloc, to: "alloc.json"))
+        let read = try JSONValue(file: folder.write(alloc, to: "alloc.json"))
         let genesis = try GenesisFile(document: Self.document(setting: "alloc", to: read), file: "g.json").genesis
         let address = try Address(hex: "0x00000000000000000000000000000000000000ab")
         #expect(
@@ -70,7 +70,7 @@ struct `A genesis file` {
         }
     }
 
-    private static func document(setting key: String, to value: JSONTree?) throws -> JSONTree {
+    private static func document(setting key: String, to value: JSONValue?) throws -> JSONValue {
         guard case .object(var members) = GenesisFile(try genesis()).json else { return .null }
         members[key] = value
         return .object(members)
@@ -108,8 +108,8 @@ struct `A genesis file` {
             ("gasLimit", 1, "the gas limit must be at least 5,000"),
             ("rules", ["kirFund": "0x0000000000000000000000000000000000000009"], "rules.pocFund is missing"),
             ("difficulty", 1, "unknown key difficulty"),
-        ] as [(String, JSONTree, String)])
-    func `names what is wrong in it`(key: String, value: JSONTree, message: String) throws {
+        ] as [(String, JSONValue, String)])
+    func `names what is wrong in it`(key: String, value: JSONValue, message: String) throws {
         let document = try Self.document(setting: key, to: value)
         let error = try #require(throws: ConfigurationError.self) {
             try GenesisFile(document: document, file: "g.json")

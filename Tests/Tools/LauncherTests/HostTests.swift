@@ -86,8 +86,8 @@ struct `A network on hosts of its own` {
         #expect(text.contains("image: \"registry.example:5000/firetower:1\"\n"))
         #expect(text.contains("    \"peers\" : [\n") && text.contains("      \"cn1:10545\",\n"))
         #expect(text.split(separator: "\n---\n").count == 1 + 3 * 4 + 2)
-        let tricky: JSONTree = [
-            "a": ["no", "1", "x y", "", " b", "b\n", "é\n"], "b": [:], "c": [[1, ["d": nil]]], "n": "ok",
+        let tricky: JSONValue = [
+            "a": ["no", "1", "x y", "", " b", "b\n", "é\n"], "b": [:], "c": [[1, ["d": .null]]], "n": "ok",
         ]
         #expect(
             tricky.yaml == """

@@ -67,8 +67,8 @@ struct LabReportTests {
         #expect(report.summary[0] == "1 of 2 faults detected or tolerated (2 of 4 scenarios), 0 honest nodes accused")
         #expect(report.rows[1].reasons.contains { $0.contains("rn2 flagged no PAIR") })
         #expect(report.lines[4].hasSuffix("RED"))
-        let last = try #require(report.json["scenarios"]?.items?.last)
-        #expect(last["reasons"]?.items == ["no ports"] && last["first"] == .null)
+        let last = try #require(report.json["scenarios"]?.array?.last)
+        #expect(last["reasons"]?.array == ["no ports"] && last["first"] == .null)
     }
 
     @Test func `an honest node that is accused is counted`() {

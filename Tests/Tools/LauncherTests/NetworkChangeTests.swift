@@ -157,7 +157,7 @@ struct `A network that exists` {
     @Test
     func `follows its genesis file where somebody has edited that`() throws {
         let first = try prepare("{\"accounts\": 2}").network
-        guard case .object(var members) = try JSONTree(file: folder.genesisPath),
+        guard case .object(var members) = try JSONValue(file: folder.genesisPath),
             case .object(var alloc) = members["alloc"]
         else {
             Issue.record("no alloc")
@@ -168,7 +168,7 @@ struct `A network that exists` {
         ]
         alloc[first.record.accounts[0].address.hex] = ["balance": "7"]
         members["alloc"] = .object(alloc)
-        try SettingsFile.write(JSONTree.object(members).json(), to: folder.genesisPath)
+        try SettingsFile.write(JSONValue.object(members).json(), to: folder.genesisPath)
         let hash = try GenesisFile(file: folder.genesisPath).genesis.hash
         let (network, report) = try prepare("{\"accounts\": 2}")
         #expect(report == ["\(folder.genesisPath) was edited: block 0 is now \(hash.hex)"])

@@ -70,12 +70,12 @@ struct `A new network` {
         #expect(lines.contains("CHAIN_ID=1337"))
         #expect(lines.contains("RN2_RPC_URL=http://127.0.0.1:8550"))
         #expect(lines.contains("PRIVATE_KEY_0=\(network.record.accounts[0].secret.hex)"))
-        let record = try JSONTree(parsing: Bytes(try folder.text("net/network.json").utf8), file: "network.json")
-        #expect(record["firetower"]?.text == "testnet")
-        #expect(record["nodes"]?.items?.count == 6)
+        let record = try JSONValue(parsing: Bytes(try folder.text("net/network.json").utf8), file: "network.json")
+        #expect(record["firetower"]?.string == "testnet")
+        #expect(record["nodes"]?.array?.count == 6)
         // As JSON-RPC writes them, with which scripts compare them.
-        #expect(record["accounts"]?.items?.first?["address"]?.text == "0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266")
-        #expect(record["nodes"]?.items?.first?["address"]?.text == network.record.nodes[0].address.hex)
+        #expect(record["accounts"]?.array?.first?["address"]?.string == "0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266")
+        #expect(record["nodes"]?.array?.first?["address"]?.string == network.record.nodes[0].address.hex)
     }
 
     @Test

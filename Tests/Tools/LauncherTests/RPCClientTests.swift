@@ -43,7 +43,7 @@ struct `The RPC client` {
                 #"[{"id":1,"error":{"code":-32601,"message":"the method b does not exist"}},{"id":0,"result":null}]"#)
         }
         let client = RPCClient(server.endpoint)
-        let answers = try await client.batch([RPCRequest("a"), RPCRequest("b")])
+        let answers = try await client.batch([RawRequest("a"), RawRequest("b")])
         #expect(try answers[0].get() == .null)
         #expect(throws: RPCRefusal(code: RPCRefusal.unknownMethod, message: "the method b does not exist")) {
             try answers[1].get()

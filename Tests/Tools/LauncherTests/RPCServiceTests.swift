@@ -119,7 +119,7 @@ import Waiting
             .reply(200, headers: ["Content-Encoding": "gzip"], body: Bytes(packed))
         }
         try await serve("", { _ in }, answer) { client, server in
-            let zeros = JSONTree.string("0x" + String(repeating: "0", count: 500))
+            let zeros = JSONValue.string("0x" + String(repeating: "0", count: 500))
             let unpacked = try await client.call("x")
             #expect(unpacked == zeros)
             #expect(server.heads[0].headers["Accept-Encoding"] == ["gzip"])
@@ -205,12 +205,12 @@ import Waiting
     @Test func `answers of a batch find their calls in any order, by numbers and by texts`() async throws {
         let answers = #"[{"id":"2","result":"c"},{"id":0,"result":"a"},{"id":1,"error":{"code":3,"message":"b"}}]"#
         try await serve("", { _ in }, { _ in .ok(answers) }) { client, server in
-            let results = try await client.answers(to: ["a", "b", "c"].map { RPCRequest($0) })
+            let results = try await client.batch(["a", "b", "c"].map { RawRequest($0) })
             #expect(
                 results == [
                     .success(.string("a")), .failure(RPCRefusal(code: 3, message: "b")), .success(.string("c")),
                 ])
-            #expect(try await client.answers(to: []).isEmpty && server.heads.count == 1)
+            #expect(try await client.batch([]).isEmpty && server.heads.count == 1)
         }
     }
 
@@ -221,7 +221,7 @@ import Waiting
     ])
     func `a batch refused as a whole says why`(answer: String) async throws {
         try await serve("", { _ in }, { _ in .ok(answer) }) { client, _ in
-            let refused = try await error { _ = try await client.batch([RPCRequest("a"), RPCRequest("b")]) }
+            let refused = try await error { _ = try await client.batch([RawRequest("a"), RawRequest("b")]) }
             #expect(refused.description == "batch too large (code -32600)")
         }
     }
@@ -229,7 +229,7 @@ import Waiting
     @Test(arguments: ["[]", #"[{"id":0,"result":1}]"#, #"[{"id":0,"result":1},{"id":0,"result":1}]"#, "[1,2]"])
     func `a batch with answers missing is no answer`(answer: String) async throws {
         try await serve("", { _ in }, { _ in .ok(answer) }) { client, _ in
-            guard case .malformed = try await error({ _ = try await client.batch([RPCRequest("a"), RPCRequest("b")]) })
+            guard case .malformed = try await error({ _ = try await client.batch([RawRequest("a"), RawRequest("b")]) })
             else {
                 Issue.record("another error")
                 return

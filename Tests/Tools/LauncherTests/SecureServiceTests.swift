@@ -27,7 +27,7 @@ import Testing
         do throws(RPCClientError) {
             // Twice: the second call has the connection as the first has left it.
             _ = try await client.call("x")
-            outcome = .success(try await client.call("x").text)
+            outcome = .success(try await client.call("x").string)
             #expect(server.connections == 1 && server.heads.allSatisfy { $0.uri == "/key" })
             #expect(server.names == [host == "127.0.0.1" ? nil : host])
         } catch {

@@ -69,7 +69,7 @@ struct `Settings` {
 
     @Test
     func `an idle period below the block time is refused`() throws {
-        let manifest: JSONTree = ["blockTime": "2s", "idlePeriod": "1s"]
+        let manifest: JSONValue = ["blockTime": "2s", "idlePeriod": "1s"]
         let error = try #require(throws: ConfigurationError.self) {
             try TestnetManifest(document: manifest, file: "m.json")
         }
@@ -97,9 +97,9 @@ struct `Settings` {
             (["rewardSplit": ["proposer": 50, "pocFund": 40, "kirFund": 11]], "rewardSplit"),
             (["alloc": ["0x12": "1"]], "alloc.0x12"), (["accountBalance": "1e18"], "accountBalance"),
             (["limits": ["poolTipMin": "many"]], "limits.poolTipMin"), (["limits": 7], "limits"),
-            (["rangers": nil], "rangers"),
-        ] as [(JSONTree, String)])
-    func `a manifest's bad value is refused by its key`(document: JSONTree, keyPath: String) throws {
+            (["rangers": .null], "rangers"),
+        ] as [(JSONValue, String)])
+    func `a manifest's bad value is refused by its key`(document: JSONValue, keyPath: String) throws {
         let error = try #require(throws: ConfigurationError.self) {
             try TestnetManifest(document: document, file: "m.json")
         }
@@ -112,7 +112,7 @@ struct `Settings` {
     @Test(arguments: NodeLimit.allCases)
     func `a limit is taken within its range, and refused beyond it with the range in words`(limit: NodeLimit) throws {
         func manifest(_ value: UInt64) throws -> TestnetManifest {
-            let value: JSONTree = limit.isTime ? .string("\(value)ms") : .integer(Int64(value))
+            let value: JSONValue = limit.isTime ? .string("\(value)ms") : .integer(Int64(value))
             return try TestnetManifest(document: ["limits": .object([limit.rawValue: value])], file: "m.json")
         }
         let range = limit.range
@@ -144,7 +144,7 @@ struct `Settings` {
     @Test
     func `a document nested too deeply is refused`() throws {
         let text = String(repeating: "[", count: 10_000) + String(repeating: "]", count: 10_000)
-        #expect(throws: ConfigurationError.self) { try JSONTree(parsing: Bytes(text.utf8), file: "deep.json") }
+        #expect(throws: ConfigurationError.self) { try JSONValue(parsing: Bytes(text.utf8), file: "deep.json") }
     }
 
     @Test

@@ -90,18 +90,18 @@ struct `A file of settings` {
         #expect(networks.map(\.chainID) == [7, 7])
     }
 
-    private static let values: [(String, JSONTree)] = [
+    private static let values: [(String, JSONValue)] = [
         (#""\u00e9\ud83d\ude00\n\/""#, .string("é😀\n/")), ("-0", 0), ("6e7", 60_000_000),
-        ("1.5", .number(1.5)),
-        ("-9223372036854775808", .integer(.min)), ("[]", []), ("[null,true,false]", [nil, true, false]),
+        ("1.5", .number("1.5")),
+        ("-9223372036854775808", .integer(Int64.min)), ("[]", []), ("[null,true,false]", [.null, true, false]),
     ]
 
     @Test(arguments: values)
-    func `holds the values of JSON`(text: String, value: JSONTree) throws {
+    func `holds the values of JSON`(text: String, value: JSONValue) throws {
         let folder = try TemporaryFolder()
         let file = try folder.write(text, to: "value.json")
-        #expect(try JSONTree(file: file) == value)
-        #expect(try JSONTree(parsing: Bytes(text.utf8), file: file) == value)
+        #expect(try JSONValue(file: file) == value)
+        #expect(try JSONValue(parsing: Bytes(text.utf8), file: file) == value)
     }
 
     @Test(arguments: [
@@ -118,6 +118,6 @@ struct `A file of settings` {
     func `nested too deeply is refused`() throws {
         let folder = try TemporaryFolder()
         let file = try folder.write(String(repeating: "[", count: 100_000), to: "deep.json")
-        #expect(throws: ConfigurationError.self) { try JSONTree(file: file) }
+        #expect(throws: ConfigurationError.self) { try JSONValue(file: file) }
     }
 }

@@ -35,7 +35,7 @@ struct `The live view` {
             }
             return status
         }
-        let fault: JSONTree = [
+        let fault: JSONValue = [
             "id": "0x1", "kind": "EXEC", "rule": "stateRoot", "height": "0xb", "round": "0x0",
             "guilty": [.string(addresses[0].hex)], "expected": "0x11", "found": "0x22",
             "summary": .string("Validator \(addresses[0].short) proposed block 11, but it is wrong"),
@@ -76,16 +76,16 @@ struct `The live view` {
 
     @Test
     func `shows a console line of a block once, whichever nodes return it`() {
-        func line(_ block: String, _ index: Int64, _ message: String) -> JSONTree {
+        func line(_ block: String, _ index: Int64, _ message: String) -> JSONValue {
             ["blockHash": .string(block), "blockNumber": "0x5", "index": .integer(index), "message": .string(message)]
         }
         var follower = ConsoleFollower()
-        let call: JSONTree = ["blockHash": .null, "message": "c\u{1B}"]
-        let first: JSONTree = ["lines": [line("0xa", 0, "a"), line("0xa", 1, "a"), call]]
+        let call: JSONValue = ["blockHash": .null, "message": "c\u{1B}"]
+        let first: JSONValue = ["lines": [line("0xa", 0, "a"), line("0xa", 1, "a"), call]]
         let shown = ["console.log [block 5]: a", "console.log [block 5]: a", "console.log [eth_call]: c "]
         #expect(follower.newLines(in: first, of: "cn1") == shown)
         // Another block 5 replaces the first after a rollback.
-        let second: JSONTree = ["lines": [line("0xa", 0, "a"), line("0xa", 1, "a"), line("0xb", 0, "b")]]
+        let second: JSONValue = ["lines": [line("0xa", 0, "a"), line("0xa", 1, "a"), line("0xb", 0, "b")]]
         #expect(follower.newLines(in: second, of: "cn2") == ["console.log [block 5]: b"])
     }
 

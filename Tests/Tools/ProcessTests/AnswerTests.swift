@@ -25,10 +25,10 @@ extension Processes {
                 let first = try await run(network, "inject", "double-commit", "--wait", "10s", "--json")
                 let answer = try first.json()
                 #expect(first.status == 0 && answer["noticed"] == .bool(true), "\(first.testDescription)")
-                let names = try #require(answer["detectedBy"]?.items).compactMap { $0["node"]?.text }
-                #expect(names.sorted() == ["rn1", "rn2"] && answer["missing"]?.items == [])
-                #expect(answer["proofs"]?.items?.first?["kind"] == "PAIR")
-                #expect(answer["convicted"]?.items?.count == 1 && answer["wrongAccusations"]?.items == [])
+                let names = try #require(answer["detectedBy"]?.array).compactMap { $0["node"]?.string }
+                #expect(names.sorted() == ["rn1", "rn2"] && answer["missing"]?.array == [])
+                #expect(answer["proofs"]?.array?.first?["kind"] == "PAIR")
+                #expect(answer["convicted"]?.array?.count == 1 && answer["wrongAccusations"]?.array == [])
 
                 // Two at once, one of them without a proof, in words.
                 async let silence = run(network, "inject", "silent-validator", "--height", "+6", "--wait", "10s")
@@ -57,7 +57,7 @@ extension Processes {
 
                 // All who sealed a wrong block, not only who proposed it. The chain is spoilt then.
                 let last = try await run(network, "inject", "wrong-state-root", "--wait", "10s", "--json")
-                let culprits = try last.json()["convicted"]?.items
+                let culprits = try last.json()["convicted"]?.array
                 #expect(last.status == 0 && culprits?.count == 3, "\(last.testDescription)")
             }
         }
@@ -97,7 +97,7 @@ extension Processes {
                             network, "inject", "double-commit", "--wait", "3s", "--require", requirement, "--json")
                         let answer = try run.json()
                         #expect(run.status == status, "\(run.testDescription)")
-                        #expect(answer["missing"]?.items == ["rn1", "rn2"] && answer["convicted"]?.items?.count == 1)
+                        #expect(answer["missing"]?.array == ["rn1", "rn2"] && answer["convicted"]?.array?.count == 1)
                     }
                 }
             }
@@ -197,7 +197,7 @@ extension Processes {
             try await TestNetwork.run(rangers: 1, blockTime: .realTime) { network in
                 try #require(try await run(network, "delay", "all", "400ms").succeeded)
                 let sealed = try await run(network, "inject", "wrong-state-root", "--wait", "20s", "--json")
-                let convicted = try sealed.json()["convicted"]?.items
+                let convicted = try sealed.json()["convicted"]?.array
                 #expect(sealed.status == 0 && convicted?.count == 3, "\(sealed.testDescription)")
             }
         }
@@ -220,8 +220,8 @@ extension Processes {
                 let block = try await run(
                     network, "inject", "wrong-state-root", "--node", names[0], "--wait", "20s", "--json")
                 let answer = try block.json()
-                #expect(block.status == 0 && answer["convicted"]?.items?.count == 3, "\(block.testDescription)")
-                #expect(answer["wrongAccusations"]?.items == [], "\(block.testDescription)")
+                #expect(block.status == 0 && answer["convicted"]?.array?.count == 3, "\(block.testDescription)")
+                #expect(answer["wrongAccusations"]?.array == [], "\(block.testDescription)")
             }
         }
 

@@ -5,8 +5,8 @@ import Primitives
 import Testing
 
 /// A header made of nothing but the JSON fields of a block, as a client would.
-func header(of block: JSONTree) throws -> Header {
-    func text(_ name: String) throws -> String { try #require(block[name]?.text, "the block has no \(name)") }
+func header(of block: JSONValue) throws -> Header {
+    func text(_ name: String) throws -> String { try #require(block[name]?.string, "the block has no \(name)") }
     func hash(_ name: String) throws -> Hash32 { try Hash32(hex: text(name)) }
     func number(_ name: String) throws -> UInt64 { try #require(block[name]?.unsigned, "the block has no \(name)") }
     func bytes(_ name: String) throws -> Bytes { try Bytes(hex: text(name)) }

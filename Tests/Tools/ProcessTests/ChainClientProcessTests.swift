@@ -84,18 +84,18 @@ extension Processes {
         @Test func `a rollback is noticed, and the next transaction reuses the discarded nonce`() async throws {
             try await TestNetwork.run(council: 1, rangers: 0, blockTime: .realTime) { network in
                 let (chain, key) = try await connect(to: network)
-                let snapshot = try await chain.requestOnce(RPCRequest("evm_snapshot"))
+                let snapshot = try await chain.requestOnce(RawRequest("evm_snapshot"))
                 try await chain.send(ContractCall(to: friend, value: 1), from: key)
-                _ = try await chain.requestOnce(RPCRequest("evm_setIntervalMining", 0))
+                _ = try await chain.requestOnce(RawRequest("evm_setIntervalMining", 0))
                 var sender = TransactionSender(key: key)
                 try await sender.submit(ContractCall(to: friend, value: 10), on: chain)
-                #expect(try await chain.requestOnce(RPCRequest("evm_revert", snapshot)) == true)
+                #expect(try await chain.requestOnce(RawRequest("evm_revert", snapshot)) == true)
                 #expect(try await chain.settle(&sender).map(\.result) == [.rolledBack])
                 #expect(sender.era == 1)
 
                 try await sender.submit(ContractCall(to: friend, value: 100), on: chain)
                 #expect(sender.pending.map(\.nonce) == [0])
-                _ = try await chain.requestOnce(RPCRequest("evm_mine"))
+                _ = try await chain.requestOnce(RawRequest("evm_mine"))
                 #expect(try await chain.settle(&sender).map(\.result.failure) == [nil])
                 #expect(try await chain.balance(of: friend) == 100)
             }

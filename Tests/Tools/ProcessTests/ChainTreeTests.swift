@@ -237,7 +237,7 @@ extension Processes {
                 // Half of the stake of till's council, which was 40% of the first account's KLAY on shop.
                 #expect(try await client.messageCounts(with: shop.chainID).held > UInt64(100).klay)
                 let health = try await root.call(root.node("cn1"), "council_health")
-                #expect(health["findings"]?.items?.contains { $0["code"] == "child.frozen" } == false)
+                #expect(health["findings"]?.array?.contains { $0["code"] == "child.frozen" } == false)
             }
         }
 

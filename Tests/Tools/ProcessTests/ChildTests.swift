@@ -111,7 +111,7 @@ extension Processes {
                 let before = try await sum(child, below: parent)
                 let height = try await child.inject("wrong-state-root", level: "S")
                 try await child.reach(height + 2, child.record.nodes)
-                let members = try await child.call(child.node("rn1"), "istanbul_getValidators").items ?? []
+                let members = try await child.call(child.node("rn1"), "istanbul_getValidators").array ?? []
                 #expect((1...3).contains(members.count), "who signed it has no seat any more")
                 #expect(try await sum(child, below: parent) == before, "nobody has lost anything")
                 let standing = try #require(
@@ -265,7 +265,7 @@ extension Processes {
                 #expect(below.status == 1 && below.output.contains("link.noRelayer"), "\(below.testDescription)")
                 try await send(Self.klay, of: 9, from: parent, to: child)
                 try await until("the validator reports the message", within: .seconds(60)) {
-                    let findings = try await child.call(child.record.nodes[0], "council_health")["findings"]?.items
+                    let findings = try await child.call(child.record.nodes[0], "council_health")["findings"]?.array
                     return findings?.contains { $0["code"] == "link.messageOverdue" } == true
                 }
             }

@@ -27,7 +27,7 @@ struct TestToken {
         for node in network.record.nodes {
             let receipt = try await token.receipt(of: hash, at: node)
             #expect(receipt["status"]?.unsigned == 1)
-            #expect(receipt["contractAddress"]?.text == token.address.hex)
+            #expect(receipt["contractAddress"]?.string == token.address.hex)
         }
         return token
     }
@@ -51,11 +51,11 @@ struct TestToken {
             chainID: network.record.chainID, nonce: nonce, maxPriorityFeePerGas: 1, maxFeePerGas: 10_000_000_000,
             gasLimit: gas, to: to, data: data)
         let envelope = Transaction.signed(content, by: key).envelope
-        return try #require(try await network.call(node, "eth_sendRawTransaction", .string(envelope.hex)).text)
+        return try #require(try await network.call(node, "eth_sendRawTransaction", .string(envelope.hex)).string)
     }
 
-    func receipt(of hash: String, at node: NodeRecord) async throws -> JSONTree {
-        var receipt = JSONTree.null
+    func receipt(of hash: String, at node: NodeRecord) async throws -> JSONValue {
+        var receipt = JSONValue.null
         try await until("\(node.name) has \(hash)", within: TestNetwork.blockDeadline) {
             receipt = try await network.call(node, "eth_getTransactionReceipt", .string(hash))
             return !receipt.isNull
@@ -66,15 +66,15 @@ struct TestToken {
     /// balanceOf, after block `height`.
     func balance(of holder: Address, at height: Height, of node: NodeRecord) async throws -> UInt256 {
         let input: Bytes = [0x70, 0xa0, 0x82, 0x31] + UInt256(holder).hash.bytes
-        let call = JSONTree.object(["to": .string(address.hex), "input": .string(input.hex)])
-        let text = try await network.call(node, "eth_call", call, .string(height.quantity)).text
+        let call = JSONValue.object(["to": .string(address.hex), "input": .string(input.hex)])
+        let text = try await network.call(node, "eth_call", call, .string(height.quantity)).string
         return UInt256(bigEndian: try Bytes(hex: #require(text)))
     }
 
     /// The heights at which this token was called, from `first` on.
     func calls(at height: Height, of node: NodeRecord) async throws -> Int {
         let block = try await network.call(node, "eth_getBlockByNumber", .string(height.quantity), true)
-        return try #require(block["transactions"]?.items).count { $0["to"]?.text == address.hex }
+        return try #require(block["transactions"]?.array).count { $0["to"]?.string == address.hex }
     }
 }
 
@@ -106,14 +106,14 @@ extension Processes.`A fault` {
             #expect(ownerHas &+ receiverHas != TestToken.supply)
 
             // The honest one has shown them the proposal too: that convicts its proposer once more.
-            let flags = try await network.flagged(at: height) { ($0["guilty"]?.items?.count ?? 0) >= 3 }
+            let flags = try await network.flagged(at: height) { ($0["guilty"]?.array?.count ?? 0) >= 3 }
             try await network.rangersHalt(below: height)
             let certificate = try await network.call(council, "council_certificate", .string(height.quantity))
-            let sealers = try #require(certificate["seals"]?.items).compactMap { $0["validator"]?.text }
+            let sealers = try #require(certificate["seals"]?.array).compactMap { $0["validator"]?.string }
             for flag in flags {
-                #expect(flag["kind"]?.text == "EXEC" && flag["rule"]?.text == "accessListRoot")
-                #expect(flag["block"]?.text == (try await network.hash(ofBlock: height, at: council)))
-                let guilty = try #require(flag["guilty"]?.items).compactMap(\.text)
+                #expect(flag["kind"]?.string == "EXEC" && flag["rule"]?.string == "accessListRoot")
+                #expect(flag["block"]?.string == (try await network.hash(ofBlock: height, at: council)))
+                let guilty = try #require(flag["guilty"]?.array).compactMap(\.string)
                 #expect(guilty.count >= 3 && Set(guilty).isSubset(of: sealers))
             }
             for ranger in network.rangers {
@@ -144,7 +144,7 @@ extension Processes {
                     try await until("\(ranger.name) validates block \(head)", within: TestNetwork.blockDeadline) {
                         try await network.validatedHead(ranger) >= head
                     }
-                    #expect(try await network.call(ranger, "ranger_getFaults").items == [])
+                    #expect(try await network.call(ranger, "ranger_getFaults").array == [])
                 }
             }
         }

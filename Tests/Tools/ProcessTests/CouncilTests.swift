@@ -32,7 +32,7 @@ extension Processes {
                 try await vote(
                     "voteToRemove(address,bool)", [.address(leaving.address), .bool(true)], nonce: 1, in: network)
                 try await until("\(leaving.name) has left", within: TestNetwork.blockDeadline) {
-                    let members = try await network.call(network.node("cn1"), "istanbul_getValidators").items ?? []
+                    let members = try await network.call(network.node("cn1"), "istanbul_getValidators").array ?? []
                     return members.count == 4 && !members.contains(.string(leaving.address.hex))
                 }
                 try await network.advance(6, network.record.nodes)
@@ -45,7 +45,7 @@ extension Processes {
                 #expect(loaded.succeeded, "\(loaded.testDescription)")
                 try await network.nobodyIsPenalised()
                 for node in network.record.nodes {
-                    #expect(try await network.call(node, "ranger_getFaults").items == [], "by \(node.name)")
+                    #expect(try await network.call(node, "ranger_getFaults").array == [], "by \(node.name)")
                 }
             }
         }
@@ -62,12 +62,12 @@ extension Processes {
                 let now = TestNetwork(network: try LocalNetwork(network.folder), executable: network.executable)
                 #expect(now.record.nodes.map(\.name) == ["cn1", "cn4", "cn6", "rn1", "rn2"])
                 try await now.advance(3, now.record.nodes)
-                let members = try await now.call(now.node("rn1"), "istanbul_getValidators").items ?? []
+                let members = try await now.call(now.node("rn1"), "istanbul_getValidators").array ?? []
                 #expect(Set(members.compactMap(\.address)) == Set(now.record.council.map(\.address)))
                 let loaded = try await load.end(within: NodeProgram.runDeadline)
                 #expect(loaded.succeeded, "\(loaded.testDescription)")
                 for node in now.record.nodes {
-                    #expect(try await now.call(node, "ranger_getFaults").items == [], "by \(node.name)")
+                    #expect(try await now.call(node, "ranger_getFaults").array == [], "by \(node.name)")
                 }
             }
         }
@@ -109,7 +109,7 @@ extension Processes {
                     .string(Address(Bytes(repeating: 0x77, count: 20)).hex))
                 for name in [watcher.name, "cn2", "cn3"] {
                     try await until("the motion is open on \(name)", within: TestNetwork.blockDeadline) {
-                        let motions = try await network.call(network.node(name), "governance_votes").items ?? []
+                        let motions = try await network.call(network.node(name), "governance_votes").array ?? []
                         return motions.count == 1 && motions[0]["value"]?.address == watcher.address
                     }
                 }
@@ -122,7 +122,7 @@ extension Processes {
                 }
                 try await network.advance(20, network.record.nodes)
                 let block = try await network.call(watcher, "eth_getBlockByNumber", "latest", false)
-                #expect(block["gasLimit"]?.text == UInt64(60_000_000).quantity)
+                #expect(block["gasLimit"]?.string == UInt64(60_000_000).quantity)
                 #expect(try await network.call(watcher, "klay_getRewards")["minted"] == .string(UInt64(1000).quantity))
                 #expect(try await network.call(watcher, "klay_getCommitteeSize") == 3)
                 // The proof tells by which votes three members were enough.
@@ -166,7 +166,7 @@ extension Processes {
 
         private func sealers(_ network: TestNetwork) async throws -> [Address] {
             let certificate = try await network.call(network.node("rn2"), "council_certificate", "latest")
-            return (certificate["seals"]?.items ?? []).compactMap { $0["validator"]?.address }
+            return (certificate["seals"]?.array ?? []).compactMap { $0["validator"]?.address }
         }
     }
 }

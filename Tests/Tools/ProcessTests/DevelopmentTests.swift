@@ -31,7 +31,7 @@ extension Processes {
         func `return from a send with automine only when a slow validator has mined it`() async throws {
             try await TestNetwork.run(council: 1, rangers: 1, blockTime: .realTime) { network in
                 let (rn1, validator) = (try network.node("rn1"), network.network.process(try network.node("cn1")))
-                let account = JSONTree.string(network.record.accounts[0].address.hex)
+                let account = JSONValue.string(network.record.accounts[0].address.hex)
                 _ = try await network.call(rn1, "evm_setAutomine", true)
                 try await validator.setPaused(true)
                 let stall = Task {
@@ -49,13 +49,13 @@ extension Processes {
         {
             try await TestNetwork.run(blockTime: .realTime) { network in
                 let cn1 = try network.node("cn1")
-                func call(_ method: String, _ parameters: JSONTree...) async throws -> JSONTree {
+                func call(_ method: String, _ parameters: JSONValue...) async throws -> JSONValue {
                     let client = RPCClient(cn1.rpc, timeout: .seconds(10))
                     defer { client.close() }
-                    return try await client.batch([RPCRequest(method, parameters: parameters)])[0].get()
+                    return try await client.batch([RawRequest(method, parameters: parameters)])[0].get()
                 }
                 _ = try await call("evm_setAutomine", false)
-                let nobody = JSONTree.string(Address.zero.hex)
+                let nobody = JSONValue.string(Address.zero.hex)
                 _ = try await call("hardhat_setBalance", nobody, "0xde0b6b3a7640000")
                 _ = try await call("anvil_impersonateAccount", nobody)
                 let hash = try await call("eth_sendTransaction", ["from": nobody, "to": nobody, "value": "0x1"])
@@ -79,7 +79,7 @@ extension Processes {
                 _ = try await network.up()
                 _ = try await call("evm_mine")
                 for node in network.record.nodes {
-                    #expect(try await network.call(node, "ranger_getFaults").items == [], "by \(node.name)")
+                    #expect(try await network.call(node, "ranger_getFaults").array == [], "by \(node.name)")
                 }
             }
         }
@@ -88,7 +88,7 @@ extension Processes {
         func `are the same on all nodes, and nobody finds a fault in them`() async throws {
             try await TestNetwork.run(blockTime: .realTime) { network in
                 let (cn1, rn1) = (try network.node("cn1"), try network.node("rn1"))
-                let whale: JSONTree = "0x00000000000000000000000000000000000a11ce"
+                let whale: JSONValue = "0x00000000000000000000000000000000000a11ce"
                 #expect(try await network.call(rn1, "hardhat_setBalance", whale, "0xde0b6b3a7640000") == true)
                 #expect(try await network.call(rn1, "eth_getBalance", whale, "latest") == "0xde0b6b3a7640000")
                 let before = try await head(network)
@@ -102,8 +102,8 @@ extension Processes {
                 _ = try await network.call(cn1, "hardhat_mine", "0xa", "0x3c")
                 #expect(try await network.call(cn1, "eth_blockNumber").unsigned ?? 0 >= after.number + 11)
 
-                let receiver = JSONTree.string(network.record.accounts[1].address.hex)
-                let transfer: JSONTree = ["from": whale, "to": receiver, "value": "0x5"]
+                let receiver = JSONValue.string(network.record.accounts[1].address.hex)
+                let transfer: JSONValue = ["from": whale, "to": receiver, "value": "0x5"]
                 await #expect(throws: RPCRefusal.self) { try await network.call(cn1, "eth_sendTransaction", transfer) }
                 #expect(try await network.call(cn1, "anvil_impersonateAccount", whale).isNull)
                 let hash = try await network.call(cn1, "eth_sendTransaction", transfer)
@@ -140,7 +140,7 @@ extension Processes {
                 var hashes: Set<String> = []
                 for node in network.record.nodes {
                     hashes.insert(try await network.hash(ofBlock: height, at: node))
-                    #expect(try await network.call(node, "ranger_getFaults").items == [], "by \(node.name)")
+                    #expect(try await network.call(node, "ranger_getFaults").array == [], "by \(node.name)")
                 }
                 #expect(hashes.count == 1)
                 try await network.nobodyIsPenalised()

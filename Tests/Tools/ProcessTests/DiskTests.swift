@@ -20,7 +20,7 @@ extension Processes {
                 let browser = try WriterLock(network.folder.directory(of: "cn1") + "/data/chain.sqlite")
                 var halted: String?
                 try await until("\(node.name) says what it waits for") {
-                    halted = try await network.call(node, "council_status")["halted"]?.text
+                    halted = try await network.call(node, "council_status")["halted"]?.string
                     return halted != nil
                 }
                 #expect(halted?.hasPrefix("waiting: another program") == true, "\(halted ?? "")")

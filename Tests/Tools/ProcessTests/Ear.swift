@@ -16,7 +16,7 @@ final class Ear: Sendable {
     let node: NodeRecord
 
     private struct Heard {
-        var messages: [JSONTree] = []
+        var messages: [JSONValue] = []
         /// Messages that are no JSON, and frames that nobody expects.
         var oddities: [String] = []
         var lastCall: Int64 = 0
@@ -29,9 +29,9 @@ final class Ear: Sendable {
         to node: NodeRecord, of network: TestNetwork, _ body: (Ear) async throws -> Result
     ) async throws -> Result {
         let path = network.folder.recordPath
-        let record = try JSONTree(parsing: try SettingsFile.read(path), file: path)
-        let entry = try #require(record["nodes"]?.items?.first { $0["name"]?.text == node.name })
-        let url = try #require(entry["wsUrl"]?.text)
+        let record = try JSONValue(parsing: try SettingsFile.read(path), file: path)
+        let entry = try #require(record["nodes"]?.array?.first { $0["name"]?.string == node.name })
+        let url = try #require(entry["wsUrl"]?.string)
         try #require(url.hasPrefix("ws://"))
         let endpoint = try Endpoint(parsing: String(url.dropFirst(5)))
         let ear = try await Ear(node, endpoint)
@@ -95,7 +95,7 @@ final class Ear: Sendable {
 
     private func note(_ text: Bytes) {
         do {
-            let message = try JSONTree(parsing: text, file: "a message of \(node.name)")
+            let message = try JSONValue(parsing: text, file: "a message of \(node.name)")
             heard.withLock { $0.messages.append(message) }
         } catch {
             note(oddity: "\(error)")
@@ -105,24 +105,24 @@ final class Ear: Sendable {
     private func note(oddity: String) { heard.withLock { $0.oddities.append(oddity) } }
 
     /// All messages until now. Fails the test if there was anything else.
-    func messages() throws -> [JSONTree] {
+    func messages() throws -> [JSONValue] {
         let heard = heard.withLock { $0 }
         try #require(heard.oddities.isEmpty, "from \(node.name)")
         return heard.messages
     }
 
     /// Asks, and waits for the answer.
-    func call(_ method: String, _ parameters: JSONTree...) async throws -> JSONTree {
+    func call(_ method: String, _ parameters: JSONValue...) async throws -> JSONValue {
         let id = heard.withLock { heard in
             heard.lastCall += 1
             return heard.lastCall
         }
-        let request: JSONTree = [
+        let request: JSONValue = [
             "jsonrpc": "2.0", "id": .integer(id), "method": .string(method), "params": .array(parameters),
         ]
         let text = ByteBuffer(bytes: request.json(pretty: false))
         try await channel.writeAndFlush(WebSocketFrame(fin: true, opcode: .text, maskKey: .random(), data: text))
-        var answer: JSONTree?
+        var answer: JSONValue?
         try await until("\(node.name) answers \(method)") {
             answer = try messages().first { $0["id"] == .integer(id) }
             return answer != nil
@@ -131,19 +131,19 @@ final class Ear: Sendable {
     }
 
     /// The id of a new subscription.
-    func subscribe(_ namespace: String, _ parameters: JSONTree...) async throws -> String {
+    func subscribe(_ namespace: String, _ parameters: JSONValue...) async throws -> String {
         let answer =
             parameters.count == 1
             ? try await call("\(namespace)_subscribe", parameters[0])
             : try await call("\(namespace)_subscribe", parameters[0], parameters[1])
-        return try #require(answer["result"]?.text, "\(answer)")
+        return try #require(answer["result"]?.string, "\(answer)")
     }
 
     /// What subscription `id` has told, in order.
-    func news(of id: String, in namespace: String) throws -> [JSONTree] {
+    func news(of id: String, in namespace: String) throws -> [JSONValue] {
         try messages().compactMap { message in
-            guard message["params"]?["subscription"]?.text == id else { return nil }
-            #expect(message["method"]?.text == "\(namespace)_subscription" && message["id"] == nil)
+            guard message["params"]?["subscription"]?.string == id else { return nil }
+            #expect(message["method"]?.string == "\(namespace)_subscription" && message["id"] == nil)
             return message["params"]?["result"]
         }
     }

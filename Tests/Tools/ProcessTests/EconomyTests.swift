@@ -64,7 +64,7 @@ extension Processes {
                     try #require(result.succeeded, "\(result.testDescription)")
                 }
                 let flags = try await FaultLab(network.network).flags()
-                let guilty = flags.flatMap { $0.fault["guilty"]?.items ?? [] }.compactMap(\.text)
+                let guilty = flags.flatMap { $0.fault["guilty"]?.array ?? [] }.compactMap(\.string)
                 let node = try #require(network.network.record.nodes.first { guilty.contains($0.address.hex) })
                 let added = try await run(["add", "council", node.name] + place)
                 try #require(added.succeeded, "\(added.testDescription)")

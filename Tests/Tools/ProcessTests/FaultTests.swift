@@ -21,16 +21,16 @@ extension Processes {
                 let lax = try (0..<3).map { try network.proposer(at: height, round: $0) }.map { address in
                     try #require(network.record.council.first { $0.address == address })
                 }
-                let flags = try await network.flagged(at: height) { $0["guilty"]?.items?.count == lax.count }
+                let flags = try await network.flagged(at: height) { $0["guilty"]?.array?.count == lax.count }
                 try await network.rangersHalt(below: height)
                 try await network.reach(height, lax)
                 let sealers = try #require(
                     try await network.call(
-                        lax[0], "council_certificate", .string(height.quantity))["seals"]?.items)
+                        lax[0], "council_certificate", .string(height.quantity))["seals"]?.array)
                 for flag in flags {
-                    #expect(flag["kind"]?.text == "EXEC" && flag["rule"]?.text == "stateRoot")
-                    #expect(flag["block"]?.text == (try await network.hash(ofBlock: height, at: lax[0])))
-                    let guilty = try #require(flag["guilty"]?.items).compactMap(\.text)
+                    #expect(flag["kind"]?.string == "EXEC" && flag["rule"]?.string == "stateRoot")
+                    #expect(flag["block"]?.string == (try await network.hash(ofBlock: height, at: lax[0])))
+                    let guilty = try #require(flag["guilty"]?.array).compactMap(\.string)
                     #expect(guilty == lax.map(\.address.hex).sorted() && sealers.count == 3)
                 }
                 for ranger in network.rangers { #expect(try await network.validatedHead(ranger) == height - 1) }
@@ -55,19 +55,19 @@ extension Processes {
         func `that a quorum is to seal survives a restart, unless it was canceled`() async throws {
             try await TestNetwork.run(council: 1, rangers: 0) { network in
                 let node = try network.node("cn1")
-                let order: JSONTree = ["fault": "hidden-mint", "level": "S", "height": "0x3e8"]
+                let order: JSONValue = ["fault": "hidden-mint", "level": "S", "height": "0x3e8"]
                 _ = try await network.call(node, "testnet_inject", order)
                 for expected: [UInt64] in [[1_000], []] {
                     _ = try await network.network.down()
                     _ = try await network.up()
-                    let injections = try #require(try await network.call(node, "testnet_injections").items)
+                    let injections = try #require(try await network.call(node, "testnet_injections").array)
                     #expect(injections.map { $0["height"]?.unsigned } == expected)
                     _ = try await network.call(node, "testnet_callOff")
                 }
             }
         }
 
-        private func staysFrozen(below height: Height, _ flags: [JSONTree], _ network: TestNetwork) async throws {
+        private func staysFrozen(below height: Height, _ flags: [JSONValue], _ network: TestNetwork) async throws {
             for (ranger, flag) in zip(network.rangers, flags) {
                 try await until("\(ranger.name) follows headers past block \(height)") {
                     try #require(try await network.call(ranger, "ranger_status")["followedHeight"]?.unsigned) > height
@@ -75,7 +75,7 @@ extension Processes {
                 #expect(try await network.validatedHead(ranger) == height - 1)
                 #expect(try await network.flags(ranger, at: height).contains { $0["id"] == flag["id"] })
                 let verdict = try await network.call(ranger, "ranger_verdict", .string(height.quantity))
-                #expect(verdict["verdict"]?.text == "invalid")
+                #expect(verdict["verdict"]?.string == "invalid")
             }
             // It says so in words, and so does an honest validator that was not asked.
             let reader = StatusReader(network.network)
@@ -89,24 +89,24 @@ extension Processes {
                 #expect(status.stateText(in: condition) == "halted at \(height - 1)")
                 #expect(status.stopped?.fault != nil)
             }
-            let id = try #require(flags[0]["id"]?.text)
+            let id = try #require(flags[0]["id"]?.string)
             let shown = try await NodeProgram.run("testnet", "faults", "show", id, "--dir", network.folder.path)
             #expect(shown.succeeded && shown.output.contains("stateRoot"), "\(shown.testDescription)")
             #expect(shown.output.contains("cn"), "validators have names there")
         }
 
         /// The proof that the launcher saves is accepted as it is, and not with any of its bytes changed.
-        func verifyOffline(_ flag: JSONTree, _ network: TestNetwork) async throws {
+        func verifyOffline(_ flag: JSONValue, _ network: TestNetwork) async throws {
             let folder = try TemporaryFolder()
             let file = "\(folder.path)/proof"
-            let id = try #require(flag["id"]?.text)
+            let id = try #require(flag["id"]?.string)
             let saved = try await NodeProgram.run("testnet", "faults", "save", id, file, "--dir", network.folder.path)
             try #require(saved.succeeded, "\(saved.testDescription)")
             let proof = try SettingsFile.read(file)
             let verified = try await NodeProgram.run("verify-fault", file, "--genesis", network.folder.genesisPath)
             #expect(verified.succeeded, "\(verified.testDescription)")
-            for guilty in try #require(flag["guilty"]?.items) {
-                #expect(try verified.output.lowercased().contains("guilty:   " + #require(guilty.text)))
+            for guilty in try #require(flag["guilty"]?.array) {
+                #expect(try verified.output.lowercased().contains("guilty:   " + #require(guilty.string)))
             }
             // Both ends and some between; FaultProofsTests changes every byte.
             for position in stride(from: 0, to: proof.count, by: proof.count / 12) + [proof.count - 1] {
@@ -127,20 +127,20 @@ extension Processes {
                 let height = try await network.inject("wrong-transactions-root", level: "P")
                 let proposer = try network.proposer(at: height, round: 0).hex
                 for flag in try await network.flagged(at: height) {
-                    #expect(flag["kind"]?.text == "BODY" && flag["rule"]?.text == "transactionsRoot")
-                    #expect(flag["guilty"]?.items == [.string(proposer)])
+                    #expect(flag["kind"]?.string == "BODY" && flag["rule"]?.string == "transactionsRoot")
+                    #expect(flag["guilty"]?.array == [.string(proposer)])
                 }
                 let proof = try await FaultLab(network.network).evidence(
-                    #require(try await network.flags(network.rangers[0], at: height)[0]["id"]?.text))
+                    #require(try await network.flags(network.rangers[0], at: height)[0]["id"]?.string))
                 let verified = try await network.verifyFault(proof.evidence)
                 #expect(verified.succeeded, "\(verified.testDescription)")
 
                 try await network.reach(height + 1)
                 // The proposer says that it was its deed, and everybody else that it was not.
                 for node in network.record.nodes {
-                    let orders = try #require(try await network.call(node, "testnet_injections").items)
+                    let orders = try #require(try await network.call(node, "testnet_injections").array)
                     let isLiar = node.address.hex == proposer
-                    #expect(orders.map { $0["status"]?.text } == [isLiar ? "applied" : "bystander"], "\(node.name)")
+                    #expect(orders.map { $0["status"]?.string } == [isLiar ? "applied" : "bystander"], "\(node.name)")
                     if isLiar { #expect(orders[0]["appliedHeight"]?.unsigned == height) }
                 }
 
@@ -179,13 +179,13 @@ extension Processes {
             try await TestNetwork.run(blockTime: .realTime) { network in
                 let height = try await network.inject(fault)
                 // A second commit contradicts its author's prepare too (E3), and that proof may come first.
-                let flags = try await network.flagged(at: height) { $0["rule"]?.text == rule }
+                let flags = try await network.flagged(at: height) { $0["rule"]?.string == rule }
                 for flag in flags {
-                    #expect(flag["kind"]?.text == "PAIR")
-                    #expect(flag["guilty"]?.items?.count == 1)
+                    #expect(flag["kind"]?.string == "PAIR")
+                    #expect(flag["guilty"]?.array?.count == 1)
                     #expect(flag["guilty"] == flags[0]["guilty"])
                 }
-                let proof = try await FaultLab(network.network).evidence(#require(flags[0]["id"]?.text))
+                let proof = try await FaultLab(network.network).evidence(#require(flags[0]["id"]?.string))
                 let verified = try await network.verifyFault(proof.evidence)
                 #expect(verified.succeeded, "\(verified.testDescription)")
                 try await network.reach(height + 2)
@@ -209,7 +209,7 @@ extension Processes {
                 }
                 try await network.advance(2, network.record.council + [network.node("rn2")])
                 for node in network.record.nodes {
-                    #expect(try await network.call(node, "ranger_getFaults").items == [])
+                    #expect(try await network.call(node, "ranger_getFaults").array == [])
                 }
             }
         }

@@ -26,7 +26,7 @@ extension Processes {
         @Test(arguments: ["slashing", "child-forgery", "false-claim", "channel-faults", "plasma-faults"])
         func `a shipped example is green`(name: String) async throws {
             let run = try await run(name)
-            #expect(try run.status == 0 && run.json()["reasons"]?.items == [], "\(run.testDescription)")
+            #expect(try run.status == 0 && run.json()["reasons"]?.array == [], "\(run.testDescription)")
         }
 
         @Test
@@ -53,10 +53,10 @@ extension Processes {
                     #"{"do": "pause", "nodes": ["rn1"]}"#,
                     #"{"do": "drill", "expect": [{"see": "drill-flagged", "within": "4s"}]}"#,
                 ])
-            let met = try run.json()["findings"]?.items?.map { $0["met"] }
+            let met = try run.json()["findings"]?.array?.map { $0["met"] }
             #expect(
                 run.status == 1 && met == [false, false, false, true, false, false, false], "\(run.testDescription)")
-            #expect(try run.json()["reasons"]?.items?.count == 6, "\(run.testDescription)")
+            #expect(try run.json()["reasons"]?.array?.count == 6, "\(run.testDescription)")
         }
 
         @Test(arguments: [

@@ -30,7 +30,7 @@ struct FollowProgramTests {
         try await until("the chain is served", within: NodeProgram.runDeadline) {
             (try? await client.call("eth_blockNumber")) != nil
         }
-        let head = try await client.call("eth_blockNumber").text.flatMap { try? UInt256(hex: $0) }?.asUInt64
+        let head = try await client.call("eth_blockNumber").string.flatMap { try? UInt256(hex: $0) }?.asUInt64
         try await body(port, genesis, try #require(head))
     }
 
@@ -61,17 +61,17 @@ struct FollowProgramTests {
                 RPCClient(Endpoint(host: "127.0.0.1", port: port)), RPCClient(Endpoint(host: "127.0.0.1", port: own))
             )
             try await until("all is checked", within: NodeProgram.runDeadline) {
-                (try? await ours.call("eth_blockNumber"))?.text == "0x\(String(head, radix: 16))"
+                (try? await ours.call("eth_blockNumber"))?.string == "0x\(String(head, radix: 16))"
             }
             for (method, parameters) in [
                 ("eth_getBlockByNumber", ["0x2a", true]), ("eth_getBlockReceipts", ["0x2a"]),
                 ("eth_getBalance", ["0x7dcd17433742f4c0ca53122ab541d0ba67fc27df", "0x10"]),
                 ("eth_getProof", ["0x7dcd17433742f4c0ca53122ab541d0ba67fc27df", [], "0x30"]),
-            ] as [(String, [JSONTree])] {
-                let call = RPCRequest(method, parameters: parameters)
+            ] as [(String, [JSONValue])] {
+                let call = RawRequest(method, parameters: parameters)
                 #expect(try await ours.call(call) == theirs.call(call), "\(method)")
             }
-            #expect(try await ours.call("ranger_verdict", "0x2a")["verdict"]?.text == "valid")
+            #expect(try await ours.call("ranger_verdict", "0x2a")["verdict"]?.string == "valid")
         }
     }
 
@@ -93,15 +93,15 @@ struct FollowProgramTests {
             try await until("it is served", within: NodeProgram.runDeadline) {
                 (try? await client.call("eth_blockNumber")) != nil
             }
-            let address: JSONTree = "0x7dcd17433742f4c0ca53122ab541d0ba67fc27df"
+            let address: JSONValue = "0x7dcd17433742f4c0ca53122ab541d0ba67fc27df"
             _ = try await client.call("eth_getBalance", address, "0x29")
-            #expect(try await client.call("eth_getBlockReceipts", "0x2a").items?.isEmpty == false)
+            #expect(try await client.call("eth_getBlockReceipts", "0x2a").array?.isEmpty == false)
             #expect(try await client.call("eth_getBlockByNumber", "0x1", true)["hash"] != nil)
             for (method, parameters) in [
                 ("eth_getBalance", [address, "0x28"]), ("eth_getBlockReceipts", ["0x1"]),
                 ("eth_getProof", [address, [], "0x1"]), ("eth_call", [["to": address], "0x20"]),
-            ] as [(String, [JSONTree])] {
-                let answers = try await client.batch([RPCRequest(method, parameters: parameters)])
+            ] as [(String, [JSONValue])] {
+                let answers = try await client.batch([RawRequest(method, parameters: parameters)])
                 guard case .failure(let refusal) = answers[0] else {
                     Issue.record("\(method) answers of what is not there")
                     continue

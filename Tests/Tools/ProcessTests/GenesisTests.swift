@@ -53,11 +53,11 @@ extension Processes {
                 #expect(try #require(priced["blockNumber"]?.unsigned) < Self.change)
                 try await network.reach(Self.change + 1)
                 let node = try network.node("cn1")
-                #expect(try await network.block(Self.change - 1, of: node)["baseFeePerGas"]?.text == "0x1")
-                #expect(try await network.block(Self.change, of: node)["baseFeePerGas"]?.text == "0x0")
+                #expect(try await network.block(Self.change - 1, of: node)["baseFeePerGas"]?.string == "0x1")
+                #expect(try await network.block(Self.change, of: node)["baseFeePerGas"]?.string == "0x0")
                 let free = try #require(try await transfer(on: network)["blockNumber"])
                 let history = try await network.call(node, "eth_feeHistory", "0x1", free, [])
-                #expect(history["baseFeePerGas"]?.items?.map(\.text) == ["0x0", "0x0"])
+                #expect(history["baseFeePerGas"]?.array?.map(\.string) == ["0x0", "0x0"])
                 #expect(try await !network.call(node, "debug_executionWitness", free).isNull)
             } catch {
                 await TestNetwork.remove(place)
@@ -69,12 +69,12 @@ extension Processes {
         private static let change: Height = 20
 
         /// The receipt of a transfer, for which the node names the price if the caller does not.
-        private func transfer(on network: TestNetwork, gasPrice: JSONTree? = nil) async throws -> JSONTree {
-            let (node, account) = (try network.node("cn1"), JSONTree.string(network.record.accounts[0].address.hex))
+        private func transfer(on network: TestNetwork, gasPrice: JSONValue? = nil) async throws -> JSONValue {
+            let (node, account) = (try network.node("cn1"), JSONValue.string(network.record.accounts[0].address.hex))
             var transfer = ["from": account, "to": account]
             transfer["gasPrice"] = gasPrice
             let hash = try await network.call(node, "eth_sendTransaction", .object(transfer))
-            var receipt = JSONTree.null
+            var receipt = JSONValue.null
             try await until("the transfer is in a block", within: TestNetwork.blockDeadline) {
                 receipt = try await network.call(node, "eth_getTransactionReceipt", hash)
                 return !receipt.isNull
@@ -99,30 +99,30 @@ extension Processes {
             try earlier.write(toFile: place.genesisPath, atomically: true, encoding: .utf8)
         }
 
-        private func expectContract(_ network: TestNetwork, at block: JSONTree) async throws {
-            let address = JSONTree.string(Self.contract.hex)
+        private func expectContract(_ network: TestNetwork, at block: JSONValue) async throws {
+            let address = JSONValue.string(Self.contract.hex)
             let account = try #require(network.genesis.accounts.first { $0.address == Self.contract })
             for node in network.record.nodes {
-                #expect(try await network.call(node, "eth_getCode", address, block).text == Self.code.hex)
-                #expect(try await network.call(node, "eth_getStorageAt", address, "0x0", block).text == Self.word)
-                #expect(try await network.call(node, "eth_call", ["to": address], block).text == Self.word)
+                #expect(try await network.call(node, "eth_getCode", address, block).string == Self.code.hex)
+                #expect(try await network.call(node, "eth_getStorageAt", address, "0x0", block).string == Self.word)
+                #expect(try await network.call(node, "eth_call", ["to": address], block).string == Self.word)
                 let proof = try await network.call(node, "eth_getProof", address, ["0x0"], block)
-                #expect(proof["codeHash"]?.text == account.codeHash.hex)
-                #expect(proof["storageHash"]?.text == account.leaf.storageRoot.hex)
-                #expect(proof["storageProof"]?.items?.first?["value"]?.text == "0x2a")
+                #expect(proof["codeHash"]?.string == account.codeHash.hex)
+                #expect(proof["storageHash"]?.string == account.leaf.storageRoot.hex)
+                #expect(proof["storageProof"]?.array?.first?["value"]?.string == "0x2a")
             }
         }
 
         /// Sends as a wallet does that asks the node for the price.
         private func expectFreeTransfer(_ network: TestNetwork) async throws {
-            let (node, account) = (try network.node("cn1"), JSONTree.string(network.record.accounts[0].address.hex))
-            #expect(try await network.call(node, "eth_gasPrice").text == "0x0")
+            let (node, account) = (try network.node("cn1"), JSONValue.string(network.record.accounts[0].address.hex))
+            #expect(try await network.call(node, "eth_gasPrice").string == "0x0")
             let balance = try await network.call(node, "eth_getBalance", account, "latest")
             let receipt = try await transfer(on: network)
-            #expect(receipt["effectiveGasPrice"]?.text == "0x0" && receipt["status"]?.text == "0x1")
+            #expect(receipt["effectiveGasPrice"]?.string == "0x0" && receipt["status"]?.string == "0x1")
             #expect(try await network.call(node, "eth_getBalance", account, "latest") == balance)
             let history = try await network.call(node, "eth_feeHistory", "0x4", "latest", [])
-            #expect(try #require(history["baseFeePerGas"]?.items).allSatisfy { $0.text == "0x0" })
+            #expect(try #require(history["baseFeePerGas"]?.array).allSatisfy { $0.string == "0x0" })
         }
     }
 }

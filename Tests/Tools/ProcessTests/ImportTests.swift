@@ -65,7 +65,7 @@ struct ImportTests {
                 + ["--rpc", "127.0.0.1:\(port)"])
         let client = RPCClient(Endpoint(host: "127.0.0.1", port: port))
         try await until("the chain is served", within: NodeProgram.runDeadline) {
-            (try? await client.call("eth_blockNumber"))?.text == "0x36"
+            (try? await client.call("eth_blockNumber"))?.string == "0x36"
         }
         return (job, client)
     }
@@ -73,14 +73,14 @@ struct ImportTests {
     @Test func `a chain that is asked for by JSON-RPC is the one that was imported`() async throws {
         let (job, client) = try await Self.serve()
         var chain = RLPDecoder(Bytes(try Fixtures.data(Self.chain)))
-        let heights = (1...54 as ClosedRange<UInt64>).map { JSONTree.string($0.quantity) }
-        let blocks = try await client.answers(to: heights.map { RPCRequest("eth_getBlockByNumber", $0, true) })
-        let receipts = try await client.answers(to: heights.map { RPCRequest("eth_getBlockReceipts", $0) })
+        let heights = (1...54 as ClosedRange<UInt64>).map { JSONValue.string($0.quantity) }
+        let blocks = try await client.batch(heights.map { RawRequest("eth_getBlockByNumber", $0, true) })
+        let receipts = try await client.batch(heights.map { RawRequest("eth_getBlockReceipts", $0) })
         for (index, height) in heights.enumerated() {
             let json = try blocks[index].get()
-            let ommers = try await client.answers(
-                to: (json["uncles"]?.array ?? []).indices.map { place in
-                    RPCRequest("eth_getUncleByBlockNumberAndIndex", height, .string(UInt64(place).quantity))
+            let ommers = try await client.batch(
+                (json["uncles"]?.array ?? []).indices.map { place in
+                    RawRequest("eth_getUncleByBlockNumberAndIndex", height, .string(UInt64(place).quantity))
                 })
             let block = try EthereumBlock(json: json, ommers: try ommers.map { try EthereumHeader(json: $0.get()) })
             let expected = try EthereumBlock(from: &chain)
@@ -96,15 +96,15 @@ struct ImportTests {
     @Test func `what lies before a state that was taken on trust is not served, and said to be so`() async throws {
         let state = try Self.path("rpc/all-forks-2026-07/state_after_block_41.json.gz")
         let (job, client) = try await Self.serve("--state", state)
-        let address: JSONTree = "0x7dcd17433742f4c0ca53122ab541d0ba67fc27df"
+        let address: JSONValue = "0x7dcd17433742f4c0ca53122ab541d0ba67fc27df"
         _ = try await client.call("eth_getBalance", address, "0x29")
-        #expect(try await client.call("eth_getBlockReceipts", "0x2a").items?.isEmpty == false)
-        #expect(try await client.call("debug_executionWitness", "0x2b")["state"]?.items?.isEmpty == false)
+        #expect(try await client.call("eth_getBlockReceipts", "0x2a").array?.isEmpty == false)
+        #expect(try await client.call("debug_executionWitness", "0x2b")["state"]?.array?.isEmpty == false)
         for (method, parameters) in [
             ("eth_getBalance", [address, "0x28"]), ("eth_getBlockReceipts", ["0x1"]),
             ("eth_getProof", [address, [], "0x1"]),
-        ] as [(String, [JSONTree])] {
-            let answers = try await client.batch([RPCRequest(method, parameters: parameters)])
+        ] as [(String, [JSONValue])] {
+            let answers = try await client.batch([RawRequest(method, parameters: parameters)])
             guard case .failure(let refusal) = answers[0] else {
                 Issue.record("\(method) answers of what is not there")
                 continue

@@ -29,8 +29,8 @@ extension Processes {
             let run = try await job.end(within: .seconds(120))
             let answer = try run.json()
             #expect(run.status == 0 && answer["green"] == .bool(true), "\(run.testDescription)")
-            #expect(answer["name"] == .string(name) && answer["reasons"]?.items == [])
-            let detectors = try #require(answer["detectedBy"]?.items)
+            #expect(answer["name"] == .string(name) && answer["reasons"]?.array == [])
+            let detectors = try #require(answer["detectedBy"]?.array)
             #expect(detectors.contains("rn1") && detectors.contains("rn2"))
             #expect(!FileManager.default.fileExists(atPath: folder))
         }
@@ -54,8 +54,8 @@ extension Processes {
             let run = try await NodeProgram.run("testnet", "run-scenario", file.path, "--json")
             let answer = try run.json()
             #expect(run.status == 0 && answer["green"] == .bool(true), "\(run.testDescription)")
-            #expect(answer["convicted"]?.items?.count == 3)
-            let proof = try #require(answer["proofs"]?.items?.first)
+            #expect(answer["convicted"]?.array?.count == 3)
+            let proof = try #require(answer["proofs"]?.array?.first)
             #expect(proof["kind"] == "EXEC" && proof["verifyMicroseconds"]?.unsigned ?? 0 > 0)
         }
 
@@ -80,9 +80,9 @@ extension Processes {
             ).write(to: file)
             let job = try NodeProgram.Job(["testnet", "run-scenario", file.path, "--json"])
             let run = try await job.end(within: .seconds(150))
-            let reasons = try #require(run.json()["reasons"]?.items).compactMap(\.text)
+            let reasons = try #require(run.json()["reasons"]?.array).compactMap(\.string)
             #expect(run.status == 1 && reasons.count == 1, "\(reasons)")
-            #expect(try run.json()["findings"]?.items?.map { $0["met"] } == [true, true, true])
+            #expect(try run.json()["findings"]?.array?.map { $0["met"] } == [true, true, true])
             #expect(reasons.first?.contains("cannot pay 9,000 KLAY") == true, "\(run.testDescription)")
         }
 
@@ -100,7 +100,7 @@ extension Processes {
             let run = try await NodeProgram.run("testnet", "run-scenario", file.path, "--json")
             let answer = try run.json()
             #expect(run.status == 1 && answer["green"] == .bool(false))
-            let reasons = try #require(answer["reasons"]?.items).compactMap(\.text)
+            let reasons = try #require(answer["reasons"]?.array).compactMap(\.string)
             #expect(reasons.contains { $0.hasPrefix("the step failed: fork (F)") }, "\(reasons)")
         }
 

@@ -40,10 +40,10 @@ extension Processes {
             #expect(network.record.nodes.map(\.rpc.port) == Array(basePort..<basePort + 6))
 
             let status = try await NodeProgram.run("testnet", "status", "--json", "--dir", directory)
-            let rows = try #require(try status.json().items, "\(status.testDescription)")
-            #expect(rows.compactMap { $0["name"]?.text } == names)
+            let rows = try #require(try status.json().array, "\(status.testDescription)")
+            #expect(rows.compactMap { $0["name"]?.string } == names)
             for row in rows {
-                #expect(row["state"]?.text == "running" && row["error"]?.isNull == true)
+                #expect(row["state"]?.string == "running" && row["error"]?.isNull == true)
                 #expect(try #require(row["height"]?.unsigned) >= 1)
             }
 
@@ -90,7 +90,7 @@ extension Processes {
                     try await network.reach(height, others)
                     let certificate = try await network.call(
                         others[0], "council_certificate", .string(height.quantity))
-                    let sealers = try #require(certificate["seals"]?.items).compactMap { $0["validator"]?.text }
+                    let sealers = try #require(certificate["seals"]?.array).compactMap { $0["validator"]?.string }
                     return sealers.contains(victim.address.hex)
                 }
                 try await network.nobodyIsPenalised()

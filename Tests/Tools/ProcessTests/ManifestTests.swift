@@ -13,12 +13,12 @@ extension Processes {
     @Suite(.serialized, .timeLimit(.minutes(2)))
     struct `A network whose manifest sets limits` {
         private func refusal(
-            _ network: TestNetwork, _ method: String, _ parameters: JSONTree...
+            _ network: TestNetwork, _ method: String, _ parameters: JSONValue...
         ) async throws -> String {
             let client = RPCClient(try network.node("cn1").rpc, timeout: .seconds(10))
             defer { client.close() }
             do {
-                let answer = try await client.batch([RPCRequest(method, parameters: parameters)])[0].get()
+                let answer = try await client.batch([RawRequest(method, parameters: parameters)])[0].get()
                 Issue.record("\(method) was answered: \(answer)")
                 return ""
             } catch {
@@ -27,7 +27,7 @@ extension Processes {
         }
 
         /// A transfer of the first account that waits behind a gap.
-        private func envelope(_ network: TestNetwork, nonce: UInt64, tip: UInt256 = 5) throws -> JSONTree {
+        private func envelope(_ network: TestNetwork, nonce: UInt64, tip: UInt256 = 5) throws -> JSONValue {
             let content = Transaction.Content(
                 chainID: network.record.chainID, nonce: nonce, maxPriorityFeePerGas: tip,
                 maxFeePerGas: 2_000_000_000 * tip, to: .zero)
@@ -57,10 +57,10 @@ extension Processes {
 
                 // GAS, and its answer returned; then a loop that reads slot after slot.
                 let contract = Address(Bytes(repeating: 0x77, count: 20)).hex
-                func overrides(_ code: String) -> JSONTree { .object([contract: ["code": .string(code)]]) }
-                let call: JSONTree = ["to": .string(contract)]
+                func overrides(_ code: String) -> JSONValue { .object([contract: ["code": .string(code)]]) }
+                let call: JSONValue = ["to": .string(contract)]
                 let gas = try await network.call(node, "eth_call", call, "latest", overrides("0x5a5f5260205ff3"))
-                #expect(try UInt256(hex: "0x" + #require(gas.text).suffix(16)) > 499_000_000)
+                #expect(try UInt256(hex: "0x" + #require(gas.string).suffix(16)) > 499_000_000)
                 let endless = try await refusal(
                     network, "eth_call", call, "latest", overrides("0x5f5b805450600101600156"))
                 #expect(endless.contains("execution aborted (timeout = 100ms)"), "\(endless)")

@@ -43,8 +43,8 @@ enum NodeProgram {
         var text: String { output + errors }
         var testDescription: String { "node \(arguments.joined(separator: " ")): status \(status)\n\(text)" }
 
-        func json() throws -> JSONTree {
-            try JSONTree(parsing: Bytes(output.utf8), file: "the output of node \(arguments.joined(separator: " "))")
+        func json() throws -> JSONValue {
+            try JSONValue(parsing: Bytes(output.utf8), file: "the output of node \(arguments.joined(separator: " "))")
         }
     }
 

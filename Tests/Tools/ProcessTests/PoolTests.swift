@@ -35,7 +35,7 @@ extension Processes {
                     try await until("it waits at \(node.name) again") { try await queued(network, node) == 1 }
                 }
                 let content = try await network.call(home, "txpool_contentFrom", .string(wallet.keys[0].address.hex))
-                #expect(content["queued"]?["1"]?["hash"]?.text == late)
+                #expect(content["queued"]?["1"]?["hash"]?.string == late)
 
                 _ = try await wallet.transfer(from: 0, nonce: 0, through: network.node("cn2"))
                 for node in network.record.nodes {
@@ -71,12 +71,12 @@ extension Processes {
         func `comes again after a way back, though it counts on what others sent`() async throws {
             try await TestNetwork.run(blockTime: .realTime) { network in
                 let node = try network.node("cn1")
-                func sealed(_ hash: JSONTree) async throws {
+                func sealed(_ hash: JSONValue) async throws {
                     try await until("\(hash) is in a block", within: TestNetwork.blockDeadline) {
                         try await network.call(node, "eth_getTransactionReceipt", hash)["status"] == "0x1"
                     }
                 }
-                let people = network.record.accounts.map { JSONTree.string($0.address.hex) }
+                let people = network.record.accounts.map { JSONValue.string($0.address.hex) }
                 let deployment = try await network.call(
                     node, "eth_sendTransaction", ["from": people[1], "data": "0x60015ff3"])
                 try await sealed(deployment)

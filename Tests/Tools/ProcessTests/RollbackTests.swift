@@ -13,7 +13,7 @@ extension Processes {
     /// All nodes of a network go on from a block of its past.
     @Suite(.timeLimit(.minutes(2)))
     struct `A network that goes back` {
-        private func transfer(_ network: TestNetwork) async throws -> JSONTree {
+        private func transfer(_ network: TestNetwork) async throws -> JSONValue {
             let accounts = network.record.accounts
             let hash = try await network.call(
                 network.node("cn1"), "eth_sendTransaction",
@@ -91,7 +91,7 @@ extension Processes {
                 }
                 try await network.advance(2, running)
                 let height = try await network.head(of: rn1)
-                let told = try #require(try await network.call(rn1, "eth_getFilterChanges", filter).items)
+                let told = try #require(try await network.call(rn1, "eth_getFilterChanges", filter).array)
                 #expect(told.contains(.string(try await network.hash(ofBlock: height, at: rn1))))
                 // What one node has confirmed is in a snapshot of any other.
                 for _ in 0..<5 {
@@ -111,7 +111,7 @@ extension Processes {
                 #expect(Set(ends).count == 1)
                 try await network.nobodyIsPenalised()
                 for node in network.record.nodes {
-                    #expect(try await network.call(node, "ranger_getFaults").items == [], "by \(node.name)")
+                    #expect(try await network.call(node, "ranger_getFaults").array == [], "by \(node.name)")
                 }
                 // Nor does anybody who follows the network from outside.
                 let folder = network.network.folder
@@ -127,8 +127,8 @@ extension Processes {
             in network: TestNetwork, recovering recover: () async throws -> NodeProgram.Run
         ) async throws {
             let height = try await network.inject("wrong-state-root", level: "S")
-            let flags = try await network.flagged(at: height) { $0["kind"]?.text == "EXEC" }
-            let id = try #require(flags.first?["id"]?.text)
+            let flags = try await network.flagged(at: height) { $0["kind"]?.string == "EXEC" }
+            let id = try #require(flags.first?["id"]?.string)
             try await network.rangersHalt(below: height)
             let (folder, file) = (network.folder.path, "\(network.folder.path)/evidence")
             for _ in 1...2 {
@@ -156,7 +156,7 @@ extension Processes {
                 try await network.advance(2)
                 for turn in 1...2 {
                     let height = try await network.inject("wrong-state-root", level: "S")
-                    let flags = try await network.flagged(at: height) { $0["kind"]?.text == "EXEC" }
+                    let flags = try await network.flagged(at: height) { $0["kind"]?.string == "EXEC" }
                     #expect(flags.count == network.rangers.count, "turn \(turn)")
                     try await network.rangersHalt(below: height)
                     let recovery = try await run("recover", "--keep")
@@ -167,10 +167,10 @@ extension Processes {
                 let grown = try changed()
                 let height = try await grown.inject("wrong-reward", level: "S")
                 // One proposed it, and those who sealed it are convicted together.
-                _ = try await grown.flagged(at: height) { $0["guilty"]?.items?.count ?? 0 > 1 }
+                _ = try await grown.flagged(at: height) { $0["guilty"]?.array?.count ?? 0 > 1 }
                 let recovery = try await run("recover")
                 #expect(recovery.succeeded, "\(recovery.testDescription)")
-                let members = try await network.call(network.node("rn1"), "istanbul_getValidators").items ?? []
+                let members = try await network.call(network.node("rn1"), "istanbul_getValidators").array ?? []
                 #expect(members.count == 1, "four of five have signed it")
                 // Whoever comes later fetches blocks of all three councils.
                 let newcomer = try await run("add", "ranger")
@@ -208,10 +208,10 @@ extension Processes {
                 let recovered: String = try await network.hash(ofBlock: height + 2, at: network.node("rn1"))
                 for node in network.record.council {
                     try await until("\(node.name) follows the recovered chain", within: TestNetwork.blockDeadline) {
-                        try await network.block(height + 2, of: node)["hash"]?.text == recovered
+                        try await network.block(height + 2, of: node)["hash"]?.string == recovered
                     }
                 }
-                let members = try await network.call(network.node("rn1"), "istanbul_getValidators").items ?? []
+                let members = try await network.call(network.node("rn1"), "istanbul_getValidators").array ?? []
                 #expect((1...3).contains(members.count), "who signed it has no seat any more")
                 let hashes = try await network.record.nodes.asyncMap { try await network.hash(ofBlock: height, at: $0) }
                 #expect(Set(hashes).count == 1)
@@ -242,7 +242,7 @@ extension Processes {
                 }
                 _ = try await network.up()
                 try await network.reach(6, network.record.nodes)
-                let members = try await network.call(network.node("rn1"), "istanbul_getValidators").items ?? []
+                let members = try await network.call(network.node("rn1"), "istanbul_getValidators").array ?? []
                 #expect(members.count == 3)
                 let again = try await go("cn1")
                 #expect(!again.succeeded)

@@ -37,7 +37,7 @@ extension Processes {
                 }
                 let command = try await sample("heartbeat", "--dir", place.path)
                 #expect(try #require(Int(command.output.dropLast()), "\(command.testDescription)") >= 2)
-                let words = JSONTree.array([.string("heartbeat")])
+                let words = JSONValue.array([.string("heartbeat")])
                 let button = try await network.call(network.record.nodes[0], "testnet_command", words)
                 #expect(button["exitCode"]?.unsigned == 0)
                 try await network.nobodyIsPenalised()

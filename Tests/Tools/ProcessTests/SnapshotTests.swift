@@ -11,7 +11,7 @@ extension Processes {
     /// `snapshot save` and `snapshot restore`.
     @Suite(.timeLimit(.minutes(2)))
     struct `A snapshot of a network` {
-        private let account: JSONTree = "0x00000000000000000000000000000000000a11ce"
+        private let account: JSONValue = "0x00000000000000000000000000000000000a11ce"
 
         private func balance(_ network: LocalNetwork, of node: String = "cn1") async throws -> UInt64? {
             let client = network.client(try network.record.node(node))
@@ -48,7 +48,7 @@ extension Processes {
         func `keeps the blocks that stopped nodes have missed`() async throws {
             try await TestNetwork.run { network in
                 for name in ["cn4", "rn2"] { _ = try await network.network.stop(network.node(name)) }
-                _ = try await network.network.fund(Address(hex: account.text ?? ""), with: 5)
+                _ = try await network.network.fund(Address(hex: account.string ?? ""), with: 5)
                 try await network.advance(3, [network.node("cn1")])
                 let head = try await network.head(of: network.node("cn1"))
                 #expect(try await saveAndRestore(network) >= head)
@@ -72,13 +72,13 @@ extension Processes {
                 let run = try await NodeProgram.run("snapshot", verb, "one", "--dir", network.folder.path)
                 try #require(run.succeeded, "\(run.testDescription)")
             }
-            let note = try JSONTree(file: "\(network.folder.path)/snapshots/one/snapshot.json")
+            let note = try JSONValue(file: "\(network.folder.path)/snapshots/one/snapshot.json")
             return try #require(note["height"]?.unsigned)
         }
 
         private func check(_ network: TestNetwork, _ copy: String) async throws {
             let (folder, local) = (network.network.folder.path, network.network)
-            let address = try Address(hex: account.text ?? "")
+            let address = try Address(hex: account.string ?? "")
             _ = try await local.fund(address, with: 5)
             let saved = try await NodeProgram.run("snapshot", "save", "one", "--dir", folder)
             #expect(saved.succeeded && saved.output.contains("saved one at block"), "\(saved.testDescription)")
@@ -97,7 +97,7 @@ extension Processes {
             #expect(again.succeeded, "\(again.testDescription)")
             #expect(try await balance(local) == 5)
             for node in network.record.nodes {
-                #expect(try await network.call(node, "ranger_getFaults").items == [], "by \(node.name)")
+                #expect(try await network.call(node, "ranger_getFaults").array == [], "by \(node.name)")
             }
 
             // Elsewhere there is no network yet.

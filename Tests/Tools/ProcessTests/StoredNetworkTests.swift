@@ -141,7 +141,7 @@ extension Processes {
                 }
                 #expect(try await run(["shards", "locate", "0"])["shard"]?.unsigned == 2)
                 #expect(try await run(["shards", "move", "0", "--to", "1"])["shard"]?.unsigned == 1)
-                let url = try #require(try await run(["shards"])["url"]?.text)
+                let url = try #require(try await run(["shards"])["url"]?.string)
                 try await Self.replay(expected, at: RPCAddress(parsing: url).endpoint)
             }
         }
@@ -155,15 +155,15 @@ extension Processes {
                 // The answers are those of cn1, which signed the invalid block. The ranger also has the proof of that.
                 let sealed = "0xb56ce1f45394daa792d42fd0b304bad96eaae1ae0463fe7140099c7051784068"
                 try await Self.replay(try #require(expected["27700"]), against: network, otherFaults: [sealed])
-                let channels = try #require(try await run(["channel", "up"]).items).flatMap { node in
-                    (node["status"]?["channels"]?.items ?? []).map {
-                        [node["name"], $0["partner"], $0["net"], $0["deposit"]].map { $0?.text }
+                let channels = try #require(try await run(["channel", "up"]).array).flatMap { node in
+                    (node["status"]?["channels"]?.array ?? []).map {
+                        [node["name"], $0["partner"], $0["net"], $0["deposit"]].map { $0?.string }
                     }
                 }
                 #expect(Set(channels) == offChain["channels"])
                 _ = try await run(["plasma", "up"])
-                let coins = try #require(try await run(["plasma", "coins"]).items).map { coin in
-                    ["id", "wallet", "amount", "status"].map { coin[$0]?.text }
+                let coins = try #require(try await run(["plasma", "coins"]).array).map { coin in
+                    ["id", "wallet", "amount", "status"].map { coin[$0]?.string }
                 }
                 #expect(Set(coins) == offChain["coins"])
                 _ = try await run(["channel", "pay", "alice", "bob", "1"])
@@ -174,7 +174,7 @@ extension Processes {
         /// Starts a stored network. The body gets its expected values, and runs commands for their JSON.
         private static func resume(
             _ commit: String,
-            _ body: (JSONTree, NetworkFolder, _ run: ([String]) async throws -> JSONTree) async throws -> Void
+            _ body: (JSONValue, NetworkFolder, _ run: ([String]) async throws -> JSONValue) async throws -> Void
         ) async throws {
             let release = Release(commit: commit, storeVersion: nil)
             let folder = try TemporaryFolder()
@@ -195,50 +195,50 @@ extension Processes {
             await TestNetwork.remove(place)
         }
 
-        private static func replay(_ recording: JSONTree, at endpoint: Endpoint) async throws {
-            let answers = try #require(recording["answers"]?.items)
+        private static func replay(_ recording: JSONValue, at endpoint: Endpoint) async throws {
+            let answers = try #require(recording["answers"]?.array)
             try #require(!answers.isEmpty)
             let client = RPCClient(endpoint, timeout: .seconds(10))
             defer { client.close() }
             for (index, answer) in answers.enumerated() {
-                let method = try #require(answer["method"]?.text)
-                let request = RPCRequest(method, parameters: try #require(answer["params"]?.items))
+                let method = try #require(answer["method"]?.string)
+                let request = RawRequest(method, parameters: try #require(answer["params"]?.array))
                 let found = try await client.batch([request])[0].get()
                 expect(found, "call \(index) (\(method)) at \(endpoint)", has: answer["result"])
             }
         }
 
         /// Every node gives the recorded answer to each recorded call, and rangers still have the recorded faults.
-        private static func replay(_ recording: JSONTree, against network: TestNetwork, otherFaults: [String] = [])
+        private static func replay(_ recording: JSONValue, against network: TestNetwork, otherFaults: [String] = [])
             async throws
         {
             for node in network.record.nodes { try await replay(recording, at: node.rpc) }
-            let faults = try #require(recording["faults"]?.items).compactMap(\.text) + otherFaults
+            let faults = try #require(recording["faults"]?.array).compactMap(\.string) + otherFaults
             for ranger in network.rangers {
-                let found = try #require(try await network.call(ranger, "ranger_getFaults").items)
-                #expect(found.compactMap { $0["id"]?.text }.sorted() == faults.sorted(), "faults at \(ranger.rpc)")
+                let found = try #require(try await network.call(ranger, "ranger_getFaults").array)
+                #expect(found.compactMap { $0["id"]?.string }.sorted() == faults.sorted(), "faults at \(ranger.rpc)")
             }
         }
 
-        private static func expected(_ release: Release) throws -> JSONTree {
+        private static func expected(_ release: Release) throws -> JSONValue {
             let file = release.file("expected.json.gz")
-            return try JSONTree(parsing: gunzipped(Bytes(Data(contentsOf: file)), limit: 64 << 20), file: file.path)
+            return try JSONValue(parsing: gunzipped(Bytes(Data(contentsOf: file)), limit: 64 << 20), file: file.path)
         }
 
         /// Every node says what was said of its blocks, receipts and balances; rangers know the faults that they knew.
-        private static func compare(_ network: TestNetwork, _ expected: JSONTree) async throws {
-            let blocks = try #require(expected["blocks"]?.items)
+        private static func compare(_ network: TestNetwork, _ expected: JSONValue) async throws {
+            let blocks = try #require(expected["blocks"]?.array)
             try #require(!blocks.isEmpty)
             guard case .object(let balances)? = expected["balances"] else { throw Unexpected.noBalances }
             for node in network.record.nodes {
                 for (height, stored) in blocks.enumerated() {
-                    let number = JSONTree.string(UInt64(height).quantity)
+                    let number = JSONValue.string(UInt64(height).quantity)
                     let block = try await network.call(node, "eth_getBlockByNumber", number, true)
                     expect(block, "block \(height) of \(node.name)", has: stored["block"])
                     let receipts = try await network.call(node, "eth_getBlockReceipts", number)
                     expect(receipts, "receipts of block \(height) of \(node.name)", has: stored["receipts"])
                 }
-                for (place, balance) in balances {
+                for (place, balance) in balances.sortedFields {
                     let parts = place.split(separator: "@")
                     let height = try #require(UInt64(parts[1]))
                     let found = try await network.call(
@@ -255,10 +255,10 @@ extension Processes {
         private enum Unexpected: Error { case noBalances }
 
         /// A later release may tell more than an earlier one, and nothing else.
-        private static func expect(_ found: JSONTree?, _ what: String, has expected: JSONTree?) {
+        private static func expect(_ found: JSONValue?, _ what: String, has expected: JSONValue?) {
             switch (found, expected) {
             case (.object(let found), .object(let expected)):
-                for (name, value) in expected { expect(found[name], "\(what), \(name)", has: value) }
+                for (name, value) in expected.sortedFields { expect(found[name], "\(what), \(name)", has: value) }
             case (.array(let found), .array(let expected)) where found.count == expected.count:
                 for (index, (found, expected)) in zip(found, expected).enumerated() {
                     expect(found, "\(what), \(index)", has: expected)

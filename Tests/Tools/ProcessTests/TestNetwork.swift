@@ -117,26 +117,26 @@ struct TestNetwork: Sendable {
 
     // MARK: Questions
 
-    func call(_ node: NodeRecord, _ method: String, _ parameters: JSONTree...) async throws -> JSONTree {
+    func call(_ node: NodeRecord, _ method: String, _ parameters: JSONValue...) async throws -> JSONValue {
         let client = RPCClient(node.rpc, timeout: .seconds(10))
         defer { client.close() }
-        return try await client.batch([RPCRequest(method, parameters: parameters)])[0].get()
+        return try await client.batch([RawRequest(method, parameters: parameters)])[0].get()
     }
 
     func head(of node: NodeRecord) async throws -> Height {
         try #require(try await call(node, "eth_blockNumber").unsigned)
     }
 
-    func block(_ height: Height, of node: NodeRecord) async throws -> JSONTree {
+    func block(_ height: Height, of node: NodeRecord) async throws -> JSONValue {
         try await call(node, "eth_getBlockByNumber", .string(height.quantity), false)
     }
 
     func hash(ofBlock height: Height, at node: NodeRecord) async throws -> String {
-        try #require(try await block(height, of: node)["hash"]?.text, "\(node.name) has no block \(height)")
+        try #require(try await block(height, of: node)["hash"]?.string, "\(node.name) has no block \(height)")
     }
 
     func balance(_ address: Address, at height: Height, of node: NodeRecord) async throws -> UInt256 {
-        let text = try await call(node, "eth_getBalance", .string(address.hex), .string(height.quantity)).text
+        let text = try await call(node, "eth_getBalance", .string(address.hex), .string(height.quantity)).string
         return try UInt256(hex: try #require(text))
     }
 
@@ -181,17 +181,17 @@ struct TestNetwork: Sendable {
     }
 
     /// What one ranger has flagged at `height`.
-    func flags(_ ranger: NodeRecord, at height: Height) async throws -> [JSONTree] {
-        try #require(try await call(ranger, "ranger_getFaults").items).filter { $0["height"]?.unsigned == height }
+    func flags(_ ranger: NodeRecord, at height: Height) async throws -> [JSONValue] {
+        try #require(try await call(ranger, "ranger_getFaults").array).filter { $0["height"]?.unsigned == height }
     }
 
     /// Waits until every ranger has flagged something at `height` that is wanted; the first such flag of each.
     func flagged(
-        at height: Height, where isWanted: (JSONTree) -> Bool = { _ in true }
-    ) async throws -> [JSONTree] {
-        var found: [JSONTree] = []
+        at height: Height, where isWanted: (JSONValue) -> Bool = { _ in true }
+    ) async throws -> [JSONValue] {
+        var found: [JSONValue] = []
         for ranger in rangers {
-            var flags: [JSONTree] = []
+            var flags: [JSONValue] = []
             try await until("\(ranger.name) flags block \(height)", within: Self.blockDeadline) {
                 flags = try await self.flags(ranger, at: height).filter(isWanted)
                 return !flags.isEmpty

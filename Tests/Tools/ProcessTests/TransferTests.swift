@@ -33,7 +33,7 @@ struct TestAccounts {
                 kind: kinds[index % kinds.count], chainID: network.record.chainID, nonce: nonce,
                 maxPriorityFeePerGas: 1, maxFeePerGas: 10_000_000_000, to: Self.recipient(index), value: Self.amount),
             by: keys[index])
-        let hash = try await network.call(node, "eth_sendRawTransaction", .string(transaction.envelope.hex)).text
+        let hash = try await network.call(node, "eth_sendRawTransaction", .string(transaction.envelope.hex)).string
         #expect(hash == transaction.hash.hex)
         return transaction.hash.hex
     }
@@ -69,9 +69,9 @@ extension Processes {
         private func sameReceipts(of hashes: [String], _ network: TestNetwork) async throws -> [Height] {
             var heights: [Height] = []
             for hash in hashes {
-                var receipts: Set<JSONTree> = []
+                var receipts: Set<JSONValue> = []
                 for node in network.record.nodes {
-                    var receipt = JSONTree.null
+                    var receipt = JSONValue.null
                     try await until("\(node.name) has \(hash)", within: TestNetwork.blockDeadline) {
                         receipt = try await network.call(node, "eth_getTransactionReceipt", .string(hash))
                         return !receipt.isNull
@@ -122,11 +122,11 @@ extension Processes {
         /// Every block is the same everywhere, and its hash is that of its fields.
         private func compareBlocks(through last: Height, _ network: TestNetwork) async throws {
             for height in 0...last {
-                var blocks: Set<JSONTree> = []
+                var blocks: Set<JSONValue> = []
                 for node in network.record.nodes { blocks.insert(try await network.block(height, of: node)) }
                 #expect(blocks.count == 1, "nodes tell different blocks at height \(height)")
                 let block = try #require(blocks.first)
-                #expect(try header(of: block).hash.hex == block["hash"]?.text)
+                #expect(try header(of: block).hash.hex == block["hash"]?.string)
             }
         }
     }

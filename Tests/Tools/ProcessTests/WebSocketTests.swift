@@ -23,9 +23,9 @@ extension Processes {
                 rounds = try await ear.subscribe("council", "rounds")
             }
 
-            func toldHeads() throws -> [JSONTree] { try ear.news(of: heads, in: "eth") }
-            func toldLogs() throws -> [JSONTree] { try ear.news(of: logs, in: "eth") }
-            func toldRounds() throws -> [JSONTree] { try ear.news(of: rounds, in: "council") }
+            func toldHeads() throws -> [JSONValue] { try ear.news(of: heads, in: "eth") }
+            func toldLogs() throws -> [JSONValue] { try ear.news(of: logs, in: "eth") }
+            func toldRounds() throws -> [JSONValue] { try ear.news(of: rounds, in: "council") }
             func sealedHeights() throws -> [Height] {
                 try toldRounds().filter { $0["sealed"] == true }.compactMap { $0["height"]?.unsigned }
             }
@@ -72,14 +72,16 @@ extension Processes {
                 try listening.toldLogs().count >= hashes.count
             }
             let logs = try listening.toldLogs()
-            #expect(logs.map { $0["transactionHash"]?.text } == hashes)
+            #expect(logs.map { $0["transactionHash"]?.string } == hashes)
             let last = try #require(logs.last?["blockNumber"]?.unsigned)
             try await until("\(node.name) tells of what came after block \(last)", within: TestNetwork.blockDeadline) {
                 let heads = try listening.toldHeads().compactMap { $0["number"]?.unsigned }
                 return try heads.contains { $0 > last } && listening.sealedHeights().contains { $0 > last }
             }
-            let filter: JSONTree = ["address": .string(token.address.hex), "fromBlock": logs[0]["blockNumber"] ?? nil]
-            #expect(try await network.call(node, "eth_getLogs", filter).items == logs)
+            let filter: JSONValue = [
+                "address": .string(token.address.hex), "fromBlock": logs[0]["blockNumber"] ?? .null,
+            ]
+            #expect(try await network.call(node, "eth_getLogs", filter).array == logs)
 
             let heads = try listening.toldHeads()
             let first = try #require(heads[0]["number"]?.unsigned)
@@ -87,7 +89,7 @@ extension Processes {
             for (head, next) in zip(heads, heads.dropFirst()) { #expect(next["parentHash"] == head["hash"]) }
             for head in heads {
                 let block = try await network.block(try #require(head["number"]?.unsigned), of: node)
-                #expect(head["hash"]?.text == block["hash"]?.text && head["stateRoot"] == block["stateRoot"])
+                #expect(head["hash"]?.string == block["hash"]?.string && head["stateRoot"] == block["stateRoot"])
             }
 
             let sealed = try listening.sealedHeights()
@@ -96,9 +98,9 @@ extension Processes {
                 let (height, number) = (
                     try #require(round["height"]?.unsigned), try #require(round["round"]?.unsigned)
                 )
-                #expect(try round["proposer"]?.text == network.proposer(at: height, round: number).hex)
+                #expect(try round["proposer"]?.string == network.proposer(at: height, round: number).hex)
                 guard round["sealed"] == true else { continue }
-                #expect(try await round["proposal"]?.text == network.hash(ofBlock: height, at: node))
+                #expect(try await round["proposal"]?.string == network.hash(ofBlock: height, at: node))
             }
         }
 
@@ -112,9 +114,9 @@ extension Processes {
                 try listening.sealedHeights().contains { $0 >= next }
             }
             let later = try ear.messages().dropFirst(try #require(answered))
-            #expect(!later.contains { $0["params"]?["subscription"]?.text == listening.heads })
+            #expect(!later.contains { $0["params"]?["subscription"]?.string == listening.heads })
             let again = try await ear.call("eth_unsubscribe", .string(listening.heads))
-            #expect(again["error"]?["message"]?.text == "subscription not found", "\(again)")
+            #expect(again["error"]?["message"]?.string == "subscription not found", "\(again)")
         }
 
         @Test
@@ -132,7 +134,7 @@ extension Processes {
                                 ))
                         }
                         let height = try await network.inject("wrong-state-root", level: "S")
-                        let flags = try await network.flagged(at: height) { $0["guilty"]?.items?.count == 3 }
+                        let flags = try await network.flagged(at: height) { $0["guilty"]?.array?.count == 3 }
                         for (subscription, flag) in zip(subscriptions, flags) {
                             let (ear, faults, verdicts) = subscription
                             try await until("\(ear.node.name) tells of the fault") {
@@ -144,13 +146,13 @@ extension Processes {
                             let told = try ear.news(of: faults, in: "ranger")
                             #expect(Set(told.map { $0["id"] }).count == told.count)
                             try await until("\(ear.node.name) tells of its verdict on block \(height)") {
-                                try ear.news(of: verdicts, in: "ranger").contains { $0["verdict"]?.text == "invalid" }
+                                try ear.news(of: verdicts, in: "ranger").contains { $0["verdict"]?.string == "invalid" }
                             }
                             let found = try ear.news(of: verdicts, in: "ranger")
-                            let last = try #require(found.firstIndex { $0["verdict"]?.text == "invalid" })
+                            let last = try #require(found.firstIndex { $0["verdict"]?.string == "invalid" })
                             #expect(found[last]["height"]?.unsigned == height)
                             let before = found[..<last]
-                            #expect(before.allSatisfy { $0["verdict"]?.text == "valid" })
+                            #expect(before.allSatisfy { $0["verdict"]?.string == "valid" })
                             let lowest = height - UInt64(before.count)
                             #expect(before.map { $0["height"]?.unsigned } == Array(lowest..<height))
                         }

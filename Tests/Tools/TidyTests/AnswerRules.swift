@@ -58,7 +58,7 @@ enum AnswerRules {
         guard !["ChainClient", "GatewayService", "Follower"].contains(file.module),
             !file.path.hasSuffix("Requests.swift")
         else { return [] }
-        return ["RPCRequest(", ".call("].flatMap { file.source.components(separatedBy: $0).dropFirst() }
+        return ["RawRequest(", ".call("].flatMap { file.source.components(separatedBy: $0).dropFirst() }
             .filter { $0.first { !$0.isWhitespace } == "\"" }
             .map { _ in
                 file.violation(1, "declare the request in NodeRequests.swift, or in the feature's own file of requests")

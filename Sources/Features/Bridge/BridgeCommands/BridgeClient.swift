@@ -117,7 +117,7 @@ struct BridgeClient: Sendable {
     }
 
     /// What the child's nodes report about a relayer that is stopped or behind; nil if they report nothing.
-    func relayerProblem() async -> String? { await FamilySurvey.above(child.network)?["trouble"]?.text }
+    func relayerProblem() async -> String? { await FamilySurvey.above(child.network)?["trouble"]?.string }
 
     // MARK: Deployment
 

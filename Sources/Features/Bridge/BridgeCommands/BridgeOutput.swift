@@ -22,14 +22,14 @@ struct BridgeOutput {
         return ["The bridge is \(state), at \(bridge.address.checksummed) on both chains."] + table.lines
     }
 
-    func json(created: [BridgeSide.Role]) -> JSONTree {
+    func json(created: [BridgeSide.Role]) -> JSONValue {
         .object(summary(.open) { ["created": .bool(created.contains($0))] })
     }
 
     private func summary(
-        _ stage: BridgeClient.Stage, adding more: (BridgeSide.Role) -> [String: JSONTree]
-    ) -> [String: JSONTree] {
-        var fields: [String: JSONTree] = ["address": Self.json(bridge.address), "state": .string(stage.rawValue)]
+        _ stage: BridgeClient.Stage, adding more: (BridgeSide.Role) -> [String: JSONValue]
+    ) -> [String: JSONValue] {
+        var fields: [String: JSONValue] = ["address": Self.json(bridge.address), "state": .string(stage.rawValue)]
         for side in sides {
             var chain = more(side.role)
             (chain["chainId"], chain["rpcUrl"]) = (Self.json(side.chainID), .string(side.url))
@@ -67,13 +67,13 @@ struct BridgeOutput {
         }
     }
 
-    func json(of transfer: BridgeTransfer, problem: String?) -> JSONTree {
+    func json(of transfer: BridgeTransfer, problem: String?) -> JSONValue {
         var fields = Self.fields(of: transfer)
-        fields["problem"] = problem.map(JSONTree.string) ?? .null
+        fields["problem"] = problem.map(JSONValue.string) ?? .null
         return .object(fields)
     }
 
-    private static func fields(of transfer: BridgeTransfer) -> [String: JSONTree] {
+    private static func fields(of transfer: BridgeTransfer) -> [String: JSONValue] {
         var fields = fields(of: transfer.token)
         fields[transfer.token.standard == .erc721 ? "id" : "amount"] = .string(transfer.valueOrID.description)
         fields["to"] = .string(transfer.destination.rawValue)
@@ -149,20 +149,20 @@ struct BridgeOutput {
         return status.stage == .open ? "\(state)." : "\(state): run \(bridge.command("deploy"))."
     }
 
-    func json(of status: BridgeStatus) -> JSONTree {
+    func json(of status: BridgeStatus) -> JSONValue {
         var fields = summary(status.stage) { role in
             [
                 "deployed": .bool(status.deployedOn.contains(role)),
                 "incomingMessages": Self.json(status.messagesInFlight[role] ?? 0),
             ]
         }
-        fields["problem"] = status.problem.map(JSONTree.string) ?? .null
+        fields["problem"] = status.problem.map(JSONValue.string) ?? .null
         fields["tokens"] = .array(status.tokens.map(Self.json))
         fields["transfers"] = .array(status.unsettled.map { .object(Self.fields(of: $0)) })
         return .object(fields)
     }
 
-    private static func json(_ listing: BridgeStatus.Listing) -> JSONTree {
+    private static func json(_ listing: BridgeStatus.Listing) -> JSONValue {
         var fields = fields(of: listing.token)
         fields["origin"] = .string(listing.origin.rawValue)
         fields["wrappedToken"] = listing.wrapped.map(json) ?? .null
@@ -174,16 +174,16 @@ struct BridgeOutput {
         return .object(fields)
     }
 
-    private static func fields(of token: BridgeToken) -> [String: JSONTree] {
+    private static func fields(of token: BridgeToken) -> [String: JSONValue] {
         [
             "token": json(token.address), "standard": .string(token.standard.rawValue), "symbol": .string(token.symbol),
             "decimals": .integer(Int64(token.decimals)),
         ]
     }
 
-    private static func json(_ address: Address) -> JSONTree { .string(address.checksummed) }
+    private static func json(_ address: Address) -> JSONValue { .string(address.checksummed) }
 
-    private static func json(_ number: UInt64) -> JSONTree {
-        Int64(exactly: number).map(JSONTree.integer) ?? .wide(UInt256(number))
+    private static func json(_ number: UInt64) -> JSONValue {
+        .integer(number)
     }
 }

@@ -34,7 +34,7 @@ struct ChannelFaultOutcome: Sendable {
 
     var honestLoss: Cost? { costs.first { $0.node != culprit && !$0.lost.isZero } }
 
-    var json: JSONTree {
+    var json: JSONValue {
         [
             "fault": .string(fault.rawValue), "culprit": .string(culprit), "noticedBy": .string(noticedBy),
             "notice": .string(notice),
@@ -63,7 +63,7 @@ struct ChannelFaultRun {
     let fault: ChannelFault
     var (payer, hub, target) = ("alice", "hub1", "bob")
 
-    private var before: [String: JSONTree] = [:]
+    private var before: [String: JSONValue] = [:]
     /// By node: what the payment should have brought it, and cost it.
     private var due: [String: (gained: UInt256, lost: UInt256)] = [:]
 
@@ -73,15 +73,15 @@ struct ChannelFaultRun {
 
     var culprit: String { fault == .oldBalance || fault == .jam ? payer : hub }
 
-    private func statuses() async throws -> [String: JSONTree] {
-        var all: [String: JSONTree] = [:]
+    private func statuses() async throws -> [String: JSONValue] {
+        var all: [String: JSONValue] = [:]
         for node in try fleet.nodes where fleet.process(node).state == .running {
             all[node.name] = try await ServiceClient(node).status()
         }
         return all
     }
 
-    private func arm(_ name: String, _ request: JSONTree) async throws -> JSONTree {
+    private func arm(_ name: String, _ request: JSONValue) async throws -> JSONValue {
         try await fleet.client(name).request("/v1/faults", request)
     }
 
@@ -135,17 +135,17 @@ struct ChannelFaultRun {
     }
 
     /// A hub that is not on the route, or refuses the payment, has had no chance to misbehave.
-    private func hasOccurred(in payment: JSONTree) async throws -> Bool {
+    private func hasOccurred(in payment: JSONValue) async throws -> Bool {
         guard fault == .disappear else { return payment.strings("route").contains(hub) }
-        let silences: [JSONTree?] = [FailureReason.unreachable, .timedOut].map { .string("\($0)") }
-        let failures: [JSONTree] = payment["failures"]?.items ?? []
+        let silences: [JSONValue?] = [FailureReason.unreachable, .timedOut].map { .string("\($0)") }
+        let failures: [JSONValue] = payment["failures"]?.array ?? []
         let process: NodeProcess = try fleet.process(fleet.node(hub))
         guard failures.contains(where: { silences.contains($0["reason"]) }) else { return process.state == .stopped }
         return await process.waitForExit()
     }
 
     @discardableResult
-    private mutating func pay(_ receiver: String) async throws -> JSONTree {
+    private mutating func pay(_ receiver: String) async throws -> JSONValue {
         let payment = try await fleet.client(payer).request(
             "/v1/payments", ["target": .string(receiver), "amount": .peb(Self.amount), "via": .string(hub)])
         guard payment["status"] == "succeeded" else {
@@ -169,13 +169,13 @@ struct ChannelFaultRun {
             case .disappear: (payer, .hopFailed)
             case .jam: (hub, .quotaReached)
             }
-        let known: UInt64 = before[witness]?["events"]?.items?.last?["id"]?.unsigned ?? 0
-        func count(in status: JSONTree?) -> UInt64 { status?["counts"]?[kind.rawValue]?.unsigned ?? 0 }
-        func notice(in status: JSONTree) -> String? {
-            let event: JSONTree? = status["events"]?.items?.last { $0["kind"]?.text == kind.rawValue }
+        let known: UInt64 = before[witness]?["events"]?.array?.last?["id"]?.unsigned ?? 0
+        func count(in status: JSONValue?) -> UInt64 { status?["counts"]?[kind.rawValue]?.unsigned ?? 0 }
+        func notice(in status: JSONValue) -> String? {
+            let event: JSONValue? = status["events"]?.array?.last { $0["kind"]?.string == kind.rawValue }
             // A node only counts an event that repeats a recent one.
             let isNew: Bool = event?["id"]?.unsigned ?? 0 > known || count(in: status) > count(in: before[witness])
-            return isNew ? event?["message"]?.text : nil
+            return isNew ? event?["message"]?.string : nil
         }
         let status = try await fleet.wait(
             for: "\(witness) to notice", at: fleet.node(witness), through: fleet.settlementTime()
@@ -213,16 +213,16 @@ struct ChannelFaultRun {
         // Hubs are paid a moment after the payment has succeeded.
         for node in try fleet.nodes where before[node.name] != nil {
             try await fleet.wait(for: "\(node.name) to come to rest", at: node) {
-                $0["channels"]?.items?.allSatisfy { $0["pending"] == false } ?? true
+                $0["channels"]?.array?.allSatisfy { $0["pending"] == false } ?? true
             }
         }
     }
 
-    private func cost(to name: String, after: JSONTree) -> ChannelFaultOutcome.Cost {
+    private func cost(to name: String, after: JSONValue) -> ChannelFaultOutcome.Cost {
         var (plus, minus): (UInt256, UInt256) = (due[name]?.lost ?? 0, due[name]?.gained ?? 0)
         for (status, isAfter) in [(before[name] ?? .null, false), (after, true)] {
-            for channel in status["channels"]?.items ?? [] {
-                if (channel["net"]?.text?.hasPrefix("-") != true) == isAfter {
+            for channel in status["channels"]?.array ?? [] {
+                if (channel["net"]?.string?.hasPrefix("-") != true) == isAfter {
                     plus += channel.amount("net")
                 } else {
                     minus += channel.amount("net")

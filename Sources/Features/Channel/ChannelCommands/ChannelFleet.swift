@@ -66,7 +66,7 @@ struct ChannelFleet: ServiceFleet {
         try await fundMissingAccounts()
         try await start(nodes)
         let pairs = [("alice", "hub1"), ("alice", "hub2"), ("bob", "hub1"), ("bob", "hub2")]
-        let deposit = JSONTree.peb(Self.defaultDeposit)
+        let deposit = JSONValue.peb(Self.defaultDeposit)
         for (user, hub) in pairs where try await client(user).status().channel(with: hub) == nil {
             try await client(user).request("/v1/channels", ["partner": .string(hub), "deposit": deposit])
         }
@@ -83,7 +83,7 @@ struct ChannelFleet: ServiceFleet {
 
     /// It has read the chain, is connected to all running nodes, and has compared balance proofs with those that are its
     /// partners. Until both ends of a channel have done that, payments avoid it.
-    func isReady(_ node: ServiceFolder, status: JSONTree) async throws -> Bool {
+    func isReady(_ node: ServiceFolder, status: JSONValue) async throws -> Bool {
         let running = try nodes.filter { $0.name != node.name && process($0).state == .running }
         guard status["ready"] == true, running.allSatisfy({ status.strings("peers").contains($0.name) }) else {
             return false
@@ -100,8 +100,8 @@ struct ChannelFleet: ServiceFleet {
     @discardableResult
     func waitForChannel(
         of name: String, with partner: String, _ what: String, through period: Duration? = nil,
-        until condition: (JSONTree) -> Bool
-    ) async throws -> JSONTree {
+        until condition: (JSONValue) -> Bool
+    ) async throws -> JSONValue {
         let status = try await wait(
             for: "the channel of \(name) with \(partner) \(what)", at: node(name), through: period
         ) {
@@ -112,7 +112,7 @@ struct ChannelFleet: ServiceFleet {
 
     /// Waits until the chain has the node's deposit or withdrawal, and a partner that is running has seen it.
     @discardableResult
-    func waitUntilFunded(_ name: String, _ partner: String) async throws -> JSONTree {
+    func waitUntilFunded(_ name: String, _ partner: String) async throws -> JSONValue {
         let isRunning = try nodes.contains { $0.name == partner && process($0).state == .running }
         let channel = try await waitForChannel(of: name, with: partner, "to be updated on chain") {
             $0["state"] != "opening" && $0["pending"] == false
@@ -129,14 +129,14 @@ struct ChannelFleet: ServiceFleet {
 }
 
 // The fields of a node's status.
-extension JSONTree {
+extension JSONValue {
     /// The latest channel with this partner.
-    func channel(with partner: String) -> JSONTree? {
-        self["channels"]?.items?.last { $0["partner"]?.text == partner }
+    func channel(with partner: String) -> JSONValue? {
+        self["channels"]?.array?.last { $0["partner"]?.string == partner }
     }
 
     func signedKLAY(_ field: String) -> String {
-        (self[field]?.text?.hasPrefix("-") == true ? "-" : amount(field).isZero ? "" : "+")
+        (self[field]?.string?.hasPrefix("-") == true ? "-" : amount(field).isZero ? "" : "+")
             + amount(field).formattedKLAY
     }
 }

@@ -20,23 +20,23 @@ struct ChannelOverview {
         findings = fleet.findingLines(of: reports)
     }
 
-    var json: JSONTree { .array(reports.map(\.json)) }
+    var json: JSONValue { .array(reports.map(\.json)) }
 
     var lines: [String] {
         guard !reports.isEmpty else { return [hint] }
         var nodes = Table("node", "role", "state", "account balance", "API")
         var channels = Table("channel", "state", "can send", "can receive", "locked", "net", "watchtower")
         let isWatched: Bool = reports.contains { $0.role == ChannelRole.watchtower.rawValue && $0.status != nil }
-        let protections: [JSONTree: String] = [true: "up to date", false: isWatched ? "behind" : "down"]
+        let protections: [JSONValue: String] = [true: "up to date", false: isWatched ? "behind" : "down"]
         for report in reports {
             let status = report.status
             nodes.add(
                 report.name, report.role, status == nil ? "down" : "running",
                 status?.amount("balance").formattedKLAY ?? "", status == nil ? "" : report.url ?? "")
-            for channel in status?["channels"]?.items ?? [] {
+            for channel in status?["channels"]?.array ?? [] {
                 let protection: String = channel["protected"].flatMap { protections[$0] } ?? "none"
                 channels.add(
-                    cells: ["\(report.name) > \(channel["partner"]?.text ?? "")", channel["state"]?.text ?? ""]
+                    cells: ["\(report.name) > \(channel["partner"]?.string ?? "")", channel["state"]?.string ?? ""]
                         + ["spendable", "receivable", "locked"].map { channel.amount($0).formattedKLAY }
                         + [channel.signedKLAY("net"), protection])
             }
@@ -45,9 +45,9 @@ struct ChannelOverview {
             .joined(separator: [""]).map { $0 }
     }
 
-    static func text(ofPayment payment: JSONTree) -> String {
-        let (amount, target) = (payment.amount("amount").formattedKLAY, payment["target"]?.text ?? "")
-        let reasons: [String] = payment["failures"]?.items?.compactMap { $0["message"]?.text } ?? []
+    static func text(ofPayment payment: JSONValue) -> String {
+        let (amount, target) = (payment.amount("amount").formattedKLAY, payment["target"]?.string ?? "")
+        let reasons: [String] = payment["failures"]?.array?.compactMap { $0["message"]?.string } ?? []
         guard payment["status"] != "pending" else { return "the payment of \(amount) to \(target) is still pending" }
         guard payment["status"] == "succeeded" else {
             return "could not pay \(amount) to \(target): \(reasons.joined(separator: "; "))"

@@ -20,22 +20,22 @@ struct ChannelEnds: ParsableArguments {
     }
 
     /// Makes a request about the channel, and returns the partner as the node names it.
-    func request(_ action: String, _ body: JSONTree, in fleet: ChannelFleet) async throws -> String {
+    func request(_ action: String, _ body: JSONValue, in fleet: ChannelFleet) async throws -> String {
         try await fleet.requireSoundChain()
         let path = action.isEmpty ? "/v1/channels" : "/v1/channels/\(partner)/\(action)"
-        return try await fleet.client(node).request(path, body)["partner"]?.text ?? partner
+        return try await fleet.client(node).request(path, body)["partner"]?.string ?? partner
     }
 }
 
 extension ServiceOptions {
-    fileprivate func printFunded(_ ends: ChannelEnds, after action: String, _ body: JSONTree) async throws {
+    fileprivate func printFunded(_ ends: ChannelEnds, after action: String, _ body: JSONValue) async throws {
         let fleet = try fleet()
         let partner = try await ends.request(action, body, in: fleet)
         let channel = try await fleet.waitUntilFunded(ends.node, partner)
         try await fleet.requireSoundChain()
         guard channel["state"] == "open" else {
             throw TestnetError.operation(
-                "the channel is \(channel["state"]?.text ?? "")", reason: "see its deposit in `channel status`")
+                "the channel is \(channel["state"]?.string ?? "")", reason: "see its deposit in `channel status`")
         }
         print(
             channel,
@@ -154,7 +154,7 @@ struct ChannelInvoiceCommand: AsyncParsableCommand {
     func run() async throws {
         let invoice = try await options.fleet().client(node).request(
             "/v1/invoices", ["amount": .peb(amount.peb), "memo": .string(memo)])
-        options.print(invoice, or: invoice["invoice"]?.text ?? "")
+        options.print(invoice, or: invoice["invoice"]?.string ?? "")
     }
 }
 
@@ -188,12 +188,12 @@ struct ChannelPayCommand: AsyncParsableCommand {
 
     func run() async throws {
         let (client, id) = (try options.fleet().client(node), id ?? InvoiceCode.randomIdentifier)
-        let request: JSONTree =
+        let request: JSONValue =
             isInvoice
             ? ["invoice": .string(target)]
-            : ["target": .string(target), "amount": .peb(amount?.peb ?? 0), "id": .count(id)]
+            : ["target": .string(target), "amount": .peb(amount?.peb ?? 0), "id": .integer(id)]
         let advice = "repeat the command\(isInvoice ? "" : " with --id \(id)") to learn the result"
-        let payment: JSONTree
+        let payment: JSONValue
         do { payment = try await client.request("/v1/payments", request) } catch {
             guard error.isUnavailable else { throw error }
             Console.complain("Error: \(error); \(advice)\n")

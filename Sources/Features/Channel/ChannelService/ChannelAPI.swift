@@ -22,7 +22,7 @@ struct ChannelAPI {
     private var reports: ChannelReports
     private let log: @Sendable (String) -> Void
     /// They are sent once the changes that they report are stored.
-    private var responses: [(responder: ServiceResponder, status: HTTPResponseStatus, body: JSONTree)] = []
+    private var responses: [(responder: ServiceResponder, status: HTTPResponseStatus, body: JSONValue)] = []
     /// By payment.
     private var waits: [UInt64: [(responder: ServiceResponder, since: ContinuousClock.Instant)]] = [:]
     private var funding: FundingQueue = FundingQueue()
@@ -77,8 +77,8 @@ struct ChannelAPI {
         _ node: inout ChannelNode
     ) {
         do {
-            let document: JSONTree =
-                request.body.isEmpty ? [:] : try JSONTree(parsing: request.body, file: "the request")
+            let document: JSONValue =
+                request.body.isEmpty ? [:] : try JSONValue(parsing: request.body, file: "the request")
             let body = JSONField(document, file: "the request")
             try body.object(operation.fields.map(\.name))
             switch operation {
@@ -117,7 +117,7 @@ struct ChannelAPI {
 
     private func change(
         _ operation: ChannelOperation, of parameter: String, _ body: JSONField, _ node: inout ChannelNode
-    ) throws -> JSONTree {
+    ) throws -> JSONValue {
         let partner = try party(operation == .open ? body["partner"].string() : parameter)
         guard operation != .open || !watchtowers.contains(partner) else { throw ChannelRefusal.wrongRole }
         switch operation {
@@ -131,7 +131,7 @@ struct ChannelAPI {
 
     private func answer(
         _ operation: ChannelOperation, _ parameter: String, _ body: JSONField, _ node: inout ChannelNode
-    ) throws -> JSONTree {
+    ) throws -> JSONValue {
         let missing = Refusal(
             status: .notFound, code: "notFound", message: "this node has no \(operation) with that id")
         switch operation {
@@ -152,7 +152,7 @@ struct ChannelAPI {
         }
     }
 
-    private func inject(_ body: JSONField, _ node: inout ChannelNode) throws -> JSONTree {
+    private func inject(_ body: JSONField, _ node: inout ChannelNode) throws -> JSONValue {
         let name = try body["fault"].string()
         guard allowsFaults || name == "none" else {
             throw Refusal(

@@ -32,12 +32,12 @@ package struct ChannelNodeConfiguration: Sendable {
         watchtower = try field["watchtower"].present?.address()
     }
 
-    fileprivate var json: JSONTree {
-        var fields: [String: JSONTree] = [
-            "role": .string(role.rawValue), "account": .address(account), "timeout": .count(timeout),
-            "flatFee": .peb(fee.flat), "feeRate": .count(fee.rate),
+    fileprivate var json: JSONValue {
+        var fields: [String: JSONValue] = [
+            "role": .string(role.rawValue), "account": .address(account), "timeout": .integer(timeout),
+            "flatFee": .peb(fee.flat), "feeRate": .integer(fee.rate),
         ]
-        fields["watchtower"] = watchtower.map(JSONTree.address)
+        fields["watchtower"] = watchtower.map(JSONValue.address)
         return .object(fields)
     }
 }

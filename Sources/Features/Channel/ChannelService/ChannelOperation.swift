@@ -8,7 +8,7 @@ enum ChannelOperation: String, CaseIterable {
     /// A field of a request's body.
     struct Field {
         let name: String
-        let schema: JSONTree
+        let schema: JSONValue
         var isRequired = true
     }
 
@@ -44,19 +44,19 @@ enum ChannelOperation: String, CaseIterable {
         return nil
     }
 
-    private static let amount: JSONTree = [
+    private static let amount: JSONValue = [
         "type": "string", "description": "In peb as decimal digits, or in KLAY with the unit, such as \"0.25 KLAY\".",
     ]
-    private static let party: JSONTree = [
+    private static let party: JSONValue = [
         "type": "string", "description": "The name of a channel node, or an address.",
     ]
-    private static let identifier: JSONTree = [
-        "type": "integer", "minimum": 1, "maximum": .count(InvoiceCode.identifiers.upperBound),
+    private static let identifier: JSONValue = [
+        "type": "integer", "minimum": 1, "maximum": .integer(InvoiceCode.identifiers.upperBound),
     ]
-    private static let text: JSONTree = ["type": "string"]
+    private static let text: JSONValue = ["type": "string"]
 
     var fields: [Field] {
-        func optional(_ name: String, _ schema: JSONTree) -> Field {
+        func optional(_ name: String, _ schema: JSONValue) -> Field {
             Field(name: name, schema: schema, isRequired: false)
         }
         let amount = Field(name: "amount", schema: Self.amount)
@@ -98,7 +98,7 @@ enum ChannelOperation: String, CaseIterable {
         }
     }
 
-    private var responses: [String: JSONTree] {
+    private var responses: [String: JSONValue] {
         let schemas: [(status: String, meaning: String, schema: String)] =
             switch self {
             case .status: [("200", "The status.", "Status")]
@@ -113,7 +113,7 @@ enum ChannelOperation: String, CaseIterable {
             case .createInvoice, .invoice: [("200", "The invoice.", "Invoice")]
             case .events, .fault, .description: []
             }
-        var responses: [String: JSONTree] = schemas.isEmpty ? ["200": ["description": "Success."]] : [:]
+        var responses: [String: JSONValue] = schemas.isEmpty ? ["200": ["description": "Success."]] : [:]
         for (status, meaning, schema) in schemas + [
             ("default", "The request was refused, and changed nothing.", "Error")
         ] {
@@ -122,21 +122,21 @@ enum ChannelOperation: String, CaseIterable {
         return responses
     }
 
-    private static func reference(_ name: String) -> JSONTree { ["$ref": .string("#/components/schemas/\(name)")] }
-    private static func content(_ schema: JSONTree) -> JSONTree { ["application/json": ["schema": schema]] }
+    private static func reference(_ name: String) -> JSONValue { ["$ref": .string("#/components/schemas/\(name)")] }
+    private static func content(_ schema: JSONValue) -> JSONValue { ["application/json": ["schema": schema]] }
 
-    private static func object(_ properties: [String: JSONTree], required: [String]? = nil) -> JSONTree {
+    private static func object(_ properties: [String: JSONValue], required: [String]? = nil) -> JSONValue {
         [
             "type": "object", "properties": .object(properties),
-            "required": .array((required ?? properties.keys.sorted()).map(JSONTree.string)),
+            "required": .array((required ?? properties.keys.sorted()).map(JSONValue.string)),
         ]
     }
 
-    private static var schemas: JSONTree {
-        let (flag, number): (JSONTree, JSONTree) = (["type": "boolean"], ["type": "integer"])
-        let peb: JSONTree = ["type": "string", "pattern": "^-?[0-9]+$", "description": "In peb."]
-        func list(_ item: JSONTree) -> JSONTree { ["type": "array", "items": item] }
-        func choice(_ names: [String]) -> JSONTree { ["enum": .array(names.map(JSONTree.string))] }
+    private static var schemas: JSONValue {
+        let (flag, number): (JSONValue, JSONValue) = (["type": "boolean"], ["type": "integer"])
+        let peb: JSONValue = ["type": "string", "pattern": "^-?[0-9]+$", "description": "In peb."]
+        func list(_ item: JSONValue) -> JSONValue { ["type": "array", "items": item] }
+        func choice(_ names: [String]) -> JSONValue { ["enum": .array(names.map(JSONValue.string))] }
         let failure = object(["hop": party, "reason": text, "message": text])
         return [
             "Error": object(["error": object(["code": text, "message": text])]),
@@ -170,11 +170,11 @@ enum ChannelOperation: String, CaseIterable {
         ]
     }
 
-    static var openAPI: JSONTree {
-        var paths: [String: JSONTree] = [:]
+    static var openAPI: JSONValue {
+        var paths: [String: JSONValue] = [:]
         for operation in allCases {
             let (route, fields) = (operation.route, operation.fields)
-            var entry: [String: JSONTree] = [
+            var entry: [String: JSONValue] = [
                 "operationId": .string(operation.rawValue), "summary": .string(operation.summary),
                 "responses": .object(operation.responses),
             ]

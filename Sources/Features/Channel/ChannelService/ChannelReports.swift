@@ -37,7 +37,7 @@ struct ChannelReports {
     init(name: String) { self.name = name }
 
     func name(of account: Address) -> String { names[account] ?? account.hex }
-    private func party(_ account: Address) -> JSONTree { .string(name(of: account)) }
+    private func party(_ account: Address) -> JSONValue { .string(name(of: account)) }
 
     // MARK: Events
 
@@ -57,18 +57,18 @@ struct ChannelReports {
         return record
     }
 
-    private func json(_ record: Record) -> JSONTree {
+    private func json(_ record: Record) -> JSONValue {
         let event = record.event
-        var fields: [String: JSONTree] = [
-            "id": .count(record.id), "time": .count(record.time), "kind": .string(event.kind.rawValue),
+        var fields: [String: JSONValue] = [
+            "id": .integer(record.id), "time": .integer(record.time), "kind": .string(event.kind.rawValue),
             "message": .string("\(name) \(event.text(naming: name(of:)))"),
         ]
         (fields["peer"], fields["client"]) = (event.peer.map(party), event.client.map(party))
-        (fields["amount"], fields["fee"]) = (event.amount.map(JSONTree.peb), event.fee.map(JSONTree.peb))
+        (fields["amount"], fields["fee"]) = (event.amount.map(JSONValue.peb), event.fee.map(JSONValue.peb))
         // A peer chooses the identifiers of its payments, and may choose one that is no JSON integer.
-        fields["payment"] = event.payment.flatMap { InvoiceCode.identifiers.contains($0) ? .count($0) : nil }
+        fields["payment"] = event.payment.flatMap { InvoiceCode.identifiers.contains($0) ? .integer($0) : nil }
         fields["hop"] = event.failure.map { party($0.hop) }
-        fields["reason"] = (event.failure.map { "\($0.reason)" } ?? event.rejection?.rawValue).map(JSONTree.string)
+        fields["reason"] = (event.failure.map { "\($0.reason)" } ?? event.rejection?.rawValue).map(JSONValue.string)
         return .object(fields)
     }
 
@@ -81,22 +81,23 @@ struct ChannelReports {
 
     // MARK: Objects
 
-    func payment(_ payment: ChannelPayment) -> JSONTree {
-        let failures: [JSONTree] = payment.failures.map {
+    func payment(_ payment: ChannelPayment) -> JSONValue {
+        let failures: [JSONValue] = payment.failures.map {
             ["hop": party($0.hop), "reason": .string("\($0.reason)"), "message": .string($0.text(naming: name(of:)))]
         }
-        let status: JSONTree =
+        let status: JSONValue =
             payment.status == .pending ? "pending" : payment.status == .failed ? "failed" : "succeeded"
         return [
-            "id": .count(payment.id), "status": status, "target": party(payment.target), "amount": .peb(payment.amount),
+            "id": .integer(payment.id), "status": status, "target": party(payment.target),
+            "amount": .peb(payment.amount),
             "fee": .peb(payment.fee), "route": .array(payment.route.map(party)), "failures": .array(failures),
         ]
     }
 
-    func invoice(_ invoice: ChannelInvoice, of node: ChannelNode) -> JSONTree {
+    func invoice(_ invoice: ChannelInvoice, of node: ChannelNode) -> JSONValue {
         let code = InvoiceCode(target: node.book.settings.account, amount: invoice.amount, id: invoice.id)
         return [
-            "id": .count(invoice.id), "invoice": .string(code.description), "amount": .peb(invoice.amount),
+            "id": .integer(invoice.id), "invoice": .string(code.description), "amount": .peb(invoice.amount),
             "memo": .string(invoice.memo), "paid": .bool(invoice.payer != nil),
             "payer": invoice.payer.map(party) ?? .null,
         ]
@@ -117,7 +118,7 @@ struct ChannelReports {
         }
     }
 
-    func channel(_ index: Int, of node: ChannelNode) -> JSONTree {
+    func channel(_ index: Int, of node: ChannelNode) -> JSONValue {
         let book = node.book
         let (channel, chain, result) = (book.channels[index], book.onChain(index), book.result(of: index))
         let (own, isOpen) = (
@@ -136,28 +137,29 @@ struct ChannelReports {
             "locked": .peb(chain?.isFinished == true ? 0 : channel.sent.proof.balance.locked), "net": .string(net),
             "locks": .integer(
                 chain?.isFinished == true ? 0 : Int64(channel.sent.locks.count + channel.received.locks.count)),
-            "nonce": .count(channel.sent.proof.nonce), "partnerNonce": .count(channel.received.proof.nonce),
+            "nonce": .integer(channel.sent.proof.nonce), "partnerNonce": .integer(channel.received.proof.nonce),
             "pending": .bool(isPending && (chain?.state ?? .open) == .open), "logLost": .bool(channel.hasLostLog),
             "shortfall": .peb(book.shortfall(of: index)), "synced": .bool(book.isSynced(index)),
             "protected": node.isProtected(channel).map { .bool($0 || chain?.state == .settled) } ?? .null,
         ]
     }
 
-    func status(of node: ChannelNode, gasSpent: UInt256, problems: [String]) -> JSONTree {
+    func status(of node: ChannelNode, gasSpent: UInt256, problems: [String]) -> JSONValue {
         let (book, settings) = (node.book, node.book.settings)
         let payments = latest.reversed().lazy.filter { $0.event.kind == .paymentSucceeded }.prefix(Self.paymentsShown)
         return [
             "name": .string(name), "role": .string(settings.role.rawValue), "account": .address(settings.account),
-            "tokenNetwork": .address(settings.contracts.network), "block": .count(book.facts.now.block),
+            "tokenNetwork": .address(settings.contracts.network), "block": .integer(book.facts.now.block),
             "ready": .bool(book.isCurrent), "balance": .peb(book.facts.balance), "wrapped": .peb(book.facts.wrapped),
             "gasSpent": .peb(gasSpent), "watched": .integer(Int64(node.watchCount)),
-            "peers": .array(names.filter { book.isLinked($0.key) }.values.sorted().map(JSONTree.string)),
+            "peers": .array(names.filter { book.isLinked($0.key) }.values.sorted().map(JSONValue.string)),
             "pendingPayments": .integer(Int64(node.pendingPaymentCount)),
-            "counts": .object(Dictionary(uniqueKeysWithValues: counts.map { ($0.key.rawValue, .count($0.value)) })),
+            "counts": .object(Dictionary(uniqueKeysWithValues: counts.map { ($0.key.rawValue, .integer($0.value)) })),
             "channels": .array(book.channels.indices.map { channel($0, of: node) }),
             "events": .array(notable.map(json)),
             "payments": .array(payments.reversed().map(json)),
-            "findings": .array(findings(of: book, blockedBy: problems)), "blocksNeeded": .count(blocksNeeded(by: book)),
+            "findings": .array(findings(of: book, blockedBy: problems)),
+            "blocksNeeded": .integer(blocksNeeded(by: book)),
         ]
     }
 
@@ -167,14 +169,14 @@ struct ChannelReports {
         return closed.map { book.facts.now.blocks(until: $0.settleableAt) }.max() ?? 0
     }
 
-    private func findings(of book: ChannelBook, blockedBy problems: [String]) -> [JSONTree] {
-        let found: [JSONTree] = findings(of: book)
+    private func findings(of book: ChannelBook, blockedBy problems: [String]) -> [JSONValue] {
+        let found: [JSONValue] = findings(of: book)
         // That finding names the cause more precisely.
         if found.contains(where: { $0["code"] == "channel.depositUnfunded" }) { return found }
         return found + ServiceKind.channel.findings(blockedBy: problems, account: book.settings.account)
     }
 
-    private func findings(of book: ChannelBook) -> [JSONTree] {
+    private func findings(of book: ChannelBook) -> [JSONValue] {
         guard book.isCurrent else {
             return [
                 .finding(

@@ -14,7 +14,7 @@ package enum FamilySurvey {
     package static func lines(of network: LocalNetwork) async -> [String] {
         let parent = await answers(.parentChain, of: network).first?["chainId"]?.unsigned
         var lines = parent.map { ["Parent chain: chain \($0)."] } ?? []
-        guard let children = await answers(.childChains, of: network).first?.items else { return lines }
+        guard let children = await answers(.childChains, of: network).first?.array else { return lines }
         let launched = network.folder.children.compactMap { try? LocalNetwork($0.folder) }
         var deleted: Set<UInt64> = []
         do throws(ChainError) { deleted = try network.folder.deletedChainIDs() } catch { lines.append("\(error).") }
@@ -46,9 +46,9 @@ package enum FamilySurvey {
     }
 
     /// What its running nodes answer, the first of them first.
-    private static func answers(_ request: RPCRequest, of network: LocalNetwork) async -> [JSONTree] {
+    private static func answers(_ request: RawRequest, of network: LocalNetwork) async -> [JSONValue] {
         let nodes = network.record.nodes.filter { network.isRunning($0) }
-        let answers = try? await together(nodes) { node throws(TestnetError) -> JSONTree? in
+        let answers = try? await together(nodes) { node throws(TestnetError) -> JSONValue? in
             let client = network.client(node)
             defer { client.close() }
             // Earlier versions know nothing of other chains.
@@ -58,9 +58,9 @@ package enum FamilySurvey {
     }
 
     /// What `council_parent` says; one node carries the letters, and knows best what is wrong.
-    package static func above(_ network: LocalNetwork) async -> JSONTree? {
+    package static func above(_ network: LocalNetwork) async -> JSONValue? {
         let answers = await answers(.parentChain, of: network).filter { !$0.isNull }
-        let found = answers.first { $0["trouble"]?.text != nil } ?? answers.first
+        let found = answers.first { $0["trouble"]?.string != nil } ?? answers.first
         let relayers = network.relayers.map(\.node)
         guard case .object(var parent) = found, let first = relayers.first else { return found }
         let running = relayers.filter(network.isRunning)
@@ -69,7 +69,7 @@ package enum FamilySurvey {
         if running.isEmpty {
             let subject = relayers.count == 1 ? "the relayer \(first.name) is not" : "none of the relayers is"
             parent["trouble"] = .string("\(subject) running. Start it: \(network.command("start \(first.name)"))")
-        } else if parent["trouble"]?.text == nil, lags.allSatisfy({ $0 > lagMax }) {
+        } else if parent["trouble"]?.string == nil, lags.allSatisfy({ $0 > lagMax }) {
             let names = running.map(\.name).enumeration
             parent["trouble"] = .string(
                 lags.min().map { "the relayer \(names) is \($0.counted("block")) behind" }
@@ -89,19 +89,19 @@ package enum FamilySurvey {
     }
 
     /// Nothing for one that was closed.
-    private static func below(_ child: JSONTree, advice: String) -> [String] {
+    private static func below(_ child: JSONValue, advice: String) -> [String] {
         do throws(ChainError) { return try describe(child, advice: advice) } catch {
             return ["Child chain: \(error)."]
         }
     }
 
-    private static func describe(_ child: JSONTree, advice: String) throws(ChainError) -> [String] {
+    private static func describe(_ child: JSONValue, advice: String) throws(ChainError) -> [String] {
         func number(_ key: String) throws(ChainError) -> UInt256 {
             if let small = child[key]?.unsigned { UInt256(small) } else { try child.field(key).uint256() }
         }
         let (isFrozen, held, bond, era) = try (child["frozen"] == true, number("held"), number("bond"), number("era"))
         guard !isFrozen || !held.isZero || !bond.isZero else { return [] }
-        let name = child["name"]?.text.map { "\(WatchFrame.cut($0, 60)), " } ?? ""
+        let name = child["name"]?.string.map { "\(WatchFrame.cut($0, 60)), " } ?? ""
         var sentences = try [
             "Child chain: \(name)chain \(number("chainId")), finalized up to block \(number("final")).",
             // What users have on a shard is in the escrow of all shards.
@@ -115,7 +115,7 @@ package enum FamilySurvey {
             sentences.append(
                 "It was rolled back \((era.asUInt64 ?? .max).counted("time")).")
         }
-        if !isFrozen, child["rangers"]?.items?.isEmpty == true {
+        if !isFrozen, child["rangers"]?.array?.isEmpty == true {
             sentences.append("No ranger endorses its checkpoints: they become final by the challenge period alone.")
         }
         if let missing = child["missing"]?.unsigned {

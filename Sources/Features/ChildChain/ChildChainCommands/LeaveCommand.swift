@@ -31,7 +31,7 @@ struct LeaveCommand: ResultCommand {
     var accounts: [String] = []
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let payer = try NodeKeyFile.readAccount(key)
         let owners = try accounts.map(Address.init(argument:))
         let exit = try await ForcedExit(

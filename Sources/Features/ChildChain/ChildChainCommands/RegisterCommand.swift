@@ -41,7 +41,7 @@ struct RegisterCommand: ResultCommand {
     var rangers: [String] = []
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let (chain, account) = (try GenesisFile(file: genesis).genesis, try NodeKeyFile.readAccount(key))
         let data = RegistryCall.register(chain, window: window, rangers: try rangers.map(Address.init(argument:)))
         let client = try await ChainClient.forCommand(at: [RPCAddress(option: "parent", parent)])
@@ -51,6 +51,6 @@ struct RegisterCommand: ResultCommand {
         }
         try await client.send(.registry(data, value: bond.peb), from: account)
         say("registered chain \(chain.rules.chainID) as a child chain of the chain at \(parent)")
-        return ["chainId": .count(chain.rules.chainID), "parentChainId": .count(client.chainID)]
+        return ["chainId": .integer(chain.rules.chainID), "parentChainId": .integer(client.chainID)]
     }
 }

@@ -15,7 +15,7 @@ private enum ScenarioAccount: CustomStringConvertible {
     case development(Int)
 
     init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        if case .integer = field.value {
+        if field.value?.int64 != nil {
             self = .development(try field.integer(0...outline.manifest.accounts - 1))
         } else {
             self = .address(try field.address())

@@ -28,7 +28,7 @@ extension ChainClient {
         while chains.count <= ParentTerms.lineMax + 1,
             let parent = try await chains[0].request(.parentChain).nonNull
         {
-            guard let url = parent["node"]?.text, let reported = try? RPCAddress(parsing: url) else {
+            guard let url = parent["node"]?.string, let reported = try? RPCAddress(parsing: url) else {
                 throw .failed(
                     "\(chains[0].address.endpoint) does not report the URL of its parent chain",
                     reason: "its configuration has no \"parentNode\"")

@@ -24,11 +24,11 @@ package struct DeletedChain: Sendable {
     package static func all(in path: String) throws(ChainError) -> [DeletedChain] {
         guard unsafe access(path, F_OK) == 0 else { return [] }
         do {
-            guard let entries = try JSONTree(file: path).items else { throw ChainError.malformed("not an array") }
+            guard let entries = try JSONValue(file: path).array else { throw ChainError.malformed("not an array") }
             return try entries.map { entry in
                 let (first, end) = try (entry.field("firstBlock").uint64(), entry.field("endBlock").uint64())
                 return try DeletedChain(
-                    name: entry["name"]?.text ?? "", chainID: entry.field("chainId").uint64(),
+                    name: entry["name"]?.string ?? "", chainID: entry.field("chainId").uint64(),
                     heights: min(first, end)..<end, endHash: entry.field("endHash").hash32())
             }
         } catch {
@@ -38,10 +38,10 @@ package struct DeletedChain: Sendable {
 
     /// The caller must exclude other writers.
     package func append(to path: String) throws {
-        try SettingsFile.write(JSONTree.array((Self.all(in: path) + [self]).map(\.json)).json(pretty: true), to: path)
+        try SettingsFile.write(JSONValue.array((Self.all(in: path) + [self]).map(\.json)).json(pretty: true), to: path)
     }
 
-    private var json: JSONTree {
+    private var json: JSONValue {
         [
             "name": .string(name), "chainId": .string(chainID.quantity), "endHash": .string(endHash.hex),
             "firstBlock": .string(heights.lowerBound.quantity), "endBlock": .string(heights.upperBound.quantity),

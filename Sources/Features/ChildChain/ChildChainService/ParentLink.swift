@@ -154,7 +154,7 @@ package final class ParentLink: Sendable {
     private func followClock(of root: ChainClient) async throws(ChainError) {
         let era: Hash32 = await host.position().eraID
         // Nodes of version 0.1.0 do not report it.
-        guard case .integer(let offset)? = try await root.councilStatus()["clock"]?["pendingOffsetMilliseconds"] else {
+        guard let offset = try await root.councilStatus()["clock"]?["pendingOffsetMilliseconds"]?.int64 else {
             return
         }
         await host.followRootClock(offset: offset, readIn: era)

@@ -7,8 +7,8 @@ import Primitives
 import Wasm
 
 extension MarketTask {
-    var json: JSONTree {
-        var members: [String: JSONTree] = result?.members ?? [:]
+    var json: JSONValue {
+        var members: [String: JSONValue] = result?.members ?? [:]
         let texts: [String: String] = [
             "state": "\(state)", "giver": giver.hex, "program": program.hex, "reward": "\(reward)",
             "deposit": "\(deposit)",
@@ -17,7 +17,7 @@ extension MarketTask {
             "task": id, "stepsMax": stepsMax, "stride": stride, "window": window, "deadline": deadline,
             "postedAt": postedAt,
         ]
-        if hasSolver { (members["solver"], numbers["claim"]) = (JSONTree.string(solver.hex), claim) }
+        if hasSolver { (members["solver"], numbers["claim"]) = (JSONValue.string(solver.hex), claim) }
         for (key, text) in texts { members[key] = .string(text) }
         for (key, number) in numbers { members[key] = .integer(Int64(clamping: number)) }
         return .object(members)
@@ -36,5 +36,5 @@ extension MarketTask {
 
 extension RunEnding {
     /// Of an object in JSON.
-    var members: [String: JSONTree] { ["status": .integer(Int64(status)), "output": .string(output.hex)] }
+    var members: [String: JSONValue] { ["status": .integer(Int64(status)), "output": .string(output.hex)] }
 }

@@ -174,7 +174,7 @@ struct TaskCloseCommand: ResultCommand {
     @OptionGroup var chain: CourtAccountOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let closed: MarketTask = try await chain.market().close(task)
         say(closed.summary(format: output.format))
         return closed.json
@@ -188,7 +188,7 @@ struct TaskMarketCommand: ResultCommand {
     @OptionGroup var chain: CourtAccountOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let client = try await chain.market()
         try await client.deploy()
         say(client.market.address.hex)

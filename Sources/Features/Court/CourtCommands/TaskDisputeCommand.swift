@@ -25,10 +25,10 @@ struct TaskDisputeCommand: ResultCommand {
 
     func validate() throws { try require(bisect, of: "bisect", in: CourtMove.partsAllowed) }
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let problem: String? = try await answering { try await play() }
         if let problem { Console.complain("\(problem)\n") }
-        return try verdict(problem == nil, ["reason": problem.map(JSONTree.string) ?? .null])
+        return try verdict(problem == nil, ["reason": problem.map(JSONValue.string) ?? .null])
     }
 
     /// - Returns: Why the task has not ended with the correct result; nil if it has.

@@ -47,8 +47,8 @@ struct AccountStatement {
         guard case .object(let rewards) = try answer.field("rewards") else {
             throw .malformed("expected rewards by account, found \(answer.summary)")
         }
-        for (account, amount) in rewards {
-            add(try amount.uint256(), to: try JSONTree.string(account).accountAddress())
+        for (account, amount) in rewards.sortedFields {
+            add(try amount.uint256(), to: try JSONValue.string(account).accountAddress())
         }
     }
 
@@ -62,8 +62,8 @@ struct AccountStatement {
 
     private mutating func addTransactions(_ heights: ClosedRange<Height>) async throws(ChainError) {
         let numbers = heights.map { BlockID.height($0) }
-        let blocks = try await chain.request(numbers.map { RPCRequest.block($0, withTransactions: true) })
-        let receipts = try await chain.request(numbers.map { RPCRequest.receipts(of: $0) })
+        let blocks = try await chain.request(numbers.map { RawRequest.block($0, withTransactions: true) })
+        let receipts = try await chain.request(numbers.map { RawRequest.receipts(of: $0) })
         for (block, receipts) in zip(blocks, receipts) {
             for (transaction, json) in zip(try block.field("transactions").elements(), try receipts.elements()) {
                 let receipt = try json.chainReceipt()

@@ -27,7 +27,7 @@ struct ContributionsCommand: ResultCommand {
     @OptionGroup var options: FolderOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let network = try options.network()
         let record = try node.map { try network.record.node($0) } ?? network.record.nodes[0]
         let settings = try NodeConfiguration(file: network.folder.configPath(of: record.name))

@@ -19,7 +19,7 @@ struct DrillCommand: ResultCommand {
     @OptionGroup var options: FolderOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let network = try options.network()
         let name = node
         let result = try await interruptible { () throws(TestnetError) in

@@ -1,9 +1,9 @@
 import ChainClient
 import JSON
 
-extension RPCRequest {
-    static var drill: RPCRequest { RPCRequest("testnet_drill") }
-    static var economyStatus: RPCRequest { RPCRequest("economy_status") }
+extension RawRequest {
+    static var drill: RawRequest { RawRequest("testnet_drill") }
+    static var economyStatus: RawRequest { RawRequest("economy_status") }
 
-    static func contributions(_ epoch: UInt64) -> RPCRequest { RPCRequest("economy_contributions", .quantity(epoch)) }
+    static func contributions(_ epoch: UInt64) -> RawRequest { RawRequest("economy_contributions", .quantity(epoch)) }
 }

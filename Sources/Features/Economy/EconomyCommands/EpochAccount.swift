@@ -72,15 +72,16 @@ struct EpochAccount: Sendable {
         }
     }
 
-    var fields: [String: JSONTree] {
-        let groups: [JSONTree] = zip(EpochPayments.Group.allCases, pots).map { group, pot in
-            let paid: [JSONTree] = (payments[group] ?? []).map {
+    var fields: [String: JSONValue] {
+        let groups: [JSONValue] = zip(EpochPayments.Group.allCases, pots).map { group, pot in
+            let paid: [JSONValue] = (payments[group] ?? []).map {
                 ["account": .string($0.account.hex), "amount": .string($0.amount.description)]
             }
             return ["name": .string("\(group)"), "budget": .string(pot.description), "payments": .array(paid)]
         }
         return [
-            "epoch": .count(epoch), "firstBlock": .count(heights.lowerBound), "lastBlock": .count(heights.upperBound),
+            "epoch": .integer(epoch), "firstBlock": .integer(heights.lowerBound),
+            "lastBlock": .integer(heights.upperBound),
             "groups": .array(groups),
         ]
     }

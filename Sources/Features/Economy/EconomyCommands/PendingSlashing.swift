@@ -47,8 +47,8 @@ struct PendingSlashing {
         let answer = try await onChain { () throws(ChainError) in
             try await client.request(.faults(from: 0))
         }
-        return (answer.items ?? []).compactMap { fault in
-            let addresses = (fault["guilty"]?.items ?? []).compactMap(\.address)
+        return (answer.array ?? []).compactMap { fault in
+            let addresses = (fault["guilty"]?.array ?? []).compactMap(\.address)
             guard addresses.contains(node.address), fault["drill"] != true, fault["undone"] != true,
                 let height = fault["height"]?.unsigned
             else { return nil }

@@ -22,7 +22,7 @@ struct ForkCommand: ParsableCommand {
         @OptionGroup var options: FolderOptions
         @OptionGroup var format: FormatOptions
 
-        func result() async throws -> JSONTree {
+        func result() async throws -> JSONValue {
             let network: LocalNetwork = try options.network()
             guard let origin = try network.genesis().origin else {
                 throw TestnetError.operation("cannot export the cache", reason: "the network is no fork")
@@ -30,7 +30,7 @@ struct ForkCommand: ParsableCommand {
             let count: Int = try OriginCache.open(of: origin, network: network.folder.path)
                 .export(of: origin, to: file, network: network.folder.path)
             say("saved \(count.counted("value")) of block \(origin.pin.number) in \(file)")
-            return ["file": .string(file), "values": .count(count), "number": .count(origin.pin.number)]
+            return ["file": .string(file), "values": .integer(count), "number": .integer(origin.pin.number)]
         }
     }
 

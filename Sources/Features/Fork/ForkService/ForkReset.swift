@@ -40,8 +40,8 @@ struct ForkReset: Sendable {
     }
 
     /// Nil if the options ask for no fork.
-    private func settings(_ options: JSONValue) throws(ArgumentError) -> ForkSettings? {
-        guard let object = options.object else { throw ArgumentError("expected an object, found \(options.kind)") }
+    private func settings(_ options: JSONValue) throws(JSONMismatch) -> ForkSettings? {
+        guard let object = options.object else { throw JSONMismatch("expected an object, found \(options.kind)") }
         // anvil also takes the fields without the object around them.
         let fields: JSONValue = object["forking"] ?? options
         guard fields.object?.members.contains(where: { !$0.value.isNull }) == true || object["forking"]?.object != nil
@@ -49,18 +49,18 @@ struct ForkReset: Sendable {
         // Ignoring a misspelled field would delete the chain, and fork another block than was meant.
         let given: [String] = fields.object?.members.filter { !$0.value.isNull }.map(\.name) ?? []
         if let unknown = given.first(where: { $0 != "jsonRpcUrl" && $0 != "blockNumber" }) {
-            throw ArgumentError("expected jsonRpcUrl or blockNumber, found \(unknown.prefix(RPCError.echoedTextMax))")
+            throw JSONMismatch("expected jsonRpcUrl or blockNumber, found \(unknown.prefix(RPCError.echoedTextMax))")
         }
         var settings: ForkSettings = ForkSettings()
         do { if origin != nil { settings = try ForkSettings(network: node.settings.networkDirectory) } } catch {
-            throw ArgumentError(error.description)
+            throw JSONMismatch(error.description)
         }
         if let url = fields["jsonRpcUrl"], !url.isNull { settings = settings.moved(to: try textArgument(url)) }
-        guard settings.url != nil || settings.isOffline else { throw ArgumentError("jsonRpcUrl is missing") }
+        guard settings.url != nil || settings.isOffline else { throw JSONMismatch("jsonRpcUrl is missing") }
         settings.blockNumber = nil
         if let number = fields["blockNumber"], !number.isNull {
             guard let height = try looseWideQuantity(number).asUInt64.flatMap(Int64.init(exactly:)) else {
-                throw ArgumentError("no such block")
+                throw JSONMismatch("no such block")
             }
             settings.blockNumber = height
         }

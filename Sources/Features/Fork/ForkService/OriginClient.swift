@@ -41,7 +41,7 @@ final class OriginClient: Sendable {
     /// One outcome for each call. A call that has succeeded is never sent again.
     ///
     /// - Parameter isFinal: Whether an error that says nothing of its cause is the call's result.
-    func ask(_ calls: [RPCRequest], otherErrorsAreFinal isFinal: Bool = false, retries: Int? = nil) async -> [Outcome] {
+    func ask(_ calls: [RawRequest], otherErrorsAreFinal isFinal: Bool = false, retries: Int? = nil) async -> [Outcome] {
         var outcomes: [Outcome] = await send(calls)
         var (budget, delay): (Int, Duration) = (
             (retries ?? settings.retries) * Self.throttledFactor, settings.retryBackoff
@@ -63,7 +63,7 @@ final class OriginClient: Sendable {
         return outcomes
     }
 
-    func ask(_ call: RPCRequest, retries: Int? = nil) async throws(OriginUnavailable) -> JSONValue {
+    func ask(_ call: RawRequest, retries: Int? = nil) async throws(OriginUnavailable) -> JSONValue {
         do { return try await ask([call], retries: retries)[0].get() } catch { throw failure(call.method, error) }
     }
 
@@ -78,7 +78,7 @@ final class OriginClient: Sendable {
         return OriginUnavailable("cannot fetch \(subject) from the origin \(address): \(error)\(advice)")
     }
 
-    private func send(_ calls: [RPCRequest]) async -> [Outcome] {
+    private func send(_ calls: [RawRequest]) async -> [Outcome] {
         let size: Int = takesBatches.load(ordering: .relaxed) ? Self.batchMax : 1
         guard calls.count > size else { return await send(batch: calls) }
         return await withTaskGroup(of: (start: Int, outcomes: [Outcome]).self) { group in
@@ -97,10 +97,10 @@ final class OriginClient: Sendable {
         }
     }
 
-    private func send(batch calls: [RPCRequest]) async -> [Outcome] {
+    private func send(batch calls: [RawRequest]) async -> [Outcome] {
         do throws(RPCClientError) {
-            guard calls.count != 1 else { return [.success(try await client.answer(to: calls[0]))] }
-            return try await client.answers(to: calls).map { $0.mapError(ProviderError.init) }
+            guard calls.count != 1 else { return [.success(try await client.call(calls[0]))] }
+            return try await client.batch(calls).map { $0.mapError(ProviderError.init) }
         } catch {
             let failure: ProviderError = ProviderError(error)
             guard calls.count > 1, failure.cause == .unsupported || failure.cause == .other else {

@@ -120,7 +120,7 @@ final class OriginFetcher: Sendable {
     private func download(_ fields: [OriginField], from client: OriginClient, byHash: Bool)
         async throws(OriginUnavailable) -> [(field: OriginField, error: ProviderError)]
     {
-        let requests: [RPCRequest] = fields.map { $0.request(at: pin, byHash: byHash) }
+        let requests: [RawRequest] = fields.map { $0.request(at: pin, byHash: byHash) }
         let outcomes: [OriginClient.Outcome] =
             byHash && fields.allSatisfy(\.isState)
             ? await client.ask(requests) : try await askByNumber(requests, client)
@@ -144,7 +144,7 @@ final class OriginFetcher: Sendable {
     }
 
     /// A number means another block after a reorganization. So the answers count only if the origin still has the pin.
-    func askByNumber(_ requests: [RPCRequest], _ client: OriginClient, otherErrorsAreFinal: Bool = false)
+    func askByNumber(_ requests: [RawRequest], _ client: OriginClient, otherErrorsAreFinal: Bool = false)
         async throws(OriginUnavailable) -> [OriginClient.Outcome]
     {
         var outcomes: [OriginClient.Outcome] = await client.ask(

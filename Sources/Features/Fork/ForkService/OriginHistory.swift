@@ -67,7 +67,7 @@ enum OriginHistory {
 
     /// - Returns: An error only if it is the origin's own answer to this call.
     fileprivate static func fetch(
-        _ request: RPCRequest, _ name: String, _ isNamedByHash: Bool, by fetcher: OriginFetcher
+        _ request: RawRequest, _ name: String, _ isNamedByHash: Bool, by fetcher: OriginFetcher
     )
         async throws(OriginUnavailable) -> OriginClient.Outcome
     {
@@ -75,7 +75,7 @@ enum OriginHistory {
         let absence: String = "absent " + name
         do throws(OriginUnavailable) {
             guard let client = try fetcher.client() else {
-                let parameters: String = String(decoding: JSONTree.array(request.parameters).json(), as: UTF8.self)
+                let parameters: String = String(decoding: JSONValue.array(request.parameters).json(), as: UTF8.self)
                 throw fetcher.offline("the result of \(request.method) \(parameters.prefix(200))")
             }
             let outcome: OriginClient.Outcome =

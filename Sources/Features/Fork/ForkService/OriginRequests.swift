@@ -5,18 +5,18 @@ import Primitives
 import Validation
 
 // The requests that a fork sends to its origin.
-extension RPCRequest {
-    static var originChainID: RPCRequest { RPCRequest("eth_chainId") }
-    static var originClient: RPCRequest { RPCRequest("web3_clientVersion") }
+extension RawRequest {
+    static var originChainID: RawRequest { RawRequest("eth_chainId") }
+    static var originClient: RawRequest { RawRequest("web3_clientVersion") }
 
     /// - Parameter number: Nil for the latest.
-    static func originBlock(_ number: Height?) -> RPCRequest {
-        RPCRequest("eth_getBlockByNumber", .string(number?.quantity ?? "latest"), false)
+    static func originBlock(_ number: Height?) -> RawRequest {
+        RawRequest("eth_getBlockByNumber", .string(number?.quantity ?? "latest"), false)
     }
 
     /// A client's request, passed on.
-    static func forwarded(_ method: String, _ parameters: [JSONValue]) -> RPCRequest {
-        RPCRequest(method, parameters: parameters.map { JSONTree($0) })
+    static func forwarded(_ method: String, _ parameters: [JSONValue]) -> RawRequest {
+        RawRequest(method, parameters: parameters)
     }
 }
 
@@ -46,15 +46,15 @@ enum OriginField: Hashable, Sendable {
 
     var isState: Bool { if case .blockHash = self { false } else { true } }
 
-    func request(at pin: Origin.Pin, byHash: Bool) -> RPCRequest {
+    func request(at pin: Origin.Pin, byHash: Bool) -> RawRequest {
         // EIP-1898
-        let block: JSONTree = byHash ? ["blockHash": .string(pin.hash.hex)] : .string(pin.number.quantity)
+        let block: JSONValue = byHash ? ["blockHash": .string(pin.hash.hex)] : .string(pin.number.quantity)
         return switch self {
-        case .balance(let address): RPCRequest("eth_getBalance", .string(address.hex), block)
-        case .nonce(let address): RPCRequest("eth_getTransactionCount", .string(address.hex), block)
-        case .code(let address): RPCRequest("eth_getCode", .string(address.hex), block)
+        case .balance(let address): RawRequest("eth_getBalance", .string(address.hex), block)
+        case .nonce(let address): RawRequest("eth_getTransactionCount", .string(address.hex), block)
+        case .code(let address): RawRequest("eth_getCode", .string(address.hex), block)
         case .slot(let address, let slot):
-            RPCRequest("eth_getStorageAt", .string(address.hex), .string(slot.hash.hex), block)
+            RawRequest("eth_getStorageAt", .string(address.hex), .string(slot.hash.hex), block)
         case .blockHash(let number): .originBlock(number)
         }
     }
@@ -80,7 +80,7 @@ extension JSONValue {
         return Bytes(hexText: "0x" + (digits.utf8.count % 2 == 0 ? "" : "0") + digits).map { UInt256(bigEndian: $0) }
     }
 
-    var encoded: Bytes { JSONTree(self).json() }
+    var encoded: Bytes { self.json() }
 
     init?(encoded: Bytes) {
         var limits: JSONLimits = JSONLimits()

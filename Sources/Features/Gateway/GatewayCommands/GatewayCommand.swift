@@ -57,7 +57,7 @@ struct GatewayRunCommand: AsyncParsableCommand {
 
     func run() async throws {
         let (rules, seed, settings) = (try faults.rules(), faults.chosenSeed(), try settings())
-        if let network = settings.network, let url = try await GatewayFile(in: network).status()?["url"]?.text {
+        if let network = settings.network, let url = try await GatewayFile(in: network).status()?["url"]?.string {
             throw TestnetError.operation(
                 "this network has a gateway at \(url)",
                 reason: "change its faults with `firetower gateway set`, or use --upstream")
@@ -116,10 +116,10 @@ struct GatewayRunCommand: AsyncParsableCommand {
     }
 }
 
-private func faultLines(of status: JSONTree) -> [String] {
-    let faults: [String] = (status["faults"]?.items ?? []).compactMap(\.text)
+private func faultLines(of status: JSONValue) -> [String] {
+    let faults: [String] = (status["faults"]?.array ?? []).compactMap(\.string)
     return faults.isEmpty
-        ? ["no faults"] : ["faults, with seed \(status["seed"]?.text ?? ""):"] + faults.map { "  \($0)" }
+        ? ["no faults"] : ["faults, with seed \(status["seed"]?.string ?? ""):"] + faults.map { "  \($0)" }
 }
 
 struct GatewayStatusCommand: AsyncParsableCommand {
@@ -129,15 +129,15 @@ struct GatewayStatusCommand: AsyncParsableCommand {
     @OptionGroup var options: RunningGatewayOptions
 
     func run() async throws {
-        let status: JSONTree = try await options.ask(.status)
+        let status: JSONValue = try await options.ask(.status)
         var table = Table("UPSTREAM", "HEIGHT", "STATE")
-        for node in status["upstreams"]?.items ?? [] {
+        for node in status["upstreams"]?.array ?? [] {
             let height: UInt64? = node["height"]?.unsigned
             let use: String =
                 node["isOtherChain"] == true
                 ? "another chain" : node["isServing"] == true ? "serving" : height == nil ? "not responding" : "standby"
             table.add(
-                node["name"]?.text ?? "", height.map(String.init) ?? "-",
+                node["name"]?.string ?? "", height.map(String.init) ?? "-",
                 use + (node["hasStopped"] == true ? ", stopped at a fault" : ""))
         }
         let counts: String =
@@ -157,7 +157,7 @@ struct GatewaySetCommand: AsyncParsableCommand {
 
     func run() async throws {
         let text: String = try faults.rules().map(\.description).joined(separator: "\n")
-        let status: JSONTree = try await options.ask(.setFaults, .string(text), .string(String(faults.chosenSeed())))
+        let status: JSONValue = try await options.ask(.setFaults, .string(text), .string(String(faults.chosenSeed())))
         options.service.print(status, or: faultLines(of: status).joined(separator: "\n"))
     }
 }
@@ -169,8 +169,8 @@ struct GatewayLogCommand: AsyncParsableCommand {
     @OptionGroup var options: RunningGatewayOptions
 
     func run() async throws {
-        let log: JSONTree = try await options.ask(.log)
-        let lines: [String] = (log.items ?? []).compactMap { $0["text"]?.text }
+        let log: JSONValue = try await options.ask(.log)
+        let lines: [String] = (log.array ?? []).compactMap { $0["text"]?.string }
         options.service.print(log, or: lines.isEmpty ? "no request was disturbed" : lines.joined(separator: "\n"))
     }
 }
@@ -186,8 +186,8 @@ struct GatewayReorgCommand: AsyncParsableCommand {
 
     func run() async throws {
         try checkOption(depth, 1...GatewayRule.depthMax, "depth")
-        let effect: JSONTree = try await options.ask(.reorg, .count(depth), .string(transactions.rawValue))
-        options.service.print(["effect": effect], or: effect.text ?? "")
+        let effect: JSONValue = try await options.ask(.reorg, .integer(depth), .string(transactions.rawValue))
+        options.service.print(["effect": effect], or: effect.string ?? "")
     }
 }
 
@@ -203,8 +203,8 @@ struct GatewayFeeSpikeCommand: AsyncParsableCommand {
     @OptionGroup var options: RunningGatewayOptions
 
     func run() async throws {
-        let effect: JSONTree = try await options.ask(.feeSpike, .count(factor), .string(delay))
-        options.service.print(["effect": effect], or: effect.text ?? "")
+        let effect: JSONValue = try await options.ask(.feeSpike, .integer(factor), .string(delay))
+        options.service.print(["effect": effect], or: effect.string ?? "")
     }
 }
 
@@ -216,7 +216,7 @@ struct GatewayFaultsCommand: ResultCommand {
     var profile: String?
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONTree {
+    func result() async throws -> JSONValue {
         let names: String = GatewayProfile.builtIn.map(\.key).joined(separator: ", ")
         if let profile {
             guard let text = GatewayProfile.text(ofProfile: profile) else {

@@ -27,16 +27,16 @@ extension Gateway {
         guard request.calls.count == 1, let call = request.calls.first else {
             return request.reply(.invalidParameters("a gateway_ method cannot be in a batch with other calls"))
         }
-        do { return request.reply([call.response(.success(JSONValue(try await perform(call))))]) } catch {
+        do { return request.reply([call.response(.success(try await perform(call)))]) } catch {
             return request.reply(error)
         }
     }
 
-    private func perform(_ call: GatewayCall) async throws(RPCError) -> JSONTree {
+    private func perform(_ call: GatewayCall) async throws(RPCError) -> JSONValue {
         let arguments = Arguments(values: call.parameters)
         func number(_ index: Int) throws(RPCError) -> UInt64? {
             guard let value = arguments[index] else { return nil }
-            guard let number = JSONTree(value).unsigned else {
+            guard let number = value.unsigned else {
                 throw .invalidArgument(index, "expected a whole number")
             }
             return number
@@ -81,7 +81,7 @@ extension Gateway {
         await disturbChain()
     }
 
-    private func reorganizeOnDemand(_ rule: GatewayRule) async throws(RPCError) -> JSONTree {
+    private func reorganizeOnDemand(_ rule: GatewayRule) async throws(RPCError) -> JSONValue {
         try await requireSupport(for: [rule])
         var generator = SeededGenerator(seed: schedule.seed &+ (disturbances.last?.number ?? 0))
         guard let effect = try await reorganize(rule.amount...rule.amount, rule.handling, &generator) else {
@@ -94,16 +94,16 @@ extension Gateway {
         return recordOnDemand(rule, effect)
     }
 
-    private func recordOnDemand(_ rule: GatewayRule, _ effect: String) -> JSONTree {
+    private func recordOnDemand(_ rule: GatewayRule, _ effect: String) -> JSONValue {
         record(rule.fault, position: nil, FaultSchedule.blockMethod, 0, "", effect)
         return .string(effect)
     }
 
-    private var status: JSONTree {
+    private var status: JSONValue {
         [
-            "network": settings.network.map(JSONTree.string) ?? .null, "upstreams": upstreams.json,
+            "network": settings.network.map(JSONValue.string) ?? .null, "upstreams": upstreams.json,
             "seed": .string(String(schedule.seed)), "faults": .array(schedule.rules.map { .string($0.description) }),
-            "requests": .count(requestCount), "disturbed": .count(disturbances.last?.number ?? 0),
+            "requests": .integer(requestCount), "disturbed": .integer(disturbances.last?.number ?? 0),
             "recent": .array(disturbances.suffix(Self.recentCount).map(\.json)),
         ]
     }

@@ -14,7 +14,7 @@ extension Gateway {
         case "eth_uninstallFilter": return .bool(feed.filters.uninstall(try arguments.read(0, wideQuantityArgument)))
         case "eth_getFilterChanges":
             try await feed.update()
-            return JSONValue(try feed.filters.takeQueue(of: arguments.read(0, wideQuantityArgument)))
+            return try feed.filters.takeQueue(of: arguments.read(0, wideQuantityArgument))
         case "eth_getFilterLogs":
             let filter: JSONValue = try feed.filters.logFilter(arguments.read(0, wideQuantityArgument)).json
             let query = GatewayCall(call.replacing(0, with: filter).json.setting("method", .string("eth_getLogs")))
@@ -36,7 +36,7 @@ extension Gateway {
         default: return .string(try await subscribe(call, arguments, for: caller).quantity)
         }
         try await feed.update(joining: topic)
-        return JSONValue(try feed.filters.install(topic, of: caller.connection))
+        return try feed.filters.install(topic, of: caller.connection)
     }
 
     private func subscribe(_ call: GatewayCall, _ arguments: Arguments, for caller: Caller) async throws(RPCError)

@@ -171,7 +171,6 @@ struct GatewayReply: Sendable {
 }
 
 extension JSONValue {
-    static func quantity(_ value: UInt64) -> JSONValue { .string(UInt256(value).quantity) }
 
     static func fields(_ members: KeyValuePairs<String, JSONValue>) -> JSONValue {
         .object(JSONObject(members.map { JSONObject.Member($0.key, $0.value) }))

@@ -12,7 +12,7 @@ import Waiting
 /// Follows the chain for filters and subscriptions. They are the gateway's own, so they outlast any node, and the
 /// upstream needs only HTTP. It lives in the gateway's actor.
 final class GatewayFeed {
-    private typealias Tracker = ChainTracker<JSONTree>
+    private typealias Tracker = ChainTracker<JSONValue>
     /// The name that faults match. Without a topic, the upstream's notifications are passed on.
     typealias Subject = (name: String, topic: Topic?)
 
@@ -109,16 +109,16 @@ final class GatewayFeed {
         filters.publish(event)
         for subscription in subscriptions.all {
             for result in subscription.topic.topic?.results(of: event, isSubscription: true) ?? [] {
-                notify(subscription, JSONValue(result))
+                notify(subscription, result)
             }
         }
     }
 
-    private func pendingHashes() async throws(RPCError) -> [JSONTree] {
+    private func pendingHashes() async throws(RPCError) -> [JSONValue] {
         // After a failover the new node does not know the filter.
         if let id = pendingFilter, let hashes = try await upstreams.callUnlessRefused("eth_getFilterChanges", id)?.array
         {
-            return hashes.map(JSONTree.init)
+            return hashes
         }
         pendingFilter = try await upstreams.call("eth_newPendingTransactionFilter")
         return []
@@ -153,10 +153,9 @@ final class GatewayFeed {
     }
 
     private func fetchLogs(of block: Hash32) async throws(RPCError) {
-        let found: [JSONTree] =
-            (try await upstreams.call("eth_getLogs", .fields(["blockHash": .string(block.hex)])).array ?? []).map(
-                JSONTree.init)
-        let logs: [(log: Log, content: JSONTree)] = found.compactMap { json in
+        let found: [JSONValue] =
+            (try await upstreams.call("eth_getLogs", .fields(["blockHash": .string(block.hex)])).array ?? [])
+        let logs: [(log: Log, content: JSONValue)] = found.compactMap { json in
             (try? json.chainLog()).map { ($0.log, json) }
         }
         if logs.count == found.count, tracker.accept(logs, indexes: found.compactMap { $0["logIndex"]?.unsigned }) {
@@ -168,15 +167,15 @@ final class GatewayFeed {
     }
 
     private static func block(_ value: JSONValue) throws(RPCError) -> Tracker.Block {
-        let json: JSONTree = JSONTree(value)
+        let json: JSONValue = value
         guard case .object(let fields) = json, let height = json["number"]?.unsigned,
-            let hash = try? Hash32(hex: json["hash"]?.text ?? ""),
-            let parent = try? Hash32(hex: json["parentHash"]?.text ?? ""),
-            let bloom = try? Bytes(hex: json["logsBloom"]?.text ?? ""), bloom.count == LogsBloom.byteCount
+            let hash = try? Hash32(hex: json["hash"]?.string ?? ""),
+            let parent = try? Hash32(hex: json["parentHash"]?.string ?? ""),
+            let bloom = try? Bytes(hex: json["logsBloom"]?.string ?? ""), bloom.count == LogsBloom.byteCount
         else { throw .server(value.isNull ? "a block is gone" : "the upstream has returned an invalid block") }
         return Tracker.Block(
             height: height, hash: hash, parent: parent, bloom: LogsBloom(bloom),
-            content: .object(fields.filter { !bodyFields.contains($0.key) }))
+            content: .object(fields.dictionary.filter { !bodyFields.contains($0.key) }))
     }
 
     private static func feedBlock(_ block: Tracker.Block) -> FeedBlock {

@@ -19,18 +19,18 @@ package struct GatewayFile: Sendable {
     package var path: String { network + "/gateway.json" }
 
     package func write(url: String) throws(ConfigurationError) {
-        try SettingsFile.write(JSONTree.object(["url": .string(url)]).json(pretty: true), to: path)
+        try SettingsFile.write(JSONValue.object(["url": .string(url)]).json(pretty: true), to: path)
     }
 
     /// With the gateway's `url`. Nil if none is running: the file outlasts one that was killed, and another network's
     /// gateway may have that port by now.
     ///
     /// - Throws: If a server has the port, and does not respond.
-    package func status() async throws(RPCClientError) -> JSONTree? {
-        guard let url = (try? JSONTree(file: path))?["url"]?.text, let address = try? RPCAddress(parsing: url) else {
+    package func status() async throws(RPCClientError) -> JSONValue? {
+        guard let url = (try? JSONValue(file: path))?["url"]?.string, let address = try? RPCAddress(parsing: url) else {
             return nil
         }
-        let status: JSONTree
+        let status: JSONValue
         do throws(RPCClientError) {
             status = try await RPCClient(address.endpoint, timeout: Self.timeout).call(GatewayMethod.status.rawValue)
         } catch {
@@ -39,7 +39,7 @@ package struct GatewayFile: Sendable {
             default: return nil
             }
         }
-        guard let served = status["network"]?.text, ServiceFolder.realPath(served) == ServiceFolder.realPath(network)
+        guard let served = status["network"]?.string, ServiceFolder.realPath(served) == ServiceFolder.realPath(network)
         else { return nil }
         return status.setting(["url": .string(url)])
     }
@@ -54,7 +54,7 @@ package func gatewayExtension(in node: NodeContext) -> NodeExtension {
         "Returns the faults of this network's gateway and the latest requests that they have disturbed, or null if none is running.",
         result: "object or null",
         .asking { _, writer throws(RPCError) in
-            do throws(RPCClientError) { writer.value(JSONValue(try await file.status() ?? .null)) } catch {
+            do throws(RPCClientError) { writer.value(try await file.status() ?? .null) } catch {
                 throw .server("the gateway is not responding: \(error)")
             }
         })
@@ -64,7 +64,7 @@ package func gatewayExtension(in node: NodeContext) -> NodeExtension {
         return [
             Contact("the gateway", .dependent(stage: 1)) { request in
                 let url: String?
-                do throws(RPCClientError) { url = try await file.status()?["url"]?.text } catch {
+                do throws(RPCClientError) { url = try await file.status()?["url"]?.string } catch {
                     return PositionReport(.behind(error.description))
                 }
                 guard let url, let address = try? RPCAddress(parsing: url) else {

@@ -73,12 +73,12 @@ final class UpstreamPool {
     /// How much longer the current upstream wants to be left alone.
     var restTime: Duration { max(.zero, choice.members[choice.current].restsUntil - nodes.now) }
 
-    var json: JSONTree {
+    var json: JSONValue {
         .array(
             zip(upstreams, choice.members).enumerated().map { index, entry in
                 [
                     "name": .string(entry.0.name), "url": .string(entry.0.address.description),
-                    "isServing": .bool(index == current), "height": entry.1.health.map { .count($0.height) } ?? .null,
+                    "isServing": .bool(index == current), "height": entry.1.health.map { .integer($0.height) } ?? .null,
                     "hasStopped": .bool(entry.1.health?.hasProvenFault == true),
                     "isOtherChain": .bool(strangers.contains(index)),
                 ]
@@ -223,8 +223,8 @@ final class UpstreamPool {
     }
 
     /// The results of optional calls, as far as the current node gives them at the first attempt.
-    func results(ofOptional calls: [RPCRequest]) async -> [JSONValue] {
-        let answers: [Result<JSONValue, RPCRefusal>]? = try? await nodes[choice.current].prober.answers(to: calls)
+    func results(ofOptional calls: [RawRequest]) async -> [JSONValue] {
+        let answers: [Result<JSONValue, RPCRefusal>]? = try? await nodes[choice.current].prober.batch(calls)
         return answers?.compactMap { try? $0.get() } ?? []
     }
 
@@ -261,11 +261,11 @@ final class UpstreamPool {
     /// Gives transactions to a second node, because the first could die before it has passed them on. Its verdict does
     /// not matter: it may have them already.
     func replicate(_ transactions: [JSONValue]) async {
-        let calls: [RPCRequest] = transactions.map { RPCRequest("eth_sendRawTransaction", JSONTree($0)) }
+        let calls: [RawRequest] = transactions.map { RawRequest("eth_sendRawTransaction", $0) }
         for index in upstreams.indices.reversed()
         where index != current && choice.members[index].health != nil && choice.hasSameChain(index) {
             do {
-                _ = try await nodes[index].prober.answers(to: calls)
+                _ = try await nodes[index].prober.batch(calls)
                 return
             } catch {
                 nodes.withChoice { $0.fail(index) }

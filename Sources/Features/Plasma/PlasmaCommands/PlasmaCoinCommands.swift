@@ -57,7 +57,7 @@ struct PlasmaPayCommand: AsyncParsableCommand {
 
     func run() async throws {
         let fleet = try options.plasma()
-        let choice: [String: JSONTree] =
+        let choice: [String: JSONValue] =
             if let amount { ["amount": .peb(amount.peb)] } else {
                 ["coins": try await fleet.coins(coin, of: wallet).idList]
             }
@@ -83,7 +83,7 @@ struct PlasmaCoinsCommand: AsyncParsableCommand {
     func run() async throws {
         let fleet = try options.plasma()
         _ = try fleet.node(PlasmaFleet.operatorName)
-        var (table, all): (Table, [JSONTree]) = (Table("wallet", "coin", "amount", "status", "history", "note"), [])
+        var (table, all): (Table, [JSONValue]) = (Table("wallet", "coin", "amount", "status", "history", "note"), [])
         for node in try wallet.map({ [try fleet.node($0)] })
             ?? fleet.nodes.filter({ $0.name != PlasmaFleet.operatorName })
         {
@@ -93,10 +93,10 @@ struct PlasmaCoinsCommand: AsyncParsableCommand {
             }
             for case .object(var fields) in try await fleet.coins(of: node.name) {
                 fields["wallet"] = .string(node.name)
-                let coin = JSONTree.object(fields)
+                let coin = JSONValue.object(fields)
                 all.append(coin)
                 table.add(
-                    node.name, coin.coinID, coin.amount("amount").formattedKLAY, coin["status"]?.text ?? "",
+                    node.name, coin.coinID, coin.amount("amount").formattedKLAY, coin["status"]?.string ?? "",
                     try coin.countOrZero("historyBlocks").counted("block"), coin.notes.joined(separator: "; "))
             }
         }
@@ -136,13 +136,14 @@ struct CoinSelection: ParsableArguments {
     }
 
     /// - Parameter statuses: What `--all` includes.
-    func resolve(in fleet: PlasmaFleet, statuses: [JSONTree?]) async throws -> [JSONTree] {
+    func resolve(in fleet: PlasmaFleet, statuses: [JSONValue?]) async throws -> [JSONValue] {
         try await fleet.requireSoundChain()
         guard all else { return try await fleet.coins(coins, of: wallet) }
         let held = try await fleet.coins(of: wallet)
         for coin in held
         where !statuses.contains(coin["status"]) && !["exited", "gone", "sent"].contains(coin["status"]) {
-            Console.complain("warning: coin \(coin.coinID) is left out, because it is \(coin["status"]?.text ?? "")\n")
+            Console.complain(
+                "warning: coin \(coin.coinID) is left out, because it is \(coin["status"]?.string ?? "")\n")
         }
         return held.filter { statuses.contains($0["status"]) }
     }
@@ -207,39 +208,39 @@ struct PlasmaExitCommand: AsyncParsableCommand {
 }
 
 // The fields of a coin, for people.
-extension JSONTree {
+extension JSONValue {
     fileprivate var notes: [String] {
-        var notes: [String?] = [self["obstacle"]?.text, self["missingBlock"]?.unsigned.map { "lacks block \($0)" }]
+        var notes: [String?] = [self["obstacle"]?.string, self["missingBlock"]?.unsigned.map { "lacks block \($0)" }]
         if self["status"] == "sending" || self["status"] == "sent" {
-            notes.insert(self["target"]?.text.map { "to \($0)" }, at: 0)
+            notes.insert(self["target"]?.string.map { "to \($0)" }, at: 0)
         }
-        if let exit = self["exit"], let claimant = exit["claimant"]?.text {
+        if let exit = self["exit"], let claimant = exit["claimant"]?.string {
             notes.append("exit by \(claimant), open until block \(exit.shown("deadlineBlock")) of the chain")
-            notes.append(exit["challenger"]?.text.map { "challenged by \($0)" })
+            notes.append(exit["challenger"]?.string.map { "challenged by \($0)" })
         }
         return notes.compactMap(\.self)
     }
 
     var historyLines: [String] {
-        var rows: [(block: UInt64, cells: [String])] = (self["owners"]?.items ?? []).enumerated().compactMap {
+        var rows: [(block: UInt64, cells: [String])] = (self["owners"]?.array ?? []).enumerated().compactMap {
             index, holding in
             guard let block = holding["block"]?.unsigned else { return nil }
             let how: String =
                 block == 0
                 ? "deposit"
                 : index == 0 ? "checkpoint" : holding["verified"] == true ? "transfer" : "transfer after a gap"
-            return (block, [holding["owner"]?.text ?? "", how])
+            return (block, [holding["owner"]?.string ?? "", how])
         }
-        rows += (self["skipped"]?.items ?? []).compactMap { entry in
+        rows += (self["skipped"]?.array ?? []).compactMap { entry in
             entry["block"]?.unsigned.map {
-                ($0, ["(\(entry["owner"]?.text ?? ""))", "skipped: not a transfer of the owner"])
+                ($0, ["(\(entry["owner"]?.string ?? ""))", "skipped: not a transfer of the owner"])
             }
         }
         var table = Table("block", "owner", "by")
         for row in rows.sorted(by: { $0.block < $1.block }) {
             table.add(cells: [row.block == 0 ? "-" : "\(row.block)"] + row.cells)
         }
-        let title = "coin \(coinID): \(amount("amount").formattedKLAY), \(self["status"]?.text ?? "")"
+        let title = "coin \(coinID): \(amount("amount").formattedKLAY), \(self["status"]?.string ?? "")"
         guard !rows.isEmpty else { return [title] }
         let size =
             "\(self.counted("historyBlocks", as: "block")) after block \(self.shown("checkpoint"))"

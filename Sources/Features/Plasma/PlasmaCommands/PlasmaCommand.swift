@@ -133,10 +133,10 @@ struct PlasmaWatchCommand: AsyncParsableCommand {
             where chosen.isEmpty ? node.name != PlasmaFleet.operatorName : chosen.contains(node.name) {
                 do throws(ChainError) {
                     for event in try await ServiceClient(node).request("/v1/events/\(seen[node.name] ?? 0)")["events"]?
-                        .items ?? []
+                        .array ?? []
                     {
                         seen[node.name] = event["id"]?.unsigned
-                        say(isJSON ? String(decoding: event.json(), as: UTF8.self) : event["message"]?.text ?? "")
+                        say(isJSON ? String(decoding: event.json(), as: UTF8.self) : event["message"]?.string ?? "")
                     }
                     silent.remove(node.name)
                 } catch {

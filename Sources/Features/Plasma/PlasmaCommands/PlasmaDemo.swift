@@ -47,18 +47,18 @@ struct PlasmaDemo {
         }
     }
 
-    private func trade(_ coins: [JSONTree]) async throws {
+    private func trade(_ coins: [JSONValue]) async throws {
         try await fleet.pay(Array(coins.prefix(3)), from: "alice", to: "bob")
         try await fleet.pay(Array(coins.suffix(2)), from: "alice", to: "bob")
         try await fleet.pay(Array(coins.prefix(1)), from: "bob", to: "alice")
         try await fleet.pay(Array(coins.prefix(1)), from: "alice", to: "bob")
         let history = try await fleet.wallet("bob").request("/v1/coins/\(coins[0].coinID)")
-        try check(history["owners"]?.items?.count == 4, "Bob has verified three transfers of the coin")
+        try check(history["owners"]?.array?.count == 4, "Bob has verified three transfers of the coin")
         narrator.say(history.historyLines.joined(separator: "\n"))
         narrator.say("The chain has only one root for each block. Bob has proofs for his own coins, and for no others.")
     }
 
-    private func exit(_ coins: [JSONTree]) async throws {
+    private func exit(_ coins: [JSONValue]) async throws {
         let (chain, contract) = (fleet.network.chainClient(), try fleet.contract())
         let first: Height = try await chain.height() + 1
         try await fleet.wallet("bob").request("/v1/exits", ["coins": coins.idList])

@@ -31,10 +31,10 @@ struct PlasmaFaultOutcome: Sendable {
     /// Whether the victim still has the coin or was paid for it, and has lost no bond.
     let isStopped: Bool
 
-    var json: JSONTree {
+    var json: JSONValue {
         [
             "fault": .string(fault.rawValue), "coin": .string(coin.coinText), "noticedBy": .string(noticedBy),
-            "stopped": .bool(isStopped), "explanation": .array(lines.map(JSONTree.string)),
+            "stopped": .bool(isStopped), "explanation": .array(lines.map(JSONValue.string)),
         ]
     }
 }
@@ -127,7 +127,7 @@ struct PlasmaFaultRun {
         try await fleet.wait(for: "the root of block \(block)", at: fleet.node(PlasmaFleet.operatorName)) {
             $0["submitted"]?.unsigned.map { $0 >= block } == true
         }
-        return (block, try Bytes(hex: answer["entry"]?.text ?? ""))
+        return (block, try Bytes(hex: answer["entry"]?.string ?? ""))
     }
 
     private func startExit(parent: (block: UInt64, entry: Bytes), own: (block: UInt64, entry: Bytes)) async throws {
@@ -146,11 +146,11 @@ struct PlasmaFaultRun {
         attempts.append("\(refusal): transaction \(receipt.transaction.short) reverted")
     }
 
-    private func victimsCoin() async throws -> JSONTree {
+    private func victimsCoin() async throws -> JSONValue {
         try await ServiceClient(victim).request("/v1/coins/\(coin.coinText)")
     }
 
-    private func waitForCoin(_ what: String, until condition: (JSONTree) -> Bool) async throws {
+    private func waitForCoin(_ what: String, until condition: (JSONValue) -> Bool) async throws {
         try await fleet.wait(
             for: what, at: victim, path: "/v1/coins/\(coin.coinText)", through: fleet.exitTime(), until: condition)
     }
@@ -163,15 +163,15 @@ struct PlasmaFaultRun {
             try await fleet.wait(for: "\(victim.name) to notice", at: victim, path: "/v1/events/\(knownEvent)") {
                 [coin] in
                 notice =
-                    $0["events"]?.items?.last {
-                        $0["kind"]?.text == kind.rawValue
-                            && (kind == .blockWithheld || $0["coin"]?.text == coin.coinText)
-                    }?["message"]?.text
+                    $0["events"]?.array?.last {
+                        $0["kind"]?.string == kind.rawValue
+                            && (kind == .blockWithheld || $0["coin"]?.string == coin.coinText)
+                    }?["message"]?.string
                 return notice != nil
             }
         }
         if let ownSpend {
-            try await waitForCoin("the challenge") { $0["exit"]?["challenger"]?.text != nil }
+            try await waitForCoin("the challenge") { $0["exit"]?["challenger"]?.string != nil }
             let cancel = ABIMethod<CoinID, Void>.nonpayable("cancelExit", "coin")
             try await attempt(
                 ContractCall(cancel, coin, to: contract.address), by: key, "the contract has no way to cancel an exit")
@@ -217,7 +217,7 @@ struct PlasmaFaultRun {
             }
         }
         if !isPaid {
-            let status: String = try await victimsCoin()["status"]?.text ?? ""
+            let status: String = try await victimsCoin()["status"]?.string ?? ""
             lines.append(status == "owned" ? "\(victim.name) still owns the coin" : "the coin is \(status)")
             isStopped = isStopped && status == "owned"
         }

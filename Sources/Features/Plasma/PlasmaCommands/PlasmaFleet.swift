@@ -22,8 +22,8 @@ struct PlasmaFleet: ServiceFleet {
     static let shortPeriod: UInt64 = 12
     static let operatorName = PlasmaNodeConfiguration.operatorName
 
-    func isReady(_ node: ServiceFolder, status: JSONTree) -> Bool {
-        status["ready"] == true || status["findings"]?.items?.first?["code"] == "plasma.storeLost"
+    func isReady(_ node: ServiceFolder, status: JSONValue) -> Bool {
+        status["ready"] == true || status["findings"]?.array?.first?["code"] == "plasma.storeLost"
     }
 
     /// Nil before the first `plasma up`.
@@ -68,12 +68,12 @@ struct PlasmaFleet: ServiceFleet {
         return try client(name)
     }
 
-    func coins(of name: String) async throws -> [JSONTree] {
-        try await wallet(name).request("/v1/coins")["coins"]?.items ?? []
+    func coins(of name: String) async throws -> [JSONValue] {
+        try await wallet(name).request("/v1/coins")["coins"]?.array ?? []
     }
 
     /// - Parameter prefixes: The start of each coin's identifier.
-    func coins(_ prefixes: [String], of name: String) async throws -> [JSONTree] {
+    func coins(_ prefixes: [String], of name: String) async throws -> [JSONValue] {
         let all = try await coins(of: name)
         var seen: Set<String> = []
         return try prefixes.map { prefix in
@@ -94,20 +94,20 @@ struct PlasmaFleet: ServiceFleet {
     @discardableResult
     func waitForCoins(
         _ ids: [String], of name: String, _ what: String, through period: Duration? = nil,
-        until condition: (JSONTree) -> Bool
-    ) async throws -> [JSONTree] {
-        var (wanted, found): (Set<String>, [JSONTree]) = (Set(ids), [])
+        until condition: (JSONValue) -> Bool
+    ) async throws -> [JSONValue] {
+        var (wanted, found): (Set<String>, [JSONValue]) = (Set(ids), [])
         do {
             try await wait(
                 for: "\(ids.count.counted("coin")) of \(name) \(what)", at: node(name), path: "/v1/coins",
                 through: period
             ) {
-                found = $0["coins"]?.items?.filter { wanted.contains($0.coinID) } ?? []
+                found = $0["coins"]?.array?.filter { wanted.contains($0.coinID) } ?? []
                 wanted = Set(found.map(\.coinID))
                 return found.allSatisfy(condition)
             }
         } catch {
-            if let obstacle = found.lazy.compactMap({ $0["obstacle"]?.text }).first {
+            if let obstacle = found.lazy.compactMap({ $0["obstacle"]?.string }).first {
                 Console.complain("\(obstacle)\n")
             }
             throw error
@@ -117,9 +117,9 @@ struct PlasmaFleet: ServiceFleet {
     }
 
     /// - Returns: The new coins, once the chain has them.
-    func deposit(_ amount: UInt256, coins count: Int = 1, into name: String) async throws -> [JSONTree] {
+    func deposit(_ amount: UInt256, coins count: Int = 1, into name: String) async throws -> [JSONValue] {
         try await requireSoundChain()
-        let ids = try await wallet(name).request("/v1/deposits", ["amount": .peb(amount), "coins": .count(count)])
+        let ids = try await wallet(name).request("/v1/deposits", ["amount": .peb(amount), "coins": .integer(count)])
             .strings("coins")
         return try await answering {
             try await waitForCoins(ids, of: name, "to be deposited") { $0["status"] != "pending" }
@@ -139,7 +139,7 @@ struct PlasmaFleet: ServiceFleet {
     ///
     /// - Parameter choice: The field `coins` or `amount`.
     /// - Returns: The coins.
-    func startPayment(_ choice: [String: JSONTree], from name: String, to target: String) async throws -> [JSONTree] {
+    func startPayment(_ choice: [String: JSONValue], from name: String, to target: String) async throws -> [JSONValue] {
         let (address, node) = try account(of: target)
         guard let node, node.name != Self.operatorName else {
             throw TestnetError.operation(
@@ -157,7 +157,7 @@ struct PlasmaFleet: ServiceFleet {
         }
         let (payer, request) = (try wallet(name), choice.merging(["target": .address(address)]) { own, _ in own })
         do throws(ChainError) {
-            return try await payer.request("/v1/payments", .object(request))["coins"]?.items ?? []
+            return try await payer.request("/v1/payments", .object(request))["coins"]?.array ?? []
         } catch {
             guard error.isUnavailable else { throw error }
             Console.complain("Error: \(error). It may have signed the transfers: see \(command("coins \(name)"))\n")
@@ -166,10 +166,10 @@ struct PlasmaFleet: ServiceFleet {
     }
 
     /// - Returns: Whether the target has accepted the coins. If it is not running, they are only in a block.
-    func finishPayment(_ coins: [JSONTree], from name: String, to target: String) async throws -> Bool {
+    func finishPayment(_ coins: [JSONValue], from name: String, to target: String) async throws -> Bool {
         let isRunning: Bool = try account(of: target).node.map { process($0).state == .running } ?? false
-        let before: [String: JSONTree?] = Dictionary(uniqueKeysWithValues: coins.map { ($0.coinID, $0["receivedAt"]) })
-        let waiting: [JSONTree?] = isRunning ? ["pending", "sending", "sent"] : ["pending", "sending"]
+        let before: [String: JSONValue?] = Dictionary(uniqueKeysWithValues: coins.map { ($0.coinID, $0["receivedAt"]) })
+        let waiting: [JSONValue?] = isRunning ? ["pending", "sending", "sent"] : ["pending", "sending"]
         let left = try await waitForCoins(coins.map(\.coinID), of: name, "to be delivered") {
             !waiting.contains($0["status"])
         }
@@ -181,12 +181,12 @@ struct PlasmaFleet: ServiceFleet {
     }
 
     struct PaymentFailure: Error, CustomStringConvertible {
-        let coin: JSONTree
+        let coin: JSONValue
 
-        var description: String { "coin \(coin.coinID) was not delivered: it is \(coin["status"]?.text ?? "")" }
+        var description: String { "coin \(coin.coinID) was not delivered: it is \(coin["status"]?.string ?? "")" }
     }
 
-    func pay(_ coins: [JSONTree], from name: String, to target: String) async throws {
+    func pay(_ coins: [JSONValue], from name: String, to target: String) async throws {
         let signed = try await startPayment(["coins": coins.idList], from: name, to: target)
         _ = try await finishPayment(signed, from: name, to: target)
     }
@@ -197,19 +197,19 @@ struct PlasmaFleet: ServiceFleet {
     /// Waits until the exits have ended.
     ///
     /// - Returns: The coins that were paid out to the wallet.
-    func waitForExits(_ coins: [JSONTree], of name: String) async throws -> [JSONTree] {
+    func waitForExits(_ coins: [JSONValue], of name: String) async throws -> [JSONValue] {
         try await waitForCoins(coins.map(\.coinID), of: name, "to be paid out", through: exitTime()) {
             $0["status"] != "exiting" && $0["status"] != "pending"
         }.filter { $0["status"] == "exited" }
     }
 }
 
-extension JSONTree {
-    var coinID: String { self["id"]?.text ?? "" }
+extension JSONValue {
+    var coinID: String { self["id"]?.string ?? "" }
 }
 
-extension [JSONTree] {
-    var idList: JSONTree { .array(map { .string($0.coinID) }) }
+extension [JSONValue] {
+    var idList: JSONValue { .array(map { .string($0.coinID) }) }
     var total: UInt256 { reduce(0) { $0 + $1.amount("amount") } }
     /// "3 KLAY in 2 coins".
     var summary: String { "\(total.formattedKLAY) in \(count.counted("coin"))" }

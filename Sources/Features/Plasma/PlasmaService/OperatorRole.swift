@@ -21,7 +21,7 @@ struct OperatorRole: PlasmaRole {
 
     mutating func step(on chain: ChainClient) async throws -> [String] { try await agent.step(on: chain) }
 
-    mutating func answer(_ route: [String], _ body: JSONField, on chain: ChainClient) throws -> JSONTree? {
+    mutating func answer(_ route: [String], _ body: JSONField, on chain: ChainClient) throws -> JSONValue? {
         switch route {
         case ["POST", "transfers"]:
             try body.object(["transfers"])
@@ -38,7 +38,7 @@ struct OperatorRole: PlasmaRole {
         }
     }
 
-    private mutating func inject(_ body: JSONField) throws -> JSONTree {
+    private mutating func inject(_ body: JSONField) throws -> JSONValue {
         try body.object(["fault", "transfer"])
         let fault: String = try body["fault"].string()
         guard fault != "none" else {
@@ -53,22 +53,22 @@ struct OperatorRole: PlasmaRole {
         }
         guard agent.hasReadChain, !agent.hasLostStore else { throw WalletRefusal.chainUnavailable }
         let (block, entry) = try agent.forge(body["transfer"].transfer(), withholding: fault == "withhold")
-        return ["block": .count(block), "entry": entry.map { .string($0.bytes.hex) } ?? .null]
+        return ["block": .integer(block), "entry": entry.map { .string($0.bytes.hex) } ?? .null]
     }
 
-    var status: [String: JSONTree] {
-        let exits: [JSONTree] = agent.exits.sorted { $0.key < $1.key }.prefix(Self.exitsListedMax).map {
+    var status: [String: JSONValue] {
+        let exits: [JSONValue] = agent.exits.sorted { $0.key < $1.key }.prefix(Self.exitsListedMax).map {
             ["coin": .string($0.key.coinText), "claimant": .address($0.value)]
         }
         return [
-            "blocks": .count(agent.blockCount), "submitted": .count(agent.submittedCount),
-            "coins": .count(agent.coinCount),
-            "queued": .count(agent.queuedCount), "transfers": .count(agent.transferCount),
-            "openExits": .count(agent.exits.count), "exits": .array(exits), "deployed": .bool(agent.isDeployed),
+            "blocks": .integer(agent.blockCount), "submitted": .integer(agent.submittedCount),
+            "coins": .integer(agent.coinCount),
+            "queued": .integer(agent.queuedCount), "transfers": .integer(agent.transferCount),
+            "openExits": .integer(agent.exits.count), "exits": .array(exits), "deployed": .bool(agent.isDeployed),
         ]
     }
 
-    var findings: [JSONTree] {
+    var findings: [JSONValue] {
         guard agent.hasLostStore else {
             return ServiceKind.plasma.findings(blockedBy: agent.problems, account: agent.contract.operatorAccount)
         }

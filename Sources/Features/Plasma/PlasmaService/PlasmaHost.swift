@@ -20,10 +20,10 @@ protocol PlasmaRole {
     mutating func step(on chain: ChainClient) async throws -> [String]
     /// - Parameter route: The method and the path below /v1, such as `["GET", "coins"]`.
     /// - Returns: Nil if there is no such route.
-    mutating func answer(_ route: [String], _ body: JSONField, on chain: ChainClient) async throws -> JSONTree?
+    mutating func answer(_ route: [String], _ body: JSONField, on chain: ChainClient) async throws -> JSONValue?
     /// Its own fields of the status.
-    var status: [String: JSONTree] { get }
-    var findings: [JSONTree] { get }
+    var status: [String: JSONValue] { get }
+    var findings: [JSONValue] { get }
     var isReady: Bool { get }
     var work: PlasmaWork { get }
 }
@@ -39,13 +39,13 @@ package final class PlasmaHost: Sendable {
     }
 
     private struct State {
-        var status: JSONTree = [:]
+        var status: JSONValue = [:]
         var queuedRequests = 0
     }
 
     private let folder: ServiceFolder
     private let chain: ChainClient
-    private let identity: [String: JSONTree]
+    private let identity: [String: JSONValue]
     private let log: @Sendable (String) -> Void
     private let state = Mutex(State())
     private let follower: ChainFollower = ChainFollower(spacing: tickInterval)
@@ -60,7 +60,7 @@ package final class PlasmaHost: Sendable {
     private static let bodyBytesMax = 20 << 20
 
     private init(
-        _ folder: ServiceFolder, _ chain: ChainClient, _ identity: [String: JSONTree],
+        _ folder: ServiceFolder, _ chain: ChainClient, _ identity: [String: JSONValue],
         _ log: @escaping @Sendable (String) -> Void
     ) {
         (self.folder, self.chain, self.identity, self.log) = (folder, chain, identity, log)
@@ -79,9 +79,9 @@ package final class PlasmaHost: Sendable {
         let records = try RecordFile(
             path: folder.path(PlasmaNodeConfiguration.recordsFile), lossRecord: plasmaLossRecord)
         if contractChainID != chain.chainID { try records.forgetVoidTransfers(of: key.address) }
-        let identity: [String: JSONTree] = [
+        let identity: [String: JSONValue] = [
             "name": .string(folder.name), "role": .string(configuration.role), "account": .address(key.address),
-            "contract": .address(contract.address), "challengePeriod": .count(contract.challengePeriod),
+            "contract": .address(contract.address), "challengePeriod": .integer(contract.challengePeriod),
         ]
         let host = PlasmaHost(folder, chain, identity, log)
         let (server, api) = try await listening(on: try folder.endpoints()?.api.port) {
@@ -117,7 +117,7 @@ package final class PlasmaHost: Sendable {
 
     @Sendable private func accept(_ request: ServiceRequest, _ responder: ServiceResponder) {
         if request.method == "GET", request.path == ["v1", "status"] {
-            let status: JSONTree = state.withLock { $0.status }
+            let status: JSONValue = state.withLock { $0.status }
             return responder.respond(.ok, status == [:] ? .object(identity) : status)
         }
         let hasRoom: Bool = state.withLock { state in
@@ -172,8 +172,8 @@ package final class PlasmaHost: Sendable {
 
     private func publish(_ role: some PlasmaRole, lastContact: ContinuousClock.Instant?) {
         let hasChain: Bool = lastContact.map { .now - $0 < Self.chainTimeout } ?? false
-        var fields: [String: JSONTree] = identity.merging(role.status) { own, _ in own }
-        let outage = JSONTree.finding(
+        var fields: [String: JSONValue] = identity.merging(role.status) { own, _ in own }
+        let outage = JSONValue.finding(
             "plasma.chainUnavailable", "the node cannot read the chain, or that has a proven fault",
             "It makes no transfers until the chain can be used again.")
         (fields["ready"], fields["findings"]) = (
@@ -185,14 +185,14 @@ package final class PlasmaHost: Sendable {
     /// - Throws: Only a `RecordFailure`.
     private func answer(
         _ request: ServiceRequest, _ role: inout some PlasmaRole, hasChainFault: Bool
-    ) async throws -> (HTTPResponseStatus, JSONTree) {
+    ) async throws -> (HTTPResponseStatus, JSONValue) {
         let route: [String] = [request.method] + request.path.dropFirst().map(String.init)
         do {
             guard !hasChainFault || request.method == "GET" || route == ["POST", "faults"] else {
                 throw WalletRefusal.chainUnavailable
             }
-            let document: JSONTree =
-                request.body.isEmpty ? [:] : try JSONTree(parsing: request.body, file: "the request")
+            let document: JSONValue =
+                request.body.isEmpty ? [:] : try JSONValue(parsing: request.body, file: "the request")
             guard request.path.first == "v1",
                 let answer = try await role.answer(route, JSONField(document, file: "the request"), on: chain)
             else { return (.notFound, .refusal("unknownOperation", "see docs/internals/plasma-protocol.md")) }
@@ -212,7 +212,7 @@ package final class PlasmaHost: Sendable {
 extension JSONField {
     /// Like `data`, but many times faster for hex that a program has written.
     func hex() throws(ConfigurationError) -> Bytes {
-        if let text = value?.text, text.hasPrefix("0x"), let bytes = try? Bytes(hex: text) { return bytes }
+        if let text = value?.string, text.hasPrefix("0x"), let bytes = try? Bytes(hex: text) { return bytes }
         return try data()
     }
 

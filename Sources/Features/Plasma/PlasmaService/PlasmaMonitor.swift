@@ -55,7 +55,7 @@ private func historyMethod(in network: String) -> RPCMethod {
                 }
                 guard coin.count == 8 else { throw RPCError.invalidArgument(1, "expected 8 bytes") }
                 writer.value(
-                    JSONValue(try await ServiceClient(folder, timeout: .seconds(5)).request("/v1/coins/\(coin.hex)")))
+                    try await ServiceClient(folder, timeout: .seconds(5)).request("/v1/coins/\(coin.hex)"))
             } catch {
                 throw error as? RPCError ?? .server(error.readableDescription)
             }

@@ -36,9 +36,9 @@ package struct PlasmaNodeConfiguration: Sendable {
     var role: String { isOperator ? "operator" : "wallet" }
 
     package func create(in folder: ServiceFolder, key: AccountKey, marker: String) throws {
-        let document: JSONTree = [
+        let document: JSONValue = [
             "role": .string(role), "account": .address(account), "operator": .address(operatorAccount),
-            "challengePeriod": .count(challengePeriod),
+            "challengePeriod": .integer(challengePeriod),
         ]
         try folder.create(document, key: key, records: Self.recordsFile, marker: marker)
     }

@@ -18,12 +18,12 @@ struct OperatorClient: OperatorLink {
     }
 
     func entries(_ wanted: [(coin: CoinID, block: UInt64)]) async throws(ChainError) -> [Bytes?] {
-        let list: [JSONTree] = wanted.map { ["coin": .string($0.coin.coinText), "block": .count($0.block)] }
-        guard let entries = try await client.request("/v1/entries", ["wanted": .array(list)])["entries"]?.items,
+        let list: [JSONValue] = wanted.map { ["coin": .string($0.coin.coinText), "block": .integer($0.block)] }
+        guard let entries = try await client.request("/v1/entries", ["wanted": .array(list)])["entries"]?.array,
             entries.count == wanted.count
         else { throw .malformed("expected an entry or null for each request") }
         // Text that is not hex is no more use than none.
-        return entries.map { $0.text.flatMap { try? Bytes(hex: $0) } }
+        return entries.map { $0.string.flatMap { try? Bytes(hex: $0) } }
     }
 }
 
@@ -38,10 +38,10 @@ extension CoinOffer {
             })
     }
 
-    var json: JSONTree {
+    var json: JSONValue {
         [
-            "coin": .string(coin.coinText), "owner": .address(recipient.owner), "block": .count(recipient.block),
-            "entries": .array(entries.map { ["block": .count($0.block), "entry": .string($0.bytes.hex)] }),
+            "coin": .string(coin.coinText), "owner": .address(recipient.owner), "block": .integer(recipient.block),
+            "entries": .array(entries.map { ["block": .integer($0.block), "entry": .string($0.bytes.hex)] }),
         ]
     }
 }

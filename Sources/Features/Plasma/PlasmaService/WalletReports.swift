@@ -13,8 +13,8 @@ struct WalletReports {
     var names: [Address: String] = [:]
     /// By coin: why its recipient has not accepted it.
     var objections: [CoinID: String] = [:]
-    private var latest: [(id: UInt64, json: JSONTree)] = []
-    private var notable: [JSONTree] = []
+    private var latest: [(id: UInt64, json: JSONValue)] = []
+    private var notable: [JSONValue] = []
 
     private static let eventsMax = 4_096
     private static let notableMax = 32
@@ -24,7 +24,7 @@ struct WalletReports {
     init(name: String) { self.name = name }
 
     private func name(of account: Address) -> String { names[account] ?? account.hex }
-    private func party(_ account: Address?) -> JSONTree { account.map { .string(name(of: $0)) } ?? .null }
+    private func party(_ account: Address?) -> JSONValue { account.map { .string(name(of: $0)) } ?? .null }
 
     // MARK: Events
 
@@ -33,11 +33,11 @@ struct WalletReports {
         let time: UInt64 = WallClock.milliseconds
         // Identifiers start at the time, so that they also rise across a restart.
         let id: UInt64 = max((latest.last?.id ?? 0) + 1, time * 1_000)
-        let json: JSONTree = [
-            "id": .count(id), "time": .count(time), "wallet": .string(name), "kind": .string(event.kind.rawValue),
+        let json: JSONValue = [
+            "id": .integer(id), "time": .integer(time), "wallet": .string(name), "kind": .string(event.kind.rawValue),
             "coin": .string(event.coin.coinText), "peer": party(event.peer),
             "message": .string("\(name) \(text(of: event))"),
-            "reason": (event.objection?.code ?? event.challenge?.code).map(JSONTree.string) ?? .null,
+            "reason": (event.objection?.code ?? event.challenge?.code).map(JSONValue.string) ?? .null,
         ]
         latest.append((id, json))
         if latest.count == 2 * Self.eventsMax { latest.removeFirst(Self.eventsMax) }
@@ -47,7 +47,7 @@ struct WalletReports {
         return text(of: event)
     }
 
-    func events(after id: UInt64) -> [JSONTree] { latest.filter { $0.id > id }.map(\.json) }
+    func events(after id: UInt64) -> [JSONValue] { latest.filter { $0.id > id }.map(\.json) }
 
     private func text(of event: WalletEvent) -> String {
         let (coin, peer) = ("coin \(event.coin.coinText)", event.peer.map(name(of:)) ?? "its previous owner")
@@ -69,14 +69,15 @@ struct WalletReports {
 
     // MARK: Coins
 
-    func json(_ coin: WalletCoin, of wallet: PlasmaWallet) -> JSONTree { .object(fields(coin, of: wallet)) }
+    func json(_ coin: WalletCoin, of wallet: PlasmaWallet) -> JSONValue { .object(fields(coin, of: wallet)) }
 
-    private func fields(_ coin: WalletCoin, of wallet: PlasmaWallet) -> [String: JSONTree] {
+    private func fields(_ coin: WalletCoin, of wallet: PlasmaWallet) -> [String: JSONValue] {
         let (history, status) = (wallet.book.histories[coin.id], wallet.book.status(of: coin))
-        let exit: JSONTree? = wallet.book.ledger.states[coin.id]?.exit.map {
+        let exit: JSONValue? = wallet.book.ledger.states[coin.id]?.exit.map {
             [
-                "claimant": party($0.claim.owner), "block": .count($0.claim.block), "challenger": party($0.challenger),
-                "deadlineBlock": .count($0.deadline.block), "deadlineTime": .count($0.deadline.second),
+                "claimant": party($0.claim.owner), "block": .integer($0.claim.block),
+                "challenger": party($0.challenger),
+                "deadlineBlock": .integer($0.deadline.block), "deadlineTime": .integer($0.deadline.second),
             ]
         }
         let obstacle: String? =
@@ -85,20 +86,20 @@ struct WalletReports {
             : status == .sent ? objections[coin.id] : nil
         return [
             "id": .string(coin.id.coinText), "amount": .peb(coin.amount), "status": .string(status.rawValue),
-            "receivedAt": .count(coin.receivedAt), "checkpoint": history.map { .count($0.start) } ?? .null,
-            "historyBlocks": .count(history.map { $0.end - $0.start } ?? 0),
-            "missingBlock": history?.gap.map { .count($0) } ?? .null, "target": party(coin.outgoing?.owner),
-            "exit": exit ?? .null, "obstacle": obstacle.map(JSONTree.string) ?? .null,
+            "receivedAt": .integer(coin.receivedAt), "checkpoint": history.map { .integer($0.start) } ?? .null,
+            "historyBlocks": .integer(history.map { $0.end - $0.start } ?? 0),
+            "missingBlock": history?.gap.map { .integer($0) } ?? .null, "target": party(coin.outgoing?.owner),
+            "exit": exit ?? .null, "obstacle": obstacle.map(JSONValue.string) ?? .null,
         ]
     }
 
-    func history(of coin: WalletCoin, in wallet: PlasmaWallet) throws -> JSONTree {
+    func history(of coin: WalletCoin, in wallet: PlasmaWallet) throws -> JSONValue {
         var (fields, bytes) = (fields(coin, of: wallet), 0)
-        var (owners, skipped): ([JSONTree], [JSONTree]) = ([], [])
+        var (owners, skipped): ([JSONValue], [JSONValue]) = ([], [])
         if let history = wallet.book.histories[coin.id] {
             owners = history.holdings.map {
                 [
-                    "owner": party($0.owner), "block": .count($0.block),
+                    "owner": party($0.owner), "block": .integer($0.block),
                     "verified": .bool($0.block <= history.completeThrough),
                 ]
             }
@@ -107,15 +108,15 @@ struct WalletReports {
                 guard let entry = try wallet.book.entry(of: coin.id, in: block) else { continue }
                 bytes += entry.bytes.count
                 if let transfer = entry.transfer, !valid.contains(block) {
-                    skipped.append(["owner": party(transfer.owner), "block": .count(block)])
+                    skipped.append(["owner": party(transfer.owner), "block": .integer(block)])
                 }
             }
         }
-        (fields["owners"], fields["skipped"], fields["proofBytes"]) = (.array(owners), .array(skipped), .count(bytes))
+        (fields["owners"], fields["skipped"], fields["proofBytes"]) = (.array(owners), .array(skipped), .integer(bytes))
         return .object(fields)
     }
 
-    func status(of wallet: PlasmaWallet) -> [String: JSONTree] {
+    func status(of wallet: PlasmaWallet) -> [String: JSONValue] {
         let book = wallet.book
         let held: [WalletCoin] = book.coins.values.filter { book.ledger.states[$0.id]?.isPaidOut != true }
         let owned: [WalletCoin] = held.filter { book.status(of: $0) == .owned }
@@ -123,17 +124,17 @@ struct WalletReports {
         let listed = held.sorted { rank($0) < rank($1) }.prefix(Self.coinsListedMax)
         let deadlines: [ChainInstant] = held.compactMap { book.ledger.states[$0.id]?.exit?.deadline }
         return [
-            "blocksNeeded": .count(deadlines.map(book.ledger.now.blocks(until:)).max() ?? 0),
+            "blocksNeeded": .integer(deadlines.map(book.ledger.now.blocks(until:)).max() ?? 0),
             "balance": .peb(book.ledger.balance), "owned": .peb(owned.reduce(0) { $0 + $1.amount }),
-            "coinCount": .count(held.count), "coins": .array(listed.map { json($0, of: wallet) }),
-            "blocks": .count(book.ledger.blockCount), "downloadedBytes": .count(wallet.downloadedBytes),
-            "events": .array(notable), "lastEvent": .count(latest.last?.id ?? 0),
+            "coinCount": .integer(held.count), "coins": .array(listed.map { json($0, of: wallet) }),
+            "blocks": .integer(book.ledger.blockCount), "downloadedBytes": .integer(wallet.downloadedBytes),
+            "events": .array(notable), "lastEvent": .integer(latest.last?.id ?? 0),
         ]
     }
 
-    func findings(of wallet: PlasmaWallet) -> [JSONTree] {
+    func findings(of wallet: PlasmaWallet) -> [JSONValue] {
         let book = wallet.book
-        var findings: [JSONTree] = []
+        var findings: [JSONValue] = []
         func report(_ code: String, _ advice: String, where holds: (WalletCoin) -> Bool, _ text: (String) -> String) {
             let count: Int = book.coins.values.count(where: holds)
             if count > 0 { findings.append(.finding("plasma.\(code)", text(count.counted("coin")), advice)) }

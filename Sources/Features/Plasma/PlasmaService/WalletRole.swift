@@ -38,8 +38,8 @@ struct WalletRole: PlasmaRole {
 
     var isReady: Bool { wallet.hasReadChain && !wallet.hasLostStore }
     var work: PlasmaWork { (wallet.isSending, wallet.awaitsPeers, wallet.blocksAllowed) }
-    var status: [String: JSONTree] { reports.status(of: wallet) }
-    var findings: [JSONTree] {
+    var status: [String: JSONValue] { reports.status(of: wallet) }
+    var findings: [JSONValue] {
         reports.findings(of: wallet)
             + ServiceKind.plasma.findings(blockedBy: wallet.problems, account: wallet.book.account)
     }
@@ -105,10 +105,10 @@ struct WalletRole: PlasmaRole {
     /// - Returns: Nil if the peer has accepted the coin.
     private static func send(_ offer: CoinOffer, to peer: ServiceFolder) async throws(ChainError) -> String? {
         let answer = try await ServiceClient(peer, timeout: requestTimeout).request("/v1/offers", offer.json)
-        return answer["accepted"] == true ? nil : "\(peer.name) objects: \(answer["message"]?.text ?? "no reason")"
+        return answer["accepted"] == true ? nil : "\(peer.name) objects: \(answer["message"]?.string ?? "no reason")"
     }
 
-    mutating func answer(_ route: [String], _ body: JSONField, on chain: ChainClient) async throws -> JSONTree? {
+    mutating func answer(_ route: [String], _ body: JSONField, on chain: ChainClient) async throws -> JSONValue? {
         defer { publishEvents() }
         func coins(besides fields: String...) throws -> [CoinID] {
             try body.object(fields + ["coins"])
@@ -157,7 +157,7 @@ struct WalletRole: PlasmaRole {
         _ = try await step(on: chain)
     }
 
-    private func lookUp(_ route: [String]) throws -> JSONTree? {
+    private func lookUp(_ route: [String]) throws -> JSONValue? {
         guard route.count == 3, route[0] == "GET" else { return nil }
         let field = JSONField(.string(route[2]), file: "the path")
         switch route[1] {

@@ -41,8 +41,8 @@ struct ReserveBacking: Sendable {
 
     var shortfalls: [Asset] { assets.filter { $0.held < $0.required } }
 
-    var json: JSONTree {
-        let list: [JSONTree] = assets.map {
+    var json: JSONValue {
+        let list: [JSONValue] = assets.map {
             [
                 "symbol": .string($0.symbol), "token": .string($0.token.hex), "held": .string($0.held.description),
                 "required": .string($0.required.description),

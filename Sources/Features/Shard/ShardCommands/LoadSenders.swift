@@ -52,13 +52,13 @@ struct LoadSenders {
                 }
             } ?? []
         _ = try await network.ask(.blockNumber)
-        let calls = addresses.map { RPCRequest.nonce(of: $0, at: .pending) }
+        let calls = addresses.map { RawRequest.nonce(of: $0, at: .pending) }
         nonces = try await network.router.request(calls).map { try $0.uint64() }
         try await locate(addresses, in: network)
     }
 
     private mutating func locate(_ accounts: [Address], in network: ShardNetwork) async throws {
-        let found = try await network.router.request(accounts.map { RPCRequest.shardLocation($0) })
+        let found = try await network.router.request(accounts.map { RawRequest.shardLocation($0) })
         let known: [Address: UInt8] = homes
         for (account, place) in zip(accounts, found) {
             homes[account] = UInt8(clamping: try place.field("shard").uint64())
@@ -68,7 +68,7 @@ struct LoadSenders {
 
     /// Follows the moves. If the router does not respond, the share of crossing transfers is off for a moment.
     mutating func refreshHomes(in network: ShardNetwork) async {
-        let moves: [JSONTree] = (try? await network.ask(.shardStatus))?["moves"]?.items ?? []
+        let moves: [JSONValue] = (try? await network.ask(.shardStatus))?["moves"]?.array ?? []
         let moved: [Address] = moves.compactMap { move in
             guard let owner = try? move.field("owner").accountAddress(), let home = homes[owner] else { return nil }
             return move["to"]?.unsigned == UInt64(home) ? nil : owner

@@ -33,7 +33,7 @@ struct ReserveCommittee {
             return council.hash == current ? nil : council
         }
         if System.exists(path) {
-            let keys: [NodeKey] = try JSONTree(file: path).elements().map { try NodeKey($0.hash32()) }
+            let keys: [NodeKey] = try JSONValue(file: path).elements().map { try NodeKey($0.hash32()) }
             guard try council(of: keys).hash == current else { return try council(of: keys) }
             // The shard is being stopped, or is down. Its reserve starts when it is back.
             guard shard.record.rangers.contains(where: shard.isRunning) else { return try council(of: keys) }
@@ -43,7 +43,7 @@ struct ReserveCommittee {
         }
         let keys: [NodeKey] = (0..<Provision.shardValidators).map { _ in NodeKey() }
         try SettingsFile.write(
-            JSONTree.array(keys.map { .string($0.secret.hex) }).json(pretty: true), to: path, mode: 0o600)
+            JSONValue.array(keys.map { .string($0.secret.hex) }).json(pretty: true), to: path, mode: 0o600)
         return try council(of: keys)
     }
 

@@ -58,10 +58,10 @@ struct ShardDemo {
     private func heat() async throws {
         _ = try await load(
             LoadOptions(transfersPerSecond: 100, duration: Self.blockTime * 44, kind: .erc20, senders: 16))
-        var status: JSONTree = .null
+        var status: JSONValue = .null
         try await network.wait(for: "the balancer's moves") {
             status = try await network.ask(.shardStatus)
-            let moves: [JSONTree] = status["moves"]?.items ?? []
+            let moves: [JSONValue] = status["moves"]?.array ?? []
             return !moves.isEmpty && moves.allSatisfy { $0["arrivedAt"]?.unsigned != nil }
         }
         narrator.say(
@@ -76,7 +76,7 @@ struct ShardDemo {
         let order = FaultOrder(fault: "hidden-mint", level: "S", node: nil, height: .ahead(4), round: nil, seed: 1)
         let height: Height = try await FaultLab(shard).inject(order).height
         try await network.wait(for: "the standby committee to take over") {
-            let shards: [JSONTree] = try await network.ask(.shardStatus)["shards"]?.items ?? []
+            let shards: [JSONValue] = try await network.ask(.shardStatus)["shards"]?.array ?? []
             return shards.dropFirst(Int(Self.attackedShard) - 1).first?["finalHeight"]?.unsigned.map { $0 > height }
                 == true
         }

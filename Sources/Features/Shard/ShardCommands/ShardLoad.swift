@@ -85,8 +85,8 @@ struct ShardLoad {
     private func balances(of accounts: [Address]) async throws -> [UInt256] {
         // A read waits for a moving account, and on a busy machine that takes longer than a request may.
         try await network.wait(for: "moving accounts to arrive") {
-            let moves: [JSONTree] = try await network.ask(.shardStatus)["moves"]?.items ?? []
-            let moving: [JSONTree] = moves.filter { $0["arrivedAt"]?.unsigned == nil }
+            let moves: [JSONValue] = try await network.ask(.shardStatus)["moves"]?.array ?? []
+            let moving: [JSONValue] = moves.filter { $0["arrivedAt"]?.unsigned == nil }
             return try !moving.contains { accounts.contains(try $0.field("owner").accountAddress()) }
         }
         return try await router.balances(of: accounts)
@@ -192,7 +192,7 @@ struct ShardLoad {
     private func offer(_ transactions: [Transaction], noting report: inout Report) async throws(ChainError)
         -> [Transaction]
     {
-        let calls = transactions.map { RPCRequest.send($0.envelope) }
+        let calls = transactions.map { RawRequest.send($0.envelope) }
         var left: [Transaction] = []
         for (transaction, rejection) in zip(transactions, try await router.rejections(of: calls)) {
             switch rejection?.kind {

@@ -72,8 +72,8 @@ struct ShardNetwork: Sendable {
             let id: UInt64 = rules.chainID(ofShard: number)
             guard try await chain.registration(of: id) != nil else { return false }
             // Not `/ready`, which also fails while the root has halted.
-            let status: JSONTree? = try? await RPCClient(routerEndpoint).call(.shardStatus)
-            return status?["findings"]?.items?.allSatisfy { $0["code"]?.text != "shard.routerBehind" } == true
+            let status: JSONValue? = try? await RPCClient(routerEndpoint).call(.shardStatus)
+            return status?["findings"]?.array?.allSatisfy { $0["code"]?.string != "shard.routerBehind" } == true
         }
     }
 
@@ -93,7 +93,7 @@ struct ShardNetwork: Sendable {
         }
     }
 
-    func ask(_ request: RPCRequest) async throws -> JSONTree {
+    func ask(_ request: RawRequest) async throws -> JSONValue {
         do throws(ChainError) { return try await router.request(request) } catch {
             guard error.isUnavailable else { throw error }
             throw TestnetError.operation(
@@ -110,7 +110,7 @@ struct ShardNetwork: Sendable {
     }
 
     func locate(_ account: Address) async throws -> Location {
-        let found: JSONTree = try await ask(.shardLocation(account))
+        let found: JSONValue = try await ask(.shardLocation(account))
         return Location(
             shard: UInt8(clamping: try found.field("shard").uint64()), owner: try found.field("owner").accountAddress(),
             isMoving: found["isMoving"] == true)
@@ -130,7 +130,7 @@ struct ShardNetwork: Sendable {
         guard contracts.count <= ShardABI.groupContractsMax else {
             return "its group has more than \(ShardABI.groupContractsMax) contracts"
         }
-        let counts = try await chain.request(contracts.map { RPCRequest.slotCount($0) })
+        let counts = try await chain.request(contracts.map { RawRequest.slotCount($0) })
         let slots: UInt64 = try counts.reduce(0) { try $0 + $1.uint64() }
         guard slots > ShardABI.groupSlotsMax else { return nil }
         return "its group has \(slots.grouped) storage slots, and at most \(ShardABI.groupSlotsMax.grouped) can move"

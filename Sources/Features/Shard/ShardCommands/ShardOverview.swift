@@ -5,16 +5,16 @@ import Primitives
 
 /// The router's status as text.
 struct ShardOverview {
-    private let status: JSONTree
+    private let status: JSONValue
     private let network: ShardNetwork
 
     private static let listedMax: Int = 5
 
-    init(_ status: JSONTree, in network: ShardNetwork) { (self.status, self.network) = (status, network) }
+    init(_ status: JSONValue, in network: ShardNetwork) { (self.status, self.network) = (status, network) }
 
     /// The last epoch that has ended, or else the first.
-    private var epoch: JSONTree? { status["epochs"]?.items?.suffix(2).first }
-    var loads: [UInt64] { epoch?["loads"]?.items?.compactMap(\.unsigned) ?? [] }
+    private var epoch: JSONValue? { status["epochs"]?.array?.suffix(2).first }
+    var loads: [UInt64] { epoch?["loads"]?.array?.compactMap(\.unsigned) ?? [] }
 
     /// The load of the busiest shard, in percent of the mean. Nil without load.
     var imbalance: UInt64? {
@@ -29,8 +29,8 @@ struct ShardOverview {
 
     var table: [String] {
         var table = Table("shard", "final block", "load", "messages out", "waiting")
-        for (index, shard) in (status["shards"]?.items ?? []).enumerated() {
-            let sent: UInt64 = epoch?["traffic"]?.items?[index].items?.compactMap(\.unsigned).reduce(0, +) ?? 0
+        for (index, shard) in (status["shards"]?.array ?? []).enumerated() {
+            let sent: UInt64 = epoch?["traffic"]?.array?[index].array?.compactMap(\.unsigned).reduce(0, +) ?? 0
             table.add(
                 "shard\(index + 1)", shard.figure("finalHeight"), loads[index].grouped, sent.grouped,
                 shard.figure("waiting"))
@@ -44,23 +44,23 @@ struct ShardOverview {
             "Load and messages are of epoch \(epoch?.figure("number") ?? "0"). "
                 + (imbalance.map { "The busiest shard had \($0)% of the mean. " } ?? "")
                 + "The balancer is \(status["balancer"] == true ? "on" : "off").")
-        for group in (status["busiest"]?.items ?? []).prefix(Self.listedMax) {
+        for group in (status["busiest"]?.array ?? []).prefix(Self.listedMax) {
             lines.append(
-                "busy: \(group["owner"]?.text ?? "") on shard \(group.figure("shard")), load \(group.figure("load"))")
+                "busy: \(group["owner"]?.string ?? "") on shard \(group.figure("shard")), load \(group.figure("load"))")
         }
-        for move in (status["moves"]?.items ?? []).suffix(Self.listedMax) {
+        for move in (status["moves"]?.array ?? []).suffix(Self.listedMax) {
             let state: String = move["arrivedAt"]?.unsigned.map { "arrived in block \($0)" } ?? "in transit"
             lines.append(
-                "move: \(move["owner"]?.text ?? "") from shard \(move.figure("from")) to \(move.figure("to")), \(state)"
+                "move: \(move["owner"]?.string ?? "") from shard \(move.figure("from")) to \(move.figure("to")), \(state)"
             )
         }
         return lines
-            + (status["findings"]?.items ?? []).map {
-                "warning: \($0["subject"]?.text ?? ""): \($0["message"]?.text ?? "")"
+            + (status["findings"]?.array ?? []).map {
+                "warning: \($0["subject"]?.string ?? ""): \($0["message"]?.string ?? "")"
             }
     }
 }
 
-extension JSONTree {
+extension JSONValue {
     fileprivate func figure(_ name: String) -> String { self[name]?.unsigned?.grouped ?? "-" }
 }

@@ -3,11 +3,11 @@ import JSON
 import Primitives
 import ShardService
 
-extension RPCRequest {
+extension RawRequest {
 
-    static func shardLocation(_ account: Address) -> RPCRequest { RPCRequest("shard_locate", .string(account.hex)) }
+    static func shardLocation(_ account: Address) -> RawRequest { RawRequest("shard_locate", .string(account.hex)) }
 
-    static func slotCount(_ contract: Address) -> RPCRequest { RPCRequest("shard_slotCount", .string(contract.hex)) }
+    static func slotCount(_ contract: Address) -> RawRequest { RawRequest("shard_slotCount", .string(contract.hex)) }
 
-    static var shardStatus: RPCRequest { RPCRequest(ShardRouter.statusMethodName) }
+    static var shardStatus: RawRequest { RawRequest(ShardRouter.statusMethodName) }
 }

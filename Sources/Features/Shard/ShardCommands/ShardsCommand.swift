@@ -125,7 +125,7 @@ struct ShardsBalancerCommand: AsyncParsableCommand {
     @OptionGroup var options: ServiceOptions
 
     func run() throws {
-        let settings: JSONTree = ["balancer": .bool(setting == .on)]
+        let settings: JSONValue = ["balancer": .bool(setting == .on)]
         try SettingsFile.write(
             settings.json(pretty: true), to: ShardNetwork(options.folder).routerFolder.path("config.json"))
         options.print(settings, or: "the balancer is \(setting.rawValue)")

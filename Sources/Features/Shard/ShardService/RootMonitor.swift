@@ -61,7 +61,7 @@ struct RootMonitor: Sendable {
             Self.nodesMethodName, "Returns the JSON-RPC URLs of each shard's nodes, validators first.",
             result: "array of objects",
             .reading { _, writer in
-                let shards: [JSONTree] = (node.network?.descendants ?? []).compactMap { chain in
+                let shards: [JSONValue] = (node.network?.descendants ?? []).compactMap { chain in
                     chain.rules.shard.map {
                         [
                             "shard": .integer(Int64($0.number)),
@@ -69,7 +69,7 @@ struct RootMonitor: Sendable {
                         ]
                     }
                 }
-                writer.value(JSONValue(.array(shards)))
+                writer.value(.array(shards))
             })
     }
 
@@ -77,7 +77,7 @@ struct RootMonitor: Sendable {
         RPCMethod(
             ShardRouter.statusMethodName, ShardRouter.statusSummary, result: "object",
             .asking { _, writer throws(RPCError) in
-                do { writer.value(JSONValue(try await router().call(ShardRouter.statusMethodName))) } catch {
+                do { writer.value(try await router().call(ShardRouter.statusMethodName)) } catch {
                     throw .server("the router is not responding: \(error.readableDescription)")
                 }
             })
@@ -96,15 +96,16 @@ struct RootMonitor: Sendable {
                 .routerDown, .warning, subject: "router", "the router is not responding", advice: "Run `firetower up`.")
             return HealthCheck("shards", [finding])
         }
-        return HealthCheck("shards", (status["findings"]?.items ?? []).map(HealthFinding.init(reported:)))
+        return HealthCheck("shards", (status["findings"]?.array ?? []).map(HealthFinding.init(reported:)))
     }
 
 }
 
 extension HealthFinding {
-    fileprivate init(reported json: JSONTree) {
+    fileprivate init(reported json: JSONValue) {
         self.init(
-            Code(json["code"]?.text ?? ""), .warning, subject: json["subject"]?.text ?? "", json["message"]?.text ?? "",
-            advice: json["advice"]?.text)
+            Code(json["code"]?.string ?? ""), .warning, subject: json["subject"]?.string ?? "",
+            json["message"]?.string ?? "",
+            advice: json["advice"]?.string)
     }
 }

@@ -143,15 +143,15 @@ private final class ShardRanger: Sendable {
     ) async throws(ChainError) -> [ChainClient?] {
         let path: String = node.settings.genesisPath.dropLast("genesis.json".count) + ShardRules.nodesFileName
         // Only a shard on several machines has the file.
-        let document: JSONTree =
-            if let own = try? JSONTree(file: path) { own } else {
-                try await root.request(RPCRequest(RootMonitor.nodesMethodName))
+        let document: JSONValue =
+            if let own = try? JSONValue(file: path) { own } else {
+                try await root.request(RawRequest(RootMonitor.nodesMethodName))
             }
-        let listed: [JSONTree] = try document.elements()
+        let listed: [JSONValue] = try document.elements()
         return zip(shard.rules.numbers, known).map { number, known in
             guard number != shard.number else { return own }
-            let urls: [JSONTree] = listed.first { $0["shard"]?.unsigned == UInt64(number) }?["nodes"]?.items ?? []
-            let addresses: [RPCAddress] = urls.reversed().compactMap { try? RPCAddress(parsing: $0.text ?? "") }
+            let urls: [JSONValue] = listed.first { $0["shard"]?.unsigned == UInt64(number) }?["nodes"]?.array ?? []
+            let addresses: [RPCAddress] = urls.reversed().compactMap { try? RPCAddress(parsing: $0.string ?? "") }
             return addresses.isEmpty || addresses == known?.addresses ? known : client(addresses, of: number)
         }
     }

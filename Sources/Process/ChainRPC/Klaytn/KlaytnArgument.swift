@@ -15,11 +15,11 @@ struct KlaytnArgument {
     /// Exactly the fields of the type, or the bytes that a sender has signed.
     ///
     /// - Returns: Nil for a transaction of Ethereum.
-    init?(_ value: JSONValue, on chainID: UInt64) throws(ArgumentError) {
+    init?(_ value: JSONValue, on chainID: UInt64) throws(JSONMismatch) {
         if let raw = value.string == nil ? value["senderRawTransaction"] : value {
             let envelope = try dataArgument(raw)
             do { transaction = try KlaytnTransaction(envelope: envelope) } catch {
-                throw ArgumentError(error.gethMessage)
+                throw JSONMismatch(error.gethMessage)
             }
             if let object = value.object, let payer = try member(object, "feePayer", addressArgument) {
                 transaction.feePayer = payer
@@ -32,7 +32,7 @@ struct KlaytnArgument {
         try Self.checkNames(in: object, of: type)
         try Self.check(member(object, "chainId", countArgument).map(UInt64.init) ?? chainID, is: chainID)
         let (input, data) = (try member(object, "input", dataArgument), try member(object, "data", dataArgument))
-        guard input == nil || data == nil || input == data else { throw ArgumentError("input and data differ") }
+        guard input == nil || data == nil || input == data else { throw JSONMismatch("input and data differ") }
         open = ["nonce", "gasPrice", "gas"].filter { !object.names($0) }
         transaction = KlaytnTransaction(
             type, chainID: chainID, nonce: try member(object, "nonce", quantityArgument) ?? 0,
@@ -53,12 +53,12 @@ struct KlaytnArgument {
             transaction.feePayerSignatures = try WrittenSignature.read(payers, for: chainID)
             try transaction.checkFields()
         } catch {
-            throw ArgumentError(error.description)
+            throw JSONMismatch(error.description)
         }
     }
 
-    private static func check(_ found: UInt64, is chainID: UInt64) throws(ArgumentError) {
-        guard found == chainID else { throw ArgumentError("wrong chain id: expected \(chainID), found \(found)") }
+    private static func check(_ found: UInt64, is chainID: UInt64) throws(JSONMismatch) {
+        guard found == chainID else { throw JSONMismatch("wrong chain id: expected \(chainID), found \(found)") }
     }
 
     /// What only some types have, Ethereum's among them.
@@ -68,29 +68,29 @@ struct KlaytnArgument {
             "authorizationList",
         ]
 
-    private static func checkNames(in object: JSONObject, of type: KlaytnType) throws(ArgumentError) {
+    private static func checkNames(in object: JSONObject, of type: KlaytnType) throws(JSONMismatch) {
         var own: [String] = type.fields.map(\.rawValue)
         if type.fields.contains(.input) { own.append("data") }
         if type.hasFeePayer { own += ["feePayer", "feePayerSignatures"] }
         if let foreign = particular.first(where: { object.names($0) && !own.contains($0) }) {
-            throw ArgumentError("\(foreign) is not a field of \(type)")
+            throw JSONMismatch("\(foreign) is not a field of \(type)")
         }
         // These have one value that counts.
         let settled: [KlaytnType.Field] =
             type.purpose == .smartContractDeploy ? [.to, .humanReadable, .codeFormat] : []
         for field in type.fields where !settled.contains(field) {
             guard object.names(field.rawValue) || (field == .input && object.names("data")) else {
-                throw ArgumentError("\(field.rawValue) is required for \(type)")
+                throw JSONMismatch("\(field.rawValue) is required for \(type)")
             }
         }
     }
 }
 
 /// {V, R, S}, or the three in a list.
-private func signatureArgument(_ value: JSONValue) throws(ArgumentError) -> WrittenSignature {
+private func signatureArgument(_ value: JSONValue) throws(JSONMismatch) -> WrittenSignature {
     let parts: [JSONValue] = value.array ?? ["V", "R", "S"].compactMap { value[$0] ?? value[$0.lowercased()] }
     guard parts.count == 3, let v = try paddedArgument(parts[0]).asUInt64 else {
-        throw ArgumentError("expected a signature with V, R and S")
+        throw JSONMismatch("expected a signature with V, R and S")
     }
     return WrittenSignature(v: v, r: try paddedArgument(parts[1]), s: try paddedArgument(parts[2]))
 }

@@ -62,9 +62,9 @@ func klaytnKeyMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
     ]
 }
 
-private func validKeyArgument(_ value: JSONValue) throws(ArgumentError) -> KlaytnKey {
+private func validKeyArgument(_ value: JSONValue) throws(JSONMismatch) -> KlaytnKey {
     let key = try accountKeyArgument(value)
-    do { if key != .unchanged { try key.check() } } catch { throw ArgumentError(error.description) }
+    do { if key != .unchanged { try key.check() } } catch { throw JSONMismatch(error.description) }
     return key
 }
 

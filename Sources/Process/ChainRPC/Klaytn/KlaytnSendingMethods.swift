@@ -75,7 +75,7 @@ extension RPCContext {
     private static let usualGas: Gas = 90_000
 
     fileprivate func klaytnArgument(_ arguments: Arguments) throws(RPCError) -> KlaytnArgument? {
-        try arguments.read(0) { (value) throws(ArgumentError) in try KlaytnArgument(value, on: profile.chainID) }
+        try arguments.read(0) { (value) throws(JSONMismatch) in try KlaytnArgument(value, on: profile.chainID) }
     }
 
     fileprivate func feeDelegated(_ arguments: Arguments) throws(RPCError) -> KlaytnArgument {

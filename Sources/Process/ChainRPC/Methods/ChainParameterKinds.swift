@@ -1,5 +1,5 @@
-import JSON
-package import RPCServer
+package import JSON
+import RPCServer
 
 extension Parameter.Kind {
     static let parameterValue = Self("string or number", schema: ["anyOf": [JSONSchema.text, ["type": "integer"]]])

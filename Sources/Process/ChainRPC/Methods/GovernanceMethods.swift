@@ -186,9 +186,9 @@ extension RPCContext {
 }
 
 /// "0x0f", 15, "15" or "34/54/12", as text.
-private func parameterArgument(_ value: JSONValue) throws(ArgumentError) -> String {
+private func parameterArgument(_ value: JSONValue) throws(JSONMismatch) -> String {
     if case .number(let digits) = value { return digits }
-    guard let text = value.string else { throw ArgumentError("expected a string or a number, found \(value.kind)") }
+    guard let text = value.string else { throw JSONMismatch("expected a string or a number, found \(value.kind)") }
     // An address stays what it is.
     guard text.hasPrefix("0x"), text.count < 42, let number = try? UInt256(hex: text) else { return text }
     return number.description

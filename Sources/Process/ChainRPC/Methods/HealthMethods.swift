@@ -15,11 +15,11 @@ func healthMethods(_ context: RPCContext) -> [RPCMethod] {
             "Returns the health of the network, as `firetower status` reports it: the status (healthy, unknown, "
                 + "degraded or failing), the findings, and the checks that were run.",
             result: "object", resultSchema: HealthReport.schema,
-            .asking { _, writer in writer.value(JSONValue(await context.healthReport().json)) }),
+            .asking { _, writer in writer.value(await context.healthReport().json) }),
         RPCMethod(
             HealthReport.nodeMethod, "Returns only this node's checks. council_health combines those of all nodes.",
             result: "object", resultSchema: HealthReport.schema,
-            .asking { _, writer in writer.value(JSONValue(HealthReport(await context.nodeChecks()).json)) }),
+            .asking { _, writer in writer.value(HealthReport(await context.nodeChecks()).json) }),
     ]
 }
 

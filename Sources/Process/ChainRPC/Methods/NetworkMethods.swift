@@ -35,7 +35,7 @@ func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool
             + "exitCode is null if the command is still running when the request times out.",
         [.required("words", .words)], result: "object: exitCode, text",
         .asking { arguments, writer throws(RPCError) in
-            let words = try arguments.read(0) { value throws(ArgumentError) in try accepted.words(value) }
+            let words = try arguments.read(0) { value throws(JSONMismatch) in try accepted.words(value) }
             switch await network.run(words) {
             case .failure(let refusal): throw .server(refusal.message)
             case .success(let outcome):
@@ -81,27 +81,27 @@ private struct AcceptedCommands: Sendable {
         summary = (Self.freeForm + lines.map { "`\($0)`" }).joined(separator: ", ")
     }
 
-    func words(_ value: JSONValue) throws(ArgumentError) -> [String] {
-        guard let items = value.array else { throw ArgumentError("expected an array, found \(value.kind)") }
+    func words(_ value: JSONValue) throws(JSONMismatch) -> [String] {
+        guard let items = value.array else { throw JSONMismatch("expected an array, found \(value.kind)") }
         guard (1...Self.wordsMax).contains(items.count) else {
-            throw ArgumentError("expected an array of 1 to \(Self.wordsMax) strings")
+            throw JSONMismatch("expected an array of 1 to \(Self.wordsMax) strings")
         }
         var words: [String] = []
         for item in items {
-            guard let word = item.string else { throw ArgumentError("expected a string, found \(item.kind)") }
+            guard let word = item.string else { throw JSONMismatch("expected a string, found \(item.kind)") }
             words.append(word)
         }
         guard names.contains(words[0]) else {
-            throw ArgumentError("the command must be one of \(names.joined(separator: ", "))")
+            throw JSONMismatch("the command must be one of \(names.joined(separator: ", "))")
         }
         let forms: [[String]] = fixedForms.filter { $0[0] == words[0] }
         if !forms.isEmpty {
             guard forms.contains(where: { fits(words, $0) }) else {
-                throw ArgumentError(
+                throw JSONMismatch(
                     "expected the form \(forms.map { $0.joined(separator: " ") }.joined(separator: " or "))")
             }
         } else if words.contains(where: { $0.hasPrefix("-") && !Self.options.contains($0) }) {
-            throw ArgumentError("unsupported option: expected one of \(Self.options.joined(separator: ", "))")
+            throw JSONMismatch("unsupported option: expected one of \(Self.options.joined(separator: ", "))")
         }
         return words
     }

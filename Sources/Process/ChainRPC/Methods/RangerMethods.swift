@@ -204,7 +204,7 @@ extension JSONWriter {
         if let reason = watch.haltedBecause { string(reason) } else { null() }
         watchFields(watch)
         name("scores")
-        array(scores) { writer, score in writer.score(score) }
+        array(scores) { writer, score in writer.value(score.json) }
         endObject()
     }
 }

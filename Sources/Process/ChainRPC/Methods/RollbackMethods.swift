@@ -58,7 +58,7 @@ extension RPCContext {
 
 private func rollbackRequest(
     _ value: JSONValue
-) throws(ArgumentError) -> (block: BlockReference, without: [Address], keepsTransactions: Bool) {
+) throws(JSONMismatch) -> (block: BlockReference, without: [Address], keepsTransactions: Bool) {
     let object = try objectArgument(value)
     return (
         try required(value, "block", blockReferenceArgument), try elements(object, "without", addressArgument),

@@ -62,36 +62,36 @@ func testnetMethods(_ context: RPCContext, _ testnet: any TestnetService) -> [RP
     ]
 }
 
-private func linkOrders(_ value: JSONValue) throws(ArgumentError) -> [LinkOrder] {
-    guard let items = value.array else { throw ArgumentError("expected an array, found \(value.kind)") }
+private func linkOrders(_ value: JSONValue) throws(JSONMismatch) -> [LinkOrder] {
+    guard let items = value.array else { throw JSONMismatch("expected an array, found \(value.kind)") }
     guard items.count <= LinkOrder.ordersMax else {
-        throw ArgumentError("expected at most \(LinkOrder.ordersMax.grouped) links, found \(items.count.grouped)")
+        throw JSONMismatch("expected at most \(LinkOrder.ordersMax.grouped) links, found \(items.count.grouped)")
     }
     var orders: [LinkOrder] = []
     for item in items { orders.append(try linkOrder(item)) }
-    guard Set(orders.map(\.node)).count == orders.count else { throw ArgumentError("a node is listed more than once") }
+    guard Set(orders.map(\.node)).count == orders.count else { throw JSONMismatch("a node is listed more than once") }
     return orders
 }
 
-private func linkOrder(_ value: JSONValue) throws(ArgumentError) -> LinkOrder {
-    guard let object = value.object else { throw ArgumentError("expected an object, found \(value.kind)") }
+private func linkOrder(_ value: JSONValue) throws(JSONMismatch) -> LinkOrder {
+    guard let object = value.object else { throw JSONMismatch("expected an object, found \(value.kind)") }
     let known = ["node", "cut", "delay", "jitter", "loss"]
     if let stranger = object.members.first(where: { !known.contains($0.name) }) {
-        throw ArgumentError("unknown field \(stranger.name.prefix(RPCError.echoedTextMax))")
+        throw JSONMismatch("unknown field \(stranger.name.prefix(RPCError.echoedTextMax))")
     }
-    guard let node = object["node"] else { throw ArgumentError("node is missing") }
+    guard let node = object["node"] else { throw JSONMismatch("node is missing") }
     var isCut = false
     if let cut = object["cut"].present {
-        guard case .bool(let flag) = cut else { throw ArgumentError("cut must be true or false") }
+        guard case .bool(let flag) = cut else { throw JSONMismatch("cut must be true or false") }
         isCut = flag
     }
     let delay = try object["delay"].present.map(quantityArgument) ?? 0
     let jitter = try object["jitter"].present.map(quantityArgument) ?? 0
     let loss = try object["loss"].present.map(quantityArgument) ?? 0
     guard delay <= LinkOrder.delayMillisecondsMax, jitter <= LinkOrder.delayMillisecondsMax - delay else {
-        throw ArgumentError("delay and jitter: expected at most \(LinkOrder.delayMillisecondsMax.grouped) ms in total")
+        throw JSONMismatch("delay and jitter: expected at most \(LinkOrder.delayMillisecondsMax.grouped) ms in total")
     }
-    guard loss <= 100 else { throw ArgumentError("loss: expected at most 100 percent") }
+    guard loss <= 100 else { throw JSONMismatch("loss: expected at most 100 percent") }
     return LinkOrder(
         node: try addressArgument(node), isCut: isCut, delayMilliseconds: delay, jitterMilliseconds: jitter,
         lossPercent: loss)
@@ -104,20 +104,20 @@ extension RPCContext {
         _ arguments: Arguments
     ) throws(RPCError) -> (request: FaultRequest, onlyChecking: Bool) {
         let head = chain.headHeight
-        return try arguments.read(0) { value throws(ArgumentError) in
-            guard let object = value.object else { throw ArgumentError("expected an object, found \(value.kind)") }
+        return try arguments.read(0) { value throws(JSONMismatch) in
+            guard let object = value.object else { throw JSONMismatch("expected an object, found \(value.kind)") }
             let known = [
                 "fault", "level", "height", "round", "seed", "node", "check", "id", "absent", "flexible", "repeat",
             ]
-            let edits: [String: String] = JSONTree(value).valuesByPath.filter {
+            let edits: [String: String] = value.valuesByPath.filter {
                 !known.contains($0.key) && !$0.key.hasPrefix("absent.")
             }
             let name: String? = object["fault"]?.string ?? (edits.isEmpty ? nil : "custom")
             if name != "custom", let stranger = object.members.first(where: { !known.contains($0.name) }) {
-                throw ArgumentError("unknown field \(stranger.name.prefix(RPCError.echoedTextMax))")
+                throw JSONMismatch("unknown field \(stranger.name.prefix(RPCError.echoedTextMax))")
             }
             guard let fault = name else {
-                throw ArgumentError("fault is missing: expected the name of a fault")
+                throw JSONMismatch("fault is missing: expected the name of a fault")
             }
             var request = FaultRequest(
                 fault: fault, level: try levelArgument(object["level"]),
@@ -131,7 +131,7 @@ extension RPCContext {
             request.isFlexible = try object["flexible"].present.map(flagArgument) ?? false
             request.repeats = try object["repeat"].present.map(flagArgument) ?? false
             guard request.id != 0 || !(request.isFlexible || request.repeats) else {
-                throw ArgumentError("flexible and repeat need an id other than 0")
+                throw JSONMismatch("flexible and repeat need an id other than 0")
             }
             return (request, try object["check"].present.map(flagArgument) ?? false)
         }
@@ -143,34 +143,34 @@ extension JSONValue? {
     fileprivate var present: JSONValue? { self == .null ? nil : self }
 }
 
-private func flagArgument(_ value: JSONValue) throws(ArgumentError) -> Bool {
-    guard case .bool(let flag) = value else { throw ArgumentError("expected true or false, found \(value.kind)") }
+private func flagArgument(_ value: JSONValue) throws(JSONMismatch) -> Bool {
+    guard case .bool(let flag) = value else { throw JSONMismatch("expected true or false, found \(value.kind)") }
     return flag
 }
 
-private func validatorsArgument(_ value: JSONValue) throws(ArgumentError) -> [Address] {
+private func validatorsArgument(_ value: JSONValue) throws(JSONMismatch) -> [Address] {
     guard let items = value.array, items.count <= LinkOrder.ordersMax else {
-        throw ArgumentError("absent: expected an array of at most \(LinkOrder.ordersMax.grouped) addresses")
+        throw JSONMismatch("absent: expected an array of at most \(LinkOrder.ordersMax.grouped) addresses")
     }
     return try items.map(addressArgument)
 }
 
-private func levelArgument(_ value: JSONValue?) throws(ArgumentError) -> FaultLevel? {
+private func levelArgument(_ value: JSONValue?) throws(JSONMismatch) -> FaultLevel? {
     guard let value = value.present else { return nil }
     guard let level = value.string.flatMap(FaultLevel.init(named:)) else {
-        throw ArgumentError("level must be one of \(FaultLevel.allCases.map(\.rawValue).joined(separator: ", "))")
+        throw JSONMismatch("level must be one of \(FaultLevel.allCases.map(\.rawValue).joined(separator: ", "))")
     }
     return level
 }
 
-private func heightArgument(_ value: JSONValue?, head: Height) throws(ArgumentError) -> Height {
+private func heightArgument(_ value: JSONValue?, head: Height) throws(JSONMismatch) -> Height {
     guard let value = value.present else { return head + 1 }
     guard let text = value.string, text.hasPrefix("+") else {
         if let height = value.string.flatMap({ Height($0) }) { return height }
         return try quantityArgument(value)
     }
     guard let distance = UInt64(text.dropFirst()), distance <= 1 << 32 else {
-        throw ArgumentError("height must be a quantity or +N")
+        throw JSONMismatch("height must be a quantity or +N")
     }
     return head + distance
 }
@@ -222,7 +222,7 @@ extension JSONWriter {
         armed(status.request)
         if !status.matches.isEmpty {
             name("matches")
-            value(JSONValue(JSONTree.object(status.matches.mapValues { .string(UInt64($0).quantity) })))
+            value(JSONValue.object(status.matches.mapValues { .string(UInt64($0).quantity) }))
         }
         name("status")
         switch status.outcome {

@@ -2,6 +2,7 @@ import Chain
 import EthRPC
 import FaultProofs
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 import Ranger
@@ -35,12 +36,7 @@ func watchMethods(_ context: RPCContext) -> [RPCMethod] {
                     writer.clock(report)
                 }
             }),
-        RPCMethod(
-            "council_scores", "Returns each validator's performance over the latest sealed blocks.",
-            result: "array of objects",
-            .asking { _, writer in
-                writer.array(await context.node.scores()) { writer, score in writer.score(score) }
-            }),
+        .asking(CouncilAPI.scores) { await context.node.scores() },
         RPCMethod(
             "ranger_explainFault",
             "Explains a fault in plain text: where execution diverged from the block, and who signed it.",
@@ -118,31 +114,6 @@ extension JSONWriter {
         string(stop.reason)
         name("advice")
         string(stop.advice)
-        endObject()
-    }
-
-    mutating func score(_ score: ValidatorScore) {
-        beginObject()
-        name("validator")
-        hex(score.validator)
-        name("heights")
-        quantity(score.heights)
-        name("sealsMissed")
-        quantity(score.sealsMissed)
-        name("lastSealMissed")
-        optionalQuantity(score.lastSealMissed)
-        name("unheard")
-        quantity(score.unheard)
-        name("heightsHeard")
-        quantity(score.heightsHeard)
-        name("lastUnheard")
-        optionalQuantity(score.lastUnheard)
-        name("proposalsMissed")
-        quantity(score.proposalsMissed)
-        name("lastProposalMissed")
-        optionalQuantity(score.lastProposalMissed)
-        name("equivocations")
-        quantity(score.equivocations)
         endObject()
     }
 

@@ -35,8 +35,8 @@ func stateDumpCheatCodes(_ context: RPCContext) -> [RPCMethod] {
                     .optional("accounts", Parameter.Kind("array of addresses that are listed even if they are empty")),
                 ], result: "object",
                 .reading { arguments, writer throws(RPCError) in
-                    let listed: [Address]? = try arguments.readOptional(1) { value throws(ArgumentError) in
-                        guard let items = value.array else { throw ArgumentError("expected an array of addresses") }
+                    let listed: [Address]? = try arguments.readOptional(1) { value throws(JSONMismatch) in
+                        guard let items = value.array else { throw JSONMismatch("expected an array of addresses") }
                         return try items.map(addressArgument)
                     }
                     let (text, next) = try context.dumpPart(

@@ -2,6 +2,7 @@ import Calls
 import Chain
 import EthRPC
 import EthereumChain
+import JSON
 import Primitives
 import RPCServer
 

@@ -31,7 +31,7 @@ func impersonationCheatCodes(_ context: RPCContext) -> [RPCMethod] {
         [.required("transaction", .call)], result: "transaction hash",
         .asking { arguments, writer throws(RPCError) in
             let argument = try context.transactionArgument(arguments)
-            let sender = try arguments.read(0) { value throws(ArgumentError) in
+            let sender = try arguments.read(0) { value throws(JSONMismatch) in
                 try required(value, "from", addressArgument)
             }
             let hash = try await context.sendInTurn(as: context.tool(arguments)) { () throws(RPCError) in

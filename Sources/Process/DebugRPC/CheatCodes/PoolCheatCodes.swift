@@ -39,12 +39,12 @@ func poolCheatCodes(_ context: RPCContext, _ pool: any PoolService) -> [RPCMetho
     return table + [local]
 }
 
-private func poolSelection(_ value: JSONValue) throws(ArgumentError) -> PoolSelection {
+private func poolSelection(_ value: JSONValue) throws(JSONMismatch) -> PoolSelection {
     let object = try objectArgument(value)
     if object.members.isEmpty { return .all }
     if object.members.count == 1 {
         if let hash = try member(object, "hash", hashArgument) { return .transaction(hash) }
         if let sender = try member(object, "from", addressArgument) { return .sender(sender) }
     }
-    throw ArgumentError("expected {hash}, {from} or {}")
+    throw JSONMismatch("expected {hash}, {from} or {}")
 }

@@ -79,10 +79,10 @@ private func cheatCodeCopyMethods(_ context: RPCContext) -> [RPCMethod] {
             [.required("cheatCodes", .words)]
         ) { arguments throws(RPCError) in
             try await context.apply(
-                arguments.read(0) { value throws(ArgumentError) -> [Override.Change] in
-                    guard let items = value.array else { throw ArgumentError("expected an array, found \(value.kind)") }
+                arguments.read(0) { value throws(JSONMismatch) -> [Override.Change] in
+                    guard let items = value.array else { throw JSONMismatch("expected an array, found \(value.kind)") }
                     do { return try items.map { try Override.Change(rlp: dataArgument($0)) } } catch {
-                        throw ArgumentError("expected cheat codes: \(error)")
+                        throw JSONMismatch("expected cheat codes: \(error)")
                     }
                 })
         }

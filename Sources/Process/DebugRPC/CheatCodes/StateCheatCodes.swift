@@ -1,6 +1,7 @@
 import Chain
 import EVM
 import EthRPC
+import JSON
 import Primitives
 import RPCServer
 import ToolProfiles

@@ -1,6 +1,7 @@
 import Calls
 import Chain
 import EthRPC
+import JSON
 import Primitives
 import RPCServer
 

@@ -1,3 +1,4 @@
+import JSON
 package import RPCServer
 
 /// The methods of anvil and Hardhat that a network does not have, and why.

@@ -1,8 +1,8 @@
 package import Chain
 import Compression
-import JSON
+package import JSON
 package import Primitives
-package import RPCServer
+import RPCServer
 
 /// A state dump in anvil's format, as the cheat codes that load it.
 package struct AnvilDump: Sendable {
@@ -22,16 +22,16 @@ package struct AnvilDump: Sendable {
             || [SystemAddress.history, SystemAddress.beaconRoots].contains(address)
     }
 
-    init(argument: JSONValue) throws(ArgumentError) { try self.init(dataArgument(argument), bytesMax: Self.bytesMax) }
+    init(argument: JSONValue) throws(JSONMismatch) { try self.init(dataArgument(argument), bytesMax: Self.bytesMax) }
 
     /// Like anvil, it takes the JSON with or without gzip.
-    package init(_ data: Bytes, bytesMax: Int) throws(ArgumentError) {
+    package init(_ data: Bytes, bytesMax: Int) throws(JSONMismatch) {
         let document: JSONValue
         do {
             document = try JSONParser.parse(
                 TextEncoding.utf8(isGzip(data) ? gunzipped(data, limit: bytesMax) : data), limits: .file)
         } catch {
-            throw ArgumentError("expected a state dump: \(error)")
+            throw JSONMismatch("expected a state dump: \(error)")
         }
         let root: JSONObject = try objectArgument(document)
         let block: JSONObject = try member(root, "block", objectArgument) ?? JSONObject()
@@ -40,15 +40,15 @@ package struct AnvilDump: Sendable {
         timestamp = try member(block, "timestamp", looseQuantity)
         transactionCount = root["transactions"]?.array?.count ?? 0
         for entry in try required(document, "accounts", objectArgument).members {
-            do throws(ArgumentError) {
+            do throws(JSONMismatch) {
                 try add(entry.value, at: addressArgument(.string(entry.name)))
             } catch {
-                throw ArgumentError("account \(entry.name.prefix(RPCError.echoedTextMax)): \(error.reason)")
+                throw JSONMismatch("account \(entry.name.prefix(RPCError.echoedTextMax)): \(error.description)")
             }
         }
     }
 
-    private mutating func add(_ account: JSONValue, at address: Address) throws(ArgumentError) {
+    private mutating func add(_ account: JSONValue, at address: Address) throws(JSONMismatch) {
         guard !Self.isChains(address) else { return }
         changes += [
             .balance(address, try required(account, "balance", looseWideQuantity)),

@@ -25,7 +25,7 @@ struct DumpCursor {
 }
 
 extension DumpCursor {
-    init(_ value: JSONValue) throws(ArgumentError) {
+    init(_ value: JSONValue) throws(JSONMismatch) {
         self.init(
             height: try required(value, "height", quantityArgument),
             version: try required(value, "version", textArgument),

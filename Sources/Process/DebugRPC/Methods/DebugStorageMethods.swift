@@ -84,8 +84,8 @@ extension RPCContext {
 }
 
 /// The least of the hashes that begin with up to 32 bytes.
-private func hashPrefixArgument(_ value: JSONValue) throws(ArgumentError) -> Hash32 {
+private func hashPrefixArgument(_ value: JSONValue) throws(JSONMismatch) -> Hash32 {
     let bytes = try dataArgument(value)
-    guard bytes.count <= 32 else { throw ArgumentError("expected at most 32 bytes, found \(bytes.count)") }
+    guard bytes.count <= 32 else { throw JSONMismatch("expected at most 32 bytes, found \(bytes.count)") }
     return Hash32(bytes + Bytes(repeating: 0, count: 32 - bytes.count))
 }

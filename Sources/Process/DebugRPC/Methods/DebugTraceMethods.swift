@@ -76,13 +76,13 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
     ]
 }
 
-private func hashOfEncodedBlock(_ value: JSONValue) throws(ArgumentError) -> Hash32 {
+private func hashOfEncodedBlock(_ value: JSONValue) throws(JSONMismatch) -> Hash32 {
     var decoder: RLPDecoder = RLPDecoder(try dataArgument(value))
     do throws(RLPError) {
         var block: RLPDecoder = try decoder.list()
         return keccak256(try block.rawItem())
     } catch {
-        throw ArgumentError("expected a block: \(error)")
+        throw JSONMismatch("expected a block: \(error)")
     }
 }
 

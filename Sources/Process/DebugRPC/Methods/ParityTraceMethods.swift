@@ -29,7 +29,7 @@ private func listingMethods(_ context: RPCContext) -> [RPCMethod] {
             "trace_get", "Returns the call of a sealed transaction that has the given traceAddress.",
             [.required("hash", .hash), .required("traceAddress", .traceAddress)], result: "object or null",
             .reading { arguments, writer throws(RPCError) in
-                let place = try arguments.read(1) { value throws(ArgumentError) in
+                let place = try arguments.read(1) { value throws(JSONMismatch) in
                     try listArgument(value, countArgument)
                 }
                 guard let found = try context.sealed(arguments.hash(0)) else { return writer.null() }
@@ -55,7 +55,7 @@ private func listingMethods(_ context: RPCContext) -> [RPCMethod] {
             .reading { arguments, writer throws(RPCError) in
                 writer.mayGrow(context.largeAnswers, smallerRequest)
                 try context.writeCalls(
-                    matching: arguments.read(0) { value throws(ArgumentError) in try TraceFilter(value) }, to: &writer)
+                    matching: arguments.read(0) { value throws(JSONMismatch) in try TraceFilter(value) }, to: &writer)
             }),
     ]
 }
@@ -112,9 +112,9 @@ extension Parameter.Kind {
 
 /// The elements of an argument that is an array.
 func listArgument<Element>(
-    _ value: JSONValue, _ read: (JSONValue) throws(ArgumentError) -> Element
-) throws(ArgumentError) -> [Element] {
-    guard let elements = value.array else { throw ArgumentError("expected an array, found \(value.kind)") }
+    _ value: JSONValue, _ read: (JSONValue) throws(JSONMismatch) -> Element
+) throws(JSONMismatch) -> [Element] {
+    guard let elements = value.array else { throw JSONMismatch("expected an array, found \(value.kind)") }
     return try elements.map(read)
 }
 

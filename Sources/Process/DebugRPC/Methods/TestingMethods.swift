@@ -55,7 +55,7 @@ private struct PayloadAttributes {
     let withdrawals: [Withdrawal]?
     let beaconRoot: Hash32?
 
-    init(_ argument: JSONValue) throws(ArgumentError) {
+    init(_ argument: JSONValue) throws(JSONMismatch) {
         let object = try objectArgument(argument)
         timestamp = try required(argument, "timestamp", quantityArgument)
         prevRandao = try required(argument, "prevRandao", hashArgument)
@@ -65,8 +65,8 @@ private struct PayloadAttributes {
     }
 }
 
-private func transactionsArgument(_ value: JSONValue) throws(ArgumentError) -> [Bytes] {
-    guard let elements = value.array else { throw ArgumentError("expected an array, found \(value.kind)") }
+private func transactionsArgument(_ value: JSONValue) throws(JSONMismatch) -> [Bytes] {
+    guard let elements = value.array else { throw JSONMismatch("expected an array, found \(value.kind)") }
     var envelopes: [Bytes] = []
     for element in elements { envelopes.append(try dataArgument(element)) }
     return envelopes

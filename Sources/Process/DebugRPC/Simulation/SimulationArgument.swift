@@ -10,7 +10,7 @@ struct SimulationArgument {
     /// Whether blocks show transactions and not their hashes.
     let showsTransactions: Bool
 
-    init(_ argument: JSONValue) throws(ArgumentError) {
+    init(_ argument: JSONValue) throws(JSONMismatch) {
         let object = try objectArgument(argument)
         request = SimulationRequest(
             try elements(object, "blockStateCalls", SimulationRequest.BlockRequest.init),
@@ -21,7 +21,7 @@ struct SimulationArgument {
 }
 
 extension SimulationRequest.BlockRequest {
-    fileprivate init(_ value: JSONValue) throws(ArgumentError) {
+    fileprivate init(_ value: JSONValue) throws(JSONMismatch) {
         let object = try objectArgument(value)
         self.init(
             overrides: try member(object, "blockOverrides", BlockOverrides.init) ?? .none,

@@ -11,13 +11,13 @@ struct ReplayTypes {
     let hasTrace: Bool
     let hasStateDiff: Bool
 
-    init(_ value: JSONValue) throws(ArgumentError) {
+    init(_ value: JSONValue) throws(JSONMismatch) {
         let names = try listArgument(value, textArgument)
         if names.contains("vmTrace") {
-            throw ArgumentError("vmTrace is not supported: use debug_traceTransaction or debug_traceCall for opcodes")
+            throw JSONMismatch("vmTrace is not supported: use debug_traceTransaction or debug_traceCall for opcodes")
         }
         if let unknown = names.first(where: { $0 != "trace" && $0 != "stateDiff" }) {
-            throw ArgumentError("expected trace or stateDiff, found \"\(unknown.prefix(RPCError.echoedTextMax))\"")
+            throw JSONMismatch("expected trace or stateDiff, found \"\(unknown.prefix(RPCError.echoedTextMax))\"")
         }
         (hasTrace, hasStateDiff) = (names.contains("trace"), names.contains("stateDiff"))
     }

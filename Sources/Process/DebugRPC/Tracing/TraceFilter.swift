@@ -21,11 +21,11 @@ struct TraceFilter {
     /// Matches every call.
     init() {}
 
-    init(_ value: JSONValue) throws(ArgumentError) {
+    init(_ value: JSONValue) throws(JSONMismatch) {
         let object = try objectArgument(value)
         // A misspelled field would silently match too much.
         if let unknown = object.members.first(where: { !Self.fields.contains($0.name) && !$0.value.isNull }) {
-            throw ArgumentError(
+            throw JSONMismatch(
                 "unknown field \(unknown.name.prefix(RPCError.echoedTextMax)): expected one of "
                     + Self.fields.joined(separator: ", "))
         }
@@ -38,11 +38,11 @@ struct TraceFilter {
         switch try member(object, "mode", textArgument) ?? "intersection" {
         case "intersection": break
         case "union": isUnion = !senders.isEmpty && !recipients.isEmpty
-        default: throw ArgumentError("mode: expected intersection or union")
+        default: throw JSONMismatch("mode: expected intersection or union")
         }
     }
 
-    private static func block(_ value: JSONValue) throws(ArgumentError) -> BlockReference {
+    private static func block(_ value: JSONValue) throws(JSONMismatch) -> BlockReference {
         guard case .number = value else { return try blockReferenceArgument(value) }
         return .height(Height(try countArgument(value)))
     }

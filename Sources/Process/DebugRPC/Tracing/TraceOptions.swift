@@ -97,7 +97,7 @@ private struct Given {
 
     init() {}
 
-    init(_ value: JSONValue) throws(ArgumentError) {
+    init(_ value: JSONValue) throws(JSONMismatch) {
         let options = try objectArgument(value)
         tracer = try member(options, "tracer", Self.text) ?? ""
         timeout = try member(options, "timeout", Self.text) ?? ""
@@ -114,7 +114,7 @@ private struct Given {
     /// One of the tracers that stand alone and in muxTracer; nil for a name that none has.
     private static func named(
         _ name: String, _ details: JSONObject
-    ) throws(ArgumentError) -> TraceOptions.Watcher? {
+    ) throws(JSONMismatch) -> TraceOptions.Watcher? {
         switch name {
         // The second is Klaytn's name.
         case "callTracer", "fastCallTracer":
@@ -143,7 +143,7 @@ private struct Given {
     }
 
     /// What muxTracer brings together: by name the configuration of each. Of two with one name the later counts.
-    private mutating func together(_ tracers: JSONObject) throws(ArgumentError) -> TraceOptions.Watcher? {
+    private mutating func together(_ tracers: JSONObject) throws(JSONMismatch) -> TraceOptions.Watcher? {
         var named: [TraceOptions.Named] = []
         for name in Set(tracers.members.map(\.name)).sorted() {
             let details = try member(tracers, name, objectArgument) ?? JSONObject()
@@ -156,10 +156,10 @@ private struct Given {
         return .together(named)
     }
 
-    private static func structLogger(_ options: JSONObject) throws(ArgumentError) -> StructLogger.Options {
-        let limit = try member(options, "limit") { value throws(ArgumentError) in
+    private static func structLogger(_ options: JSONObject) throws(JSONMismatch) -> StructLogger.Options {
+        let limit = try member(options, "limit") { value throws(JSONMismatch) in
             guard let limit = value.int64, limit >= 0 else {
-                throw ArgumentError("expected an integer, found \(value.kind)")
+                throw JSONMismatch("expected an integer, found \(value.kind)")
             }
             return Int(limit)
         }
@@ -171,21 +171,21 @@ private struct Given {
 
     // MARK: Members
 
-    private static func opcode(_ value: JSONValue) throws(ArgumentError) -> UInt8 {
+    private static func opcode(_ value: JSONValue) throws(JSONMismatch) -> UInt8 {
         guard let opcode = UInt8(exactly: try quantityArgument(value)) else {
-            throw ArgumentError("expected opcodes from 0x0 to 0xff")
+            throw JSONMismatch("expected opcodes from 0x0 to 0xff")
         }
         return opcode
     }
 
-    private static func text(_ value: JSONValue) throws(ArgumentError) -> String {
-        guard let text = value.string else { throw ArgumentError("expected a string, found \(value.kind)") }
+    private static func text(_ value: JSONValue) throws(JSONMismatch) -> String {
+        guard let text = value.string else { throw JSONMismatch("expected a string, found \(value.kind)") }
         return text
     }
 
-    private static func flag(_ object: JSONObject, _ name: String) throws(ArgumentError) -> Bool {
-        try member(object, name) { value throws(ArgumentError) in
-            guard let flag = value.bool else { throw ArgumentError("expected true or false, found \(value.kind)") }
+    private static func flag(_ object: JSONObject, _ name: String) throws(JSONMismatch) -> Bool {
+        try member(object, name) { value throws(JSONMismatch) in
+            guard let flag = value.bool else { throw JSONMismatch("expected true or false, found \(value.kind)") }
             return flag
         } ?? false
     }

@@ -28,38 +28,38 @@ struct TypedData {
     private var typeHashes: [String: Hash32] = [:]
 
     /// Reads the object that wallets are given, or its text.
-    init(_ argument: JSONValue) throws(ArgumentError) {
+    init(_ argument: JSONValue) throws(JSONMismatch) {
         var object = argument
         if let text = argument.string {
             guard let parsed = try? JSONParser.parse(Bytes(text.utf8)) else {
-                throw ArgumentError("expected typed data, found a string that is not valid JSON")
+                throw JSONMismatch("expected typed data, found a string that is not valid JSON")
             }
             object = parsed
         }
         primaryType = try Self.text(object, "primaryType")
         domain = object["domain"] ?? .object(JSONObject())
         message = object["message"] ?? .object(JSONObject())
-        guard let members = object["types"]?.object?.members else { throw ArgumentError("types: expected an object") }
+        guard let members = object["types"]?.object?.members else { throw JSONMismatch("types: expected an object") }
         guard members.count <= Self.typesMax else {
-            throw ArgumentError("types: expected at most \(Self.typesMax.grouped) types")
+            throw JSONMismatch("types: expected at most \(Self.typesMax.grouped) types")
         }
         var types: [String: [Field]] = [:]
         for member in members { types[member.name] = try Self.fields(member) }
         self.types = types
         for name in [primaryType, Self.domainType] where types[name] == nil {
-            throw ArgumentError("types: \(name.prefix(RPCError.echoedTextMax)) is missing")
+            throw JSONMismatch("types: \(name.prefix(RPCError.echoedTextMax)) is missing")
         }
         for name in types.keys { typeHashes[name] = keccak256(Bytes(description(of: name).utf8)) }
     }
 
-    private static func text(_ object: JSONValue, _ name: String) throws(ArgumentError) -> String {
-        guard let text = object[name]?.string else { throw ArgumentError("\(name): expected a string") }
+    private static func text(_ object: JSONValue, _ name: String) throws(JSONMismatch) -> String {
+        guard let text = object[name]?.string else { throw JSONMismatch("\(name): expected a string") }
         return text
     }
 
-    private static func fields(_ type: JSONObject.Member) throws(ArgumentError) -> [Field] {
+    private static func fields(_ type: JSONObject.Member) throws(JSONMismatch) -> [Field] {
         guard let listed = type.value.array, listed.count <= membersMax else {
-            throw ArgumentError("types: expected an array of at most \(membersMax.grouped) fields for each type")
+            throw JSONMismatch("types: expected an array of at most \(membersMax.grouped) fields for each type")
         }
         var fields: [Field] = []
         for field in listed { fields.append(Field(name: try text(field, "name"), type: try text(field, "type"))) }
@@ -85,19 +85,19 @@ struct TypedData {
     // MARK: Hashes
 
     /// What is signed.
-    func digest() throws(ArgumentError) -> Hash32 {
+    func digest() throws(JSONMismatch) -> Hash32 {
         var bytes: Bytes = [0x19, 0x01]
         bytes += try hash(domain, of: Self.domainType, depth: 0).bytes
         if primaryType != Self.domainType { bytes += try hash(message, of: primaryType, depth: 0).bytes }
         return keccak256(bytes)
     }
 
-    private func hash(_ value: JSONValue, of type: String, depth: Int) throws(ArgumentError) -> Hash32 {
+    private func hash(_ value: JSONValue, of type: String, depth: Int) throws(JSONMismatch) -> Hash32 {
         guard depth < Self.depthMax else {
-            throw ArgumentError("structs are nested more than \(Self.depthMax) levels deep")
+            throw JSONMismatch("structs are nested more than \(Self.depthMax) levels deep")
         }
         guard let fields = types[type], let typeHash = typeHashes[type], let object = value.object else {
-            throw ArgumentError(
+            throw JSONMismatch(
                 "expected an object of type \(type.prefix(RPCError.echoedTextMax)), found \(value.kind)")
         }
         var words = typeHash.bytes
@@ -105,16 +105,16 @@ struct TypedData {
             do {
                 words += try word(object[field.name] ?? .null, of: field.type[...], depth: depth + 1).bytes
             } catch {
-                throw ArgumentError("\(field.name.prefix(RPCError.echoedTextMax)): \(error.reason)")
+                throw JSONMismatch("\(field.name.prefix(RPCError.echoedTextMax)): \(error.description)")
             }
         }
         return keccak256(words)
     }
 
     /// The 32 bytes that stand for a value in the struct around it.
-    private func word(_ value: JSONValue, of type: Substring, depth: Int) throws(ArgumentError) -> Hash32 {
+    private func word(_ value: JSONValue, of type: Substring, depth: Int) throws(JSONMismatch) -> Hash32 {
         guard depth < Self.depthMax else {
-            throw ArgumentError("values are nested more than \(Self.depthMax) levels deep")
+            throw JSONMismatch("values are nested more than \(Self.depthMax) levels deep")
         }
         if type.hasSuffix("]") { return try arrayHash(value, of: type, depth: depth) }
         if types[String(type)] != nil {
@@ -124,13 +124,13 @@ struct TypedData {
         return try AtomicType(type).word(value)
     }
 
-    private func arrayHash(_ value: JSONValue, of type: Substring, depth: Int) throws(ArgumentError) -> Hash32 {
+    private func arrayHash(_ value: JSONValue, of type: Substring, depth: Int) throws(JSONMismatch) -> Hash32 {
         guard let open = type.lastIndex(of: "["), let elements = value.array else {
-            throw ArgumentError("expected \(type.prefix(RPCError.echoedTextMax)), found \(value.kind)")
+            throw JSONMismatch("expected \(type.prefix(RPCError.echoedTextMax)), found \(value.kind)")
         }
         let length = type[type.index(after: open)...].dropLast()
         guard length.isEmpty || Int(length) == elements.count else {
-            throw ArgumentError(
+            throw JSONMismatch(
                 "expected \(type.prefix(RPCError.echoedTextMax)), found \(elements.count.counted("element"))")
         }
         var words: Bytes = []
@@ -145,7 +145,7 @@ private enum AtomicType {
     case fixedBytes(count: Int)
     case integer(bits: Int, isSigned: Bool)
 
-    init(_ name: Substring) throws(ArgumentError) {
+    init(_ name: Substring) throws(JSONMismatch) {
         func number(after prefix: String) -> Int? {
             let digits = name.dropFirst(prefix.count)
             return digits.first == "0" ? nil : Int(digits)
@@ -166,25 +166,25 @@ private enum AtomicType {
             } else if name.hasPrefix("int"), let bits = number(after: "int"), isWidth(bits) {
                 self = .integer(bits: bits, isSigned: true)
             } else {
-                throw ArgumentError("the type \(name.prefix(RPCError.echoedTextMax)) does not exist")
+                throw JSONMismatch("the type \(name.prefix(RPCError.echoedTextMax)) does not exist")
             }
         }
     }
 
-    func word(_ value: JSONValue) throws(ArgumentError) -> Hash32 {
+    func word(_ value: JSONValue) throws(JSONMismatch) -> Hash32 {
         switch self {
         case .bool:
-            guard let flag = value.bool else { throw ArgumentError("expected true or false, found \(value.kind)") }
+            guard let flag = value.bool else { throw JSONMismatch("expected true or false, found \(value.kind)") }
             return UInt256(flag ? 1 : 0).hash
         case .address: return UInt256(try addressArgument(value)).hash
         case .bytes: return keccak256(try dataArgument(value))
         case .text:
-            guard let text = value.string else { throw ArgumentError("expected a string, found \(value.kind)") }
+            guard let text = value.string else { throw JSONMismatch("expected a string, found \(value.kind)") }
             return keccak256(Bytes(text.utf8))
         case .fixedBytes(let count):
             let bytes = try dataArgument(value)
             guard bytes.count == count else {
-                throw ArgumentError("expected \(count.counted("byte")), found \(bytes.count.grouped)")
+                throw JSONMismatch("expected \(count.counted("byte")), found \(bytes.count.grouped)")
             }
             return Hash32(bytes + Bytes(repeating: 0, count: 32 - count))
         case .integer(let bits, let isSigned): return try Self.integer(value, bits: bits, isSigned: isSigned).hash
@@ -198,23 +198,23 @@ private enum AtomicType {
     }
 
     /// A number, or its digits as text, in decimal or in hex; two's complement where it is negative.
-    private static func integer(_ value: JSONValue, bits: Int, isSigned: Bool) throws(ArgumentError) -> UInt256 {
+    private static func integer(_ value: JSONValue, bits: Int, isSigned: Bool) throws(JSONMismatch) -> UInt256 {
         let text: String
         switch value {
         case .number(let digits), .string(let digits): text = digits
-        default: throw ArgumentError("expected an integer, found \(value.kind)")
+        default: throw JSONMismatch("expected an integer, found \(value.kind)")
         }
         let isNegative = text.hasPrefix("-")
         let digits = isNegative ? String(text.dropFirst()) : text
         guard let magnitude = digits.hasPrefix("0x") ? hexNumber(digits) : try? UInt256(decimal: digits) else {
-            throw ArgumentError("expected an integer of \(bits) bits, found \(text.prefix(RPCError.echoedTextMax))")
+            throw JSONMismatch("expected an integer of \(bits) bits, found \(text.prefix(RPCError.echoedTextMax))")
         }
         // As many bits as the type has for numbers of that sign; of the negative ones one more than of the others.
         let valueBits = isSigned ? bits - 1 : bits
         let fits =
             isNegative
             ? isSigned && magnitude <= UInt256(1) << valueBits : valueBits == 256 || magnitude >> valueBits == 0
-        guard fits else { throw ArgumentError("\(text.prefix(RPCError.echoedTextMax)) does not fit in \(bits) bits") }
+        guard fits else { throw JSONMismatch("\(text.prefix(RPCError.echoedTextMax)) does not fit in \(bits) bits") }
         return isNegative ? 0 &- magnitude : magnitude
     }
 }

@@ -2,7 +2,7 @@ import Calls
 import Chain
 package import JSON
 import Primitives
-package import RPCServer
+import RPCServer
 import ToolProfiles
 
 /// The transaction object of eth_call and its like.
@@ -17,9 +17,9 @@ package struct CallArgument {
 
     init(_ request: CallRequest) { (self.request, isAmbiguous) = (request, false) }
 
-    package init(_ argument: JSONValue) throws(ArgumentError) {
+    package init(_ argument: JSONValue) throws(JSONMismatch) {
         guard let object = argument.object else {
-            throw ArgumentError("expected a transaction object, found \(argument.kind)")
+            throw JSONMismatch("expected a transaction object, found \(argument.kind)")
         }
         let from = try member(object, "from", addressArgument) ?? .zero
         let gas = try member(object, "gas", quantityArgument)
@@ -28,10 +28,10 @@ package struct CallArgument {
         let maxFeePerGas = try member(object, "maxFeePerGas", wideQuantityArgument)
         let maxPriorityFeePerGas = try member(object, "maxPriorityFeePerGas", wideQuantityArgument)
         if gasPrice != nil, maxFeePerGas != nil || maxPriorityFeePerGas != nil {
-            throw ArgumentError("both gasPrice and (maxFeePerGas or maxPriorityFeePerGas) specified")
+            throw JSONMismatch("both gasPrice and (maxFeePerGas or maxPriorityFeePerGas) specified")
         }
         for name in ["blobs", "commitments", "proofs"] where object[name]?.isNull == false {
-            throw ArgumentError("\(name): blob sidecars are not supported; pass blobVersionedHashes instead")
+            throw JSONMismatch("\(name): blob sidecars are not supported; pass blobVersionedHashes instead")
         }
         let authorizations = try elements(object, "authorizationList", authorizationArgument)
         let blobs = try elements(object, "blobVersionedHashes", hashArgument)
@@ -61,18 +61,18 @@ package struct CallArgument {
 }
 
 extension CallRequest {
-    package init(_ argument: JSONValue) throws(ArgumentError) {
+    package init(_ argument: JSONValue) throws(JSONMismatch) {
         self = try CallArgument(argument).request
     }
 }
 
-private func accessListEntry(_ value: JSONValue) throws(ArgumentError) -> AccessListEntry {
+private func accessListEntry(_ value: JSONValue) throws(JSONMismatch) -> AccessListEntry {
     AccessListEntry(
         address: try required(value, "address", addressArgument),
         storageKeys: try elements(value.object ?? JSONObject(), "storageKeys", hashArgument))
 }
 
-private func authorizationArgument(_ value: JSONValue) throws(ArgumentError) -> Authorization {
+private func authorizationArgument(_ value: JSONValue) throws(JSONMismatch) -> Authorization {
     Authorization(
         chainID: try required(value, "chainId", wideQuantityArgument),
         address: try required(value, "address", addressArgument), nonce: try required(value, "nonce", quantityArgument),

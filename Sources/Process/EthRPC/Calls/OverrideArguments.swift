@@ -7,7 +7,7 @@ package import RPCServer
 
 /// geth's state override set.
 extension StateOverrides {
-    package init(_ argument: JSONValue) throws(ArgumentError) {
+    package init(_ argument: JSONValue) throws(JSONMismatch) {
         var accounts: [AccountOverride] = []
         var seen: Set<Address> = []
         // Of two members with one name the later counts.
@@ -17,7 +17,7 @@ extension StateOverrides {
             do {
                 accounts.append(try AccountOverride(address, override.value))
             } catch {
-                throw ArgumentError("\(address): \(error.reason)")
+                throw JSONMismatch("\(address): \(error.description)")
             }
         }
         self.init(accounts.reversed())
@@ -25,7 +25,7 @@ extension StateOverrides {
 }
 
 extension StateOverrides.AccountOverride {
-    fileprivate init(_ address: Address, _ value: JSONValue) throws(ArgumentError) {
+    fileprivate init(_ address: Address, _ value: JSONValue) throws(JSONMismatch) {
         let object = try objectArgument(value)
         self.init(
             address, nonce: try member(object, "nonce", quantityArgument),
@@ -37,7 +37,7 @@ extension StateOverrides.AccountOverride {
 }
 
 /// An object of slots and what they hold, both 32 bytes.
-private func wordsArgument(_ value: JSONValue) throws(ArgumentError) -> [StateOverrides.Word] {
+private func wordsArgument(_ value: JSONValue) throws(JSONMismatch) -> [StateOverrides.Word] {
     var words: [StateOverrides.Word] = []
     for word in try objectArgument(value).members {
         words.append(
@@ -49,7 +49,7 @@ private func wordsArgument(_ value: JSONValue) throws(ArgumentError) -> [StateOv
 
 /// geth's block overrides.
 extension BlockOverrides {
-    package init(_ argument: JSONValue) throws(ArgumentError) {
+    package init(_ argument: JSONValue) throws(JSONMismatch) {
         let object = try objectArgument(argument)
         self.init(
             number: try member(object, "number", quantityArgument),
@@ -73,7 +73,7 @@ extension BlockOverrides {
     }
 }
 
-package func withdrawalArgument(_ value: JSONValue) throws(ArgumentError) -> Withdrawal {
+package func withdrawalArgument(_ value: JSONValue) throws(JSONMismatch) -> Withdrawal {
     Withdrawal(
         index: try required(value, "index", quantityArgument),
         validatorIndex: try required(value, "validatorIndex", quantityArgument),

@@ -30,7 +30,7 @@ extension Arguments {
     }
 }
 
-package func blockNumberArgument(_ value: JSONValue) throws(ArgumentError) -> BlockReference {
+package func blockNumberArgument(_ value: JSONValue) throws(JSONMismatch) -> BlockReference {
     switch value {
     case .string("latest"), .string("safe"), .string("finalized"): .latest
     case .string("pending"): .pending
@@ -39,20 +39,20 @@ package func blockNumberArgument(_ value: JSONValue) throws(ArgumentError) -> Bl
     }
 }
 
-package func blockReferenceArgument(_ value: JSONValue) throws(ArgumentError) -> BlockReference {
+package func blockReferenceArgument(_ value: JSONValue) throws(JSONMismatch) -> BlockReference {
     if let text = value.string {
         return text.utf8.count == 66 ? .hash(try hashArgument(value)) : try blockNumberArgument(value)
     }
-    guard let object = value.object else { throw ArgumentError("expected a block, found \(value.kind)") }
+    guard let object = value.object else { throw JSONMismatch("expected a block, found \(value.kind)") }
     switch (object["blockNumber"], object["blockHash"]) {
     case (.some(let number), nil): return try blockNumberArgument(number)
     case (nil, .some(let hash)):
         if let canonical = object["requireCanonical"], canonical.bool == nil {
-            throw ArgumentError("requireCanonical must be true or false")
+            throw JSONMismatch("requireCanonical must be true or false")
         }
         return .hash(try hashArgument(hash))
-    case (.some, .some): throw ArgumentError("cannot specify both BlockHash and BlockNumber, choose one or the other")
-    case (nil, nil): throw ArgumentError("a block object needs blockNumber or blockHash")
+    case (.some, .some): throw JSONMismatch("cannot specify both BlockHash and BlockNumber, choose one or the other")
+    case (nil, nil): throw JSONMismatch("a block object needs blockNumber or blockHash")
     }
 }
 

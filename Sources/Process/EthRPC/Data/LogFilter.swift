@@ -1,7 +1,7 @@
 package import Chain
 package import JSON
 package import Primitives
-package import RPCServer
+import RPCServer
 
 /// Which logs a caller wants: eth_getLogs' argument.
 package struct LogFilter: Sendable {
@@ -32,9 +32,9 @@ package struct LogFilter: Sendable {
         }
     }
 
-    package init(_ argument: JSONValue) throws(ArgumentError) {
+    package init(_ argument: JSONValue) throws(JSONMismatch) {
         guard let object = argument.object else {
-            throw ArgumentError("expected a filter object, found \(argument.kind)")
+            throw JSONMismatch("expected a filter object, found \(argument.kind)")
         }
         func present(_ name: String) -> JSONValue? {
             guard let value = object[name], !value.isNull else { return nil }
@@ -44,7 +44,7 @@ package struct LogFilter: Sendable {
         let (from, to) = (present("fromBlock"), present("toBlock"))
         if let hash = present("blockHash") {
             guard from == nil, to == nil else {
-                throw ArgumentError("cannot specify both BlockHash and FromBlock/ToBlock, choose one or the other")
+                throw JSONMismatch("cannot specify both BlockHash and FromBlock/ToBlock, choose one or the other")
             }
             span = .block(try hashArgument(hash))
         } else {
@@ -52,7 +52,7 @@ package struct LogFilter: Sendable {
                 from: try from.map(blockNumberArgument) ?? .latest, to: try to.map(blockNumberArgument) ?? .latest)
         }
         addresses =
-            try present("address").map { value throws(ArgumentError) in
+            try present("address").map { value throws(JSONMismatch) in
                 try alternatives(value, addressArgument)
             } ?? []
         topics = try topicsArgument(present("topics"))
@@ -93,21 +93,21 @@ package struct LogFilter: Sendable {
 
 /// One value, or an array of alternatives.
 private func alternatives<Value>(
-    _ value: JSONValue, _ read: (JSONValue) throws(ArgumentError) -> Value
-) throws(ArgumentError) -> [Value] {
+    _ value: JSONValue, _ read: (JSONValue) throws(JSONMismatch) -> Value
+) throws(JSONMismatch) -> [Value] {
     guard let elements = value.array else { return [try read(value)] }
     guard elements.count <= LogFilter.alternativesMax else {
-        throw ArgumentError("exceed max addresses or topics per search position: \(LogFilter.alternativesMax)")
+        throw JSONMismatch("exceed max addresses or topics per search position: \(LogFilter.alternativesMax)")
     }
     var values: [Value] = []
     for element in elements { values.append(try read(element)) }
     return values
 }
 
-private func topicsArgument(_ value: JSONValue?) throws(ArgumentError) -> [[Hash32]] {
+private func topicsArgument(_ value: JSONValue?) throws(JSONMismatch) -> [[Hash32]] {
     guard let value else { return [] }
-    guard let positions = value.array else { throw ArgumentError("topics: expected an array, found \(value.kind)") }
-    guard positions.count <= Log.topicsMax else { throw ArgumentError("exceed max topics: \(Log.topicsMax)") }
+    guard let positions = value.array else { throw JSONMismatch("topics: expected an array, found \(value.kind)") }
+    guard positions.count <= Log.topicsMax else { throw JSONMismatch("exceed max topics: \(Log.topicsMax)") }
     var topics: [[Hash32]] = []
     for position in positions {
         // Null stands for anything, alone or among alternatives.

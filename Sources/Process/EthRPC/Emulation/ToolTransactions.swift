@@ -16,7 +16,7 @@ extension RPCContext {
     }
 
     func read(_ arguments: Arguments, fromFirstAccount: Bool) throws(RPCError) -> CallArgument {
-        try arguments.read(0) { value throws(ArgumentError) in
+        try arguments.read(0) { value throws(JSONMismatch) in
             guard fromFirstAccount, let object = value.object, object["from"]?.isNull != false,
                 let first = accounts.addresses.first
             else { return try CallArgument(value) }

@@ -9,11 +9,11 @@ package struct FeedBlock: Sendable {
     package let height: Height
     package let hash: Hash32
     /// For the subscribers to heads.
-    fileprivate let header: JSONTree?
-    fileprivate let logs: @Sendable (_ isWanted: (Log) -> Bool) -> [JSONTree]
+    fileprivate let header: JSONValue?
+    fileprivate let logs: @Sendable (_ isWanted: (Log) -> Bool) -> [JSONValue]
 
     package init(
-        height: Height, hash: Hash32, header: JSONTree?, logs: @escaping @Sendable ((Log) -> Bool) -> [JSONTree]
+        height: Height, hash: Hash32, header: JSONValue?, logs: @escaping @Sendable ((Log) -> Bool) -> [JSONValue]
     ) {
         (self.height, self.hash, self.header, self.logs) = (height, hash, header, logs)
     }
@@ -24,13 +24,13 @@ package enum FeedEvent: Sendable {
     /// By a rollback.
     case removed(FeedBlock)
     /// The hashes of transactions.
-    case pending([JSONTree])
+    case pending([JSONValue])
 }
 
 extension Topic {
     /// What a client gets for the event: as notifications, or as the changes of a filter.
-    package func results(of event: FeedEvent, isSubscription: Bool) -> [JSONTree] {
-        func logs(of block: FeedBlock, _ filter: LogFilter) -> [JSONTree] {
+    package func results(of event: FeedEvent, isSubscription: Bool) -> [JSONValue] {
+        func logs(of block: FeedBlock, _ filter: LogFilter) -> [JSONValue] {
             filter.part(from: LogPlace(height: block.height), through: block.height) == nil
                 ? [] : block.logs(filter.matches)
         }

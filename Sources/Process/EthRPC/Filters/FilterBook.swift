@@ -18,7 +18,7 @@ struct FilterBook {
         /// Transactions that became pending, from the one with a number of `EventHub` on.
         case pending(next: UInt64, hydrated: Bool)
         /// For a service that has no chain to read from later: what `publish` has brought since the last poll.
-        case queued(Topic, [JSONTree])
+        case queued(Topic, [JSONValue])
 
         fileprivate mutating func rollBack(to height: Height) {
             switch self {

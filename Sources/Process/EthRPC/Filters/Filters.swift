@@ -87,7 +87,7 @@ package final class Filters: Sendable {
 
     // For a service in front of nodes, which publishes each block as it comes.
 
-    package func install(_ topic: Topic, of owner: UInt64?) throws(RPCError) -> JSONTree {
+    package func install(_ topic: Topic, of owner: UInt64?) throws(RPCError) -> JSONValue {
         if case .logs(let filter) = topic { try filter.checkRange() }
         return .string(try install(.queued(topic, []), of: owner).quantity)
     }
@@ -98,7 +98,7 @@ package final class Filters: Sendable {
 
     package func removeAll() { book.withLock { $0 = FilterBook(limits: limits) } }
 
-    package func takeQueue(of id: UInt256) throws(RPCError) -> JSONTree {
+    package func takeQueue(of id: UInt256) throws(RPCError) -> JSONValue {
         try book.withLock { book throws(RPCError) in
             guard case .queued(let topic, let changes) = try book.ask(id, at: .now) else { throw .filterNotFound }
             book.move(id, to: .queued(topic, []))

@@ -12,7 +12,7 @@ extension RPCContext {
     package func klaytnEstimate(_ arguments: Arguments) throws(RPCError) -> Gas? {
         guard profile.hasKlaytnTransactions else { return nil }
         let request = try arguments.read(0, CallRequest.init)
-        let transaction = try arguments.read(0) { (value) throws(ArgumentError) -> KlaytnTransaction? in
+        let transaction = try arguments.read(0) { (value) throws(JSONMismatch) -> KlaytnTransaction? in
             let object = try objectArgument(value)
             guard let type = try KlaytnType(namedIn: object) else { return nil }
             // Libraries also send a key in a form of their own.

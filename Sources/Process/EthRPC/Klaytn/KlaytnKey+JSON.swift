@@ -2,7 +2,7 @@ package import Chain
 import Crypto
 package import JSON
 package import Primitives
-package import RPCServer
+import RPCServer
 
 extension JSONWriter {
     /// {keyType, key}
@@ -40,10 +40,10 @@ extension JSONWriter {
 }
 
 /// An account key: its encoding in hex, or {keyType, key}.
-package func accountKeyArgument(_ value: JSONValue) throws(ArgumentError) -> KlaytnKey {
+package func accountKeyArgument(_ value: JSONValue) throws(JSONMismatch) -> KlaytnKey {
     guard value.object != nil else {
         let encoding = try dataArgument(value)
-        do { return try KlaytnKey(encoding: encoding) } catch { throw ArgumentError("invalid account key: \(error)") }
+        do { return try KlaytnKey(encoding: encoding) } catch { throw JSONMismatch("invalid account key: \(error)") }
     }
     switch try required(value, "keyType", countArgument) {
     case 0: return .unchanged
@@ -52,12 +52,12 @@ package func accountKeyArgument(_ value: JSONValue) throws(ArgumentError) -> Kla
     case 3: return .fail
     case 4: return try required(value, "key", multisigArgument)
     case 5: return .roles(try elements(objectArgument(value), "key", accountKeyArgument))
-    case let type: throw ArgumentError("keyType: expected 0 to 5, found \(type)")
+    case let type: throw JSONMismatch("keyType: expected 0 to 5, found \(type)")
     }
 }
 
-private func multisigArgument(_ value: JSONValue) throws(ArgumentError) -> KlaytnKey {
-    let keys = try elements(objectArgument(value), "keys") { (member) throws(ArgumentError) in
+private func multisigArgument(_ value: JSONValue) throws(JSONMismatch) -> KlaytnKey {
+    let keys = try elements(objectArgument(value), "keys") { (member) throws(JSONMismatch) in
         KlaytnKey.Weighted(
             weight: UInt64(try required(member, "weight", countArgument)),
             key: try required(member, "key", publicKeyArgument))
@@ -65,14 +65,14 @@ private func multisigArgument(_ value: JSONValue) throws(ArgumentError) -> Klayt
     return .multisig(threshold: UInt64(try required(value, "threshold", countArgument)), keys)
 }
 
-private func publicKeyArgument(_ value: JSONValue) throws(ArgumentError) -> AccountPublicKey {
+private func publicKeyArgument(_ value: JSONValue) throws(JSONMismatch) -> AccountPublicKey {
     let (x, y) = (try required(value, "x", paddedArgument), try required(value, "y", paddedArgument))
-    guard let key = AccountPublicKey(x: x, y: y) else { throw ArgumentError("x and y are not on the curve") }
+    guard let key = AccountPublicKey(x: x, y: y) else { throw JSONMismatch("x and y are not on the curve") }
     return key
 }
 
 /// A hex number of 256 bits that may have leading zeros, as libraries write coordinates and signatures.
-package func paddedArgument(_ value: JSONValue) throws(ArgumentError) -> UInt256 {
+package func paddedArgument(_ value: JSONValue) throws(JSONMismatch) -> UInt256 {
     let digits = try hexDigitsArgument(value).drop { $0 == UInt8(ascii: "0") }
     return digits.isEmpty ? 0 : try wideQuantityArgument(.string("0x" + String(decoding: digits, as: UTF8.self)))
 }

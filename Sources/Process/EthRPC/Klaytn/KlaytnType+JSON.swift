@@ -1,11 +1,11 @@
 package import Chain
 package import JSON
 package import Primitives
-package import RPCServer
+import RPCServer
 
 extension KlaytnType {
     /// What `typeInt` says, or else `type`; nil where that is one of Ethereum's, or there is neither.
-    package init?(namedIn object: JSONObject) throws(ArgumentError) {
+    package init?(namedIn object: JSONObject) throws(JSONMismatch) {
         guard let number = try member(object, "typeInt", countArgument) else {
             guard let type = object["type"] else { return nil }
             let number = try? countArgument(type)
@@ -17,7 +17,7 @@ extension KlaytnType {
         }
         if (0...4).contains(number) || (0x7801...0x7804).contains(number) { return nil }
         guard let type = UInt8(exactly: number).flatMap(KlaytnType.init(rawValue:)) else {
-            throw ArgumentError("typeInt: unknown transaction type \(number)")
+            throw JSONMismatch("typeInt: unknown transaction type \(number)")
         }
         self = type
     }

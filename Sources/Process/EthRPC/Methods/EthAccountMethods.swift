@@ -10,7 +10,7 @@ package import ToolProfiles
 package func ethSigningMethods(_ accounts: DevelopmentAccounts) -> [RPCMethod] {
     let typedData = RPCMethod.Body.reading { arguments, writer throws(RPCError) in
         let key = try accounts.key(of: arguments.address(0))
-        let digest = try arguments.read(1) { data throws(ArgumentError) in try TypedData(data).digest() }
+        let digest = try arguments.read(1) { data throws(JSONMismatch) in try TypedData(data).digest() }
         writer.hex(key.signWhole(digest))
     }
     let typedParameters: [Parameter] = [.required("address", .address), .required("data", .typedData)]

@@ -2,7 +2,7 @@ package import Calls
 import Chain
 import EVM
 import EthereumChain
-import JSON
+package import JSON
 package import Primitives
 package import RPCServer
 import ToolProfiles

@@ -158,7 +158,7 @@ private struct FeeHistory {
 }
 
 /// A hex quantity, or a decimal number as JSON or as text.
-private func blockCountArgument(_ value: JSONValue) throws(ArgumentError) -> UInt64 {
+private func blockCountArgument(_ value: JSONValue) throws(JSONMismatch) -> UInt64 {
     if case .number(let digits) = value, let count = UInt64(digits) { return count }
     if let text = value.string, let count = UInt64(text) { return count }
     return try quantityArgument(value)

@@ -1,5 +1,5 @@
-import JSON
-package import RPCServer
+package import JSON
+import RPCServer
 
 extension Parameter.Kind {
     package static let storageKey = Self("up to 32 bytes in hex", schema: JSONSchema.named("StorageKey"))

@@ -73,7 +73,7 @@ extension Arguments {
         do {
             return try storageKeyArgument(value)
         } catch {
-            throw .invalidParameters(error.reason)
+            throw .invalidParameters(error.description)
         }
     }
 }
@@ -113,7 +113,7 @@ extension RPCContext {
             do {
                 address = try addressArgument(.string(member.name))
             } catch {
-                throw .invalidArgument(0, error.reason)
+                throw .invalidArgument(0, error.description)
             }
             guard let keys = member.value.array else {
                 throw .invalidArgument(0, "expected an array of storage keys, found \(member.value.kind)")

@@ -56,15 +56,15 @@ private final class Room: Sendable {
 }
 
 /// A number of milliseconds above zero: a hex quantity, or a JSON number as geth takes it.
-private func millisecondsArgument(_ value: JSONValue) throws(ArgumentError) -> Duration {
+private func millisecondsArgument(_ value: JSONValue) throws(JSONMismatch) -> Duration {
     let count: UInt64
     if let number = value.int64 {
-        guard number > 0 else { throw ArgumentError("expected a positive number of milliseconds") }
+        guard number > 0 else { throw JSONMismatch("expected a positive number of milliseconds") }
         count = UInt64(number)
     } else {
         count = try quantityArgument(value)
     }
-    guard count > 0 else { throw ArgumentError("expected a positive number of milliseconds") }
+    guard count > 0 else { throw JSONMismatch("expected a positive number of milliseconds") }
     return .milliseconds(Int64(clamping: count))
 }
 

@@ -36,7 +36,7 @@ package struct RPCMethod: Sendable {
         self.init(description, body)
     }
 
-    init(_ description: MethodDescription, _ body: Body) {
+    package init(_ description: MethodDescription, _ body: Body) {
         (self.description, self.body) = (description, body)
     }
 
@@ -60,43 +60,5 @@ package struct RPCMethod: Sendable {
             guard index < values.count, !values[index].isNull else { throw .missingArgument(index) }
         }
         return Arguments(values: values)
-    }
-}
-
-/// What documentation says of a method.
-package struct MethodDescription: Sendable {
-    package let name: String
-    package let summary: String
-    package let parameters: [Parameter]
-    /// What the result is, in words that `Vocabulary` knows where they have a shape.
-    package let result: String
-    /// The JSON schema of the result; nil to derive it from the words of `result`.
-    package var resultSchema: JSONValue?
-}
-
-/// The documentation of one positional parameter.
-package struct Parameter: Sendable {
-    /// What a parameter accepts. Any module can declare more kinds as static members.
-    package struct Kind: Sendable {
-        let description: String
-        let schema: JSONValue
-
-        /// - Parameter schema: A JSON schema; by default one that only repeats the description.
-        package init(_ description: String, schema: JSONValue? = nil) {
-            self.description = description
-            self.schema = schema ?? ["description": .string(description)]
-        }
-    }
-
-    package let name: String
-    package let kind: Kind
-    package let isRequired: Bool
-
-    package static func required(_ name: String, _ kind: Kind) -> Parameter {
-        Parameter(name: name, kind: kind, isRequired: true)
-    }
-
-    package static func optional(_ name: String, _ kind: Kind) -> Parameter {
-        Parameter(name: name, kind: kind, isRequired: false)
     }
 }

@@ -34,7 +34,7 @@ struct GoQuorum: ClientRules {
 
     /// Whether the configuration has a part that only GoQuorum can read.
     static func hasOwnSections(_ config: DocumentFields) -> Bool {
-        config.isTrue("isQuorum") || config.has("istanbul") || config.member("transitions")?.value.items != nil
+        config.isTrue("isQuorum") || config.has("istanbul") || config.member("transitions")?.value.array != nil
     }
 
     private let config: DocumentFields

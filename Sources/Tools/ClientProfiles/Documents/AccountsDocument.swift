@@ -35,7 +35,7 @@ extension DocumentFields {
         var slots: [UInt256: UInt256] = [:]
         for member in members {
             // Text is hex here, also without its prefix.
-            let written = member.value.text
+            let written = member.value.string
             guard let slot = HexText.word(member.name),
                 let word = try written == nil ? word(of: member) : written.flatMap(decoded)
             else { throw wrong(member.name, "expected a slot and a word in hex") }

@@ -6,7 +6,7 @@ import Primitives
 struct DocumentFields: Sendable {
     struct Member {
         let name: String
-        let value: JSONTree
+        let value: JSONValue
     }
 
     let file: String
@@ -31,9 +31,9 @@ struct DocumentFields: Sendable {
 
     /// The objects that follow each other in `text`; at least one.
     static func all(in text: Bytes, file: String) throws(ImportProblem) -> [DocumentFields] {
-        let documents: [JSONTree]
+        let documents: [JSONValue]
         do throws(ConfigurationError) {
-            documents = try JSONTree.documents(in: text, file: file)
+            documents = try JSONValue.documents(in: text, file: file)
         } catch {
             guard case .misplaced(_, let line, let column, let reason) = error else {
                 throw .malformed(file: file, reason: "\(error)")
@@ -52,9 +52,9 @@ struct DocumentFields: Sendable {
         return all
     }
 
-    private init(file: String, _ text: Bytes, place: String, _ object: [String: JSONTree]) {
+    private init(file: String, _ text: Bytes, place: String, _ object: JSONObject) {
         (self.file, self.text, self.place) = (file, text, place)
-        members = object.filter { !$0.value.isNull }.map { Member(name: $0.key, value: $0.value) }.sorted {
+        members = object.dictionary.filter { !$0.value.isNull }.map { Member(name: $0.key, value: $0.value) }.sorted {
             $0.name < $1.name
         }
         byName = Dictionary(members.map { ($0.name.lowercased(), $0) }) { _, later in later }
@@ -66,7 +66,7 @@ struct DocumentFields: Sendable {
     func wrong(_ name: String, _ reason: String) -> ImportProblem {
         // A field that is missing has no place, but the object around it has.
         let found =
-            JSONTree.place(of: path(of: name), in: text) ?? JSONTree.place(of: String(place.dropLast()), in: text)
+            JSONValue.place(of: path(of: name), in: text) ?? JSONValue.place(of: String(place.dropLast()), in: text)
         let position = found.map { "line \($0.line), column \($0.column): " } ?? ""
         return .malformed(file: file, reason: "\(position)\(path(of: name)): \(reason)")
     }
@@ -116,7 +116,7 @@ struct DocumentFields: Sendable {
 
     func data(_ name: String) throws(ImportProblem) -> Bytes? {
         guard let member = member(name) else { return nil }
-        guard let text = member.value.text, let data = try? Bytes(hex: HexText.prefixed(text)) else {
+        guard let text = member.value.string, let data = try? Bytes(hex: HexText.prefixed(text)) else {
             throw wrong(name, "expected bytes in hex, found \(member.value.summary)")
         }
         return data
@@ -136,7 +136,7 @@ struct DocumentFields: Sendable {
 
     func text(_ name: String) throws(ImportProblem) -> String? {
         guard let member = member(name) else { return nil }
-        guard let text = member.value.text else {
+        guard let text = member.value.string else {
             throw wrong(name, "expected a string, found \(member.value.summary)")
         }
         return text
@@ -161,7 +161,7 @@ struct DocumentFields: Sendable {
 
     /// The objects in an array; nil also if it is not an array.
     func list(_ name: String) throws(ImportProblem) -> [DocumentFields]? {
-        guard let member = member(name), let elements = member.value.items else { return nil }
+        guard let member = member(name), let elements = member.value.array else { return nil }
         var list: [DocumentFields] = []
         for (index, element) in elements.enumerated() {
             list.append(try fields(of: Member(name: "\(member.name)[\(index)]", value: element)))
@@ -181,10 +181,10 @@ struct DocumentFields: Sendable {
 
     /// Nil also for an empty list.
     func addresses(_ name: String) throws(ImportProblem) -> [Address]? {
-        guard let elements = member(name)?.value.items, !elements.isEmpty else { return nil }
+        guard let elements = member(name)?.value.array, !elements.isEmpty else { return nil }
         var addresses: [Address] = []
         for element in elements {
-            guard let text = element.text, let address = try? Address(hex: HexText.prefixed(text)) else {
+            guard let text = element.string, let address = try? Address(hex: HexText.prefixed(text)) else {
                 throw wrong(name, "expected addresses, found \(element.summary)")
             }
             addresses.append(address)
@@ -210,14 +210,11 @@ struct DocumentFields: Sendable {
     }
 }
 
-extension JSONTree {
+extension JSONValue {
     /// The value as a whole number, however JSON may write one.
     var word: UInt256? {
         switch self {
-        case .integer(let value): UInt64(exactly: value).map { UInt256($0) }
-        case .wide(let value): value
-        // The shortest text that gives this double again is what a program such as Python has written.
-        case .number(let value): UInt256(wholeNumber: "\(value)")
+        case .number(let digits): UInt256(wholeNumber: digits)
         case .string(let text):
             HexText.isPrefixed(text) || text.isEmpty ? HexText.word(text) : UInt256(wholeNumber: text)
         default: nil

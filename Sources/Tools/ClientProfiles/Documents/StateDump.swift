@@ -86,7 +86,7 @@ public enum StateDump {
 
     /// A hash that the dump gives for checking; nil if it gives none.
     private static func hash(in fields: DocumentFields, _ name: String) -> Hash32? {
-        fields.member(name)?.value.text.flatMap { try? Hash32(hex: HexText.prefixed($0)) }
+        fields.member(name)?.value.string.flatMap { try? Hash32(hex: HexText.prefixed($0)) }
     }
 
     private static func stateRoot(of accounts: [GenesisAccount]) -> Hash32 {

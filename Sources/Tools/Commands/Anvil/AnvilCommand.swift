@@ -91,7 +91,7 @@ struct AnvilCommand: AsyncParsableCommand {
         let (client, poll): (RPCClient, Poll) = (network.client(network.record.nodes[0]), Poll(every: .seconds(2)))
         var shown: UInt64?
         repeat {
-            let status: JSONTree
+            let status: JSONValue
             // The node does not answer while it is reset, or stopped on purpose.
             do { status = try await client.call(.forkStatus) } catch { continue }
             guard let count = status["cachedValues"]?.unsigned else { continue }
@@ -101,7 +101,7 @@ struct AnvilCommand: AsyncParsableCommand {
     }
 
     /// What anvil writes for --config-out.
-    private func configuration(of network: LocalNetwork, _ manifest: TestnetManifest) throws -> JSONTree {
+    private func configuration(of network: LocalNetwork, _ manifest: TestnetManifest) throws -> JSONValue {
         let (record, genesis): (NetworkRecord, Genesis) = (network.record, try network.genesis())
         let price: UInt256 = genesis.baseFeePerGas + (manifest.emulation.profile.suggestedTip ?? 0)
         return [

@@ -44,8 +44,8 @@ struct AnvilStateOptions: ParsableArguments {
         }
         let bytes: Bytes = try SettingsFile.read(path, bytesMax: Self.fileBytesMax)
         let dump: AnvilDump
-        do throws(ArgumentError) { dump = try AnvilDump(bytes, bytesMax: Self.fileBytesMax) } catch {
-            throw TestnetError.operation("cannot load \(path)", reason: error.reason)
+        do throws(JSONMismatch) { dump = try AnvilDump(bytes, bytesMax: Self.fileBytesMax) } catch {
+            throw TestnetError.operation("cannot load \(path)", reason: error.description)
         }
         guard dump.timestamp ?? 0 <= Override.timestampMax else {
             throw TestnetError.operation(
@@ -119,10 +119,10 @@ struct AnvilStateWriter: Sendable {
         let chain: ChainClient = network.chainClient(of: try await source(in: network))
         // The next start has the same genesis, and would revive those that were emptied.
         let initial: [Address] = try network.genesis().accounts.map(\.address)
-        var (text, cursor): (Bytes, JSONTree) = ([], .null)
+        var (text, cursor): (Bytes, JSONValue) = ([], .null)
         repeat {
-            let part: JSONTree = try await chain.request(.dumpPart(from: cursor, including: initial))
-            text += try gunzipped(Bytes(hex: part.field("text").text ?? ""), limit: Self.partBytesMax)
+            let part: JSONValue = try await chain.request(.dumpPart(from: cursor, including: initial))
+            text += try gunzipped(Bytes(hex: part.field("text").string ?? ""), limit: Self.partBytesMax)
             cursor = part["next"] ?? .null
         } while cursor != .null
         return text

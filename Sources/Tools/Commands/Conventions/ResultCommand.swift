@@ -12,21 +12,21 @@ package struct FormatOptions: ParsableArguments {
 /// A command that describes its work with `say`, and returns a document for `--json`.
 package protocol ResultCommand: AsyncParsableCommand {
     var format: FormatOptions { get }
-    func result() async throws -> JSONTree
+    func result() async throws -> JSONValue
 }
 
 /// A result with which the command must not exit with 0.
 package struct FailedResult: Error {
-    let document: JSONTree
+    let document: JSONValue
 
-    package init(_ document: JSONTree) { self.document = document }
+    package init(_ document: JSONValue) { self.document = document }
 }
 
 extension ResultCommand {
     package func run() async throws {
         if format.json { Console.reserveOutput() }
         do {
-            let document: JSONTree = try await result()
+            let document: JSONValue = try await result()
             if format.json { sayJSON(document) }
         } catch let failure as FailedResult {
             if format.json { sayJSON(failure.document) }
@@ -35,14 +35,14 @@ extension ResultCommand {
     }
 
     /// The fields and `success`, which also decides the exit code.
-    package func verdict(_ hasSucceeded: Bool, _ fields: [String: JSONTree]) throws(FailedResult) -> JSONTree {
-        let document: JSONTree = .object(fields.merging(["success": .bool(hasSucceeded)]) { $1 })
+    package func verdict(_ hasSucceeded: Bool, _ fields: [String: JSONValue]) throws(FailedResult) -> JSONValue {
+        let document: JSONValue = .object(fields.merging(["success": .bool(hasSucceeded)]) { $1 })
         guard hasSucceeded else { throw FailedResult(document) }
         return document
     }
 }
 
 /// Prints `document` over several lines.
-package func sayJSON(_ document: JSONTree) {
+package func sayJSON(_ document: JSONValue) {
     Console.print(document: String(decoding: document.json(pretty: true).dropLast(), as: UTF8.self))
 }

@@ -3,28 +3,28 @@ import Follower
 import JSON
 import Primitives
 
-extension JSONTree {
+extension JSONValue {
     /// A finding in words, with who sealed it.
     var findingText: String? {
-        guard let sentence = self["sentence"]?.text else { return nil }
-        let guilty = (self["guilty"]?.items ?? []).compactMap(\.text)
+        guard let sentence = self["sentence"]?.string else { return nil }
+        let guilty = (self["guilty"]?.array ?? []).compactMap(\.string)
         return guilty.isEmpty ? sentence : "\(sentence) Sealed by \(guilty.joined(separator: ", "))."
     }
 
     /// What makes two findings the same one, however each is worded.
-    var findingKey: [JSONTree?] {
+    var findingKey: [JSONValue?] {
         // A block is wrong whichever node has served it; an answer or a history belongs to its node.
         let isAboutNode = [.answer, .history].contains(findingKind)
         return (["kind", "height", "block", "rule"] + (isAboutNode ? ["transaction", "account", "slot", "node"] : []))
             .map { self[$0] }
     }
 
-    private var findingKind: Discrepancy.Kind? { self["kind"]?.text.flatMap(Discrepancy.Kind.init) }
+    private var findingKind: Discrepancy.Kind? { self["kind"]?.string.flatMap(Discrepancy.Kind.init) }
 
     /// The block that a finding calls invalid, if that has kept the block out of the verified chain.
     var rejectedBlock: (height: Height, hash: Hash32)? {
-        guard findingKind == .result || (findingKind == .rules && self["guilty"]?.items?.isEmpty == false),
-            let height = self["height"]?.unsigned, let hash = self["block"]?.text.flatMap({ try? Hash32(hex: $0) })
+        guard findingKind == .result || (findingKind == .rules && self["guilty"]?.array?.isEmpty == false),
+            let height = self["height"]?.unsigned, let hash = self["block"]?.string.flatMap({ try? Hash32(hex: $0) })
         else { return nil }
         return (height, hash)
     }

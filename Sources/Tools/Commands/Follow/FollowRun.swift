@@ -31,7 +31,7 @@ actor FollowRun {
     /// One JSON object a line.
     private let findings: LineFile
     /// The keys of the findings that were reported before, also by an earlier run.
-    private var told: Set<[JSONTree?]>
+    private var told: Set<[JSONValue?]>
     /// How many of them are of earlier runs.
     private var earlierCount: Int
     /// The blocks that earlier runs rejected, perhaps under a wrong genesis or profile, until this run has passed them.
@@ -64,7 +64,7 @@ actor FollowRun {
         let earlier = try findings.lines()
         earlierCount = earlier.count
         let name = findings.path
-        let trees = try earlier.map { try JSONTree(parsing: $0, file: name) }
+        let trees = try earlier.map { try JSONValue(parsing: $0, file: name) }
         told = Set(trees.map(\.findingKey))
         rejected = zip(earlier, trees).compactMap { line, tree in tree.rejectedBlock.map { (line, $0.height, $0.hash) }
         }
@@ -155,7 +155,7 @@ actor FollowRun {
 
     /// Also leaves for `status` what was not verified.
     func report(_ end: FollowEnd, _ options: FollowOptions) throws -> AuditReport {
-        let sentences = board.told.compactMap { try? JSONTree(parsing: $0, file: findings.path).findingText }
+        let sentences = board.told.compactMap { try? JSONValue(parsing: $0, file: findings.path).findingText }
         let report = AuditReport(
             subject: subject, end: end, last: options.last, compares: options.compares, findings: sentences,
             earlierCount: earlierCount)
@@ -213,7 +213,7 @@ actor FollowRun {
     private func tell(_ finding: Discrepancy) -> Bytes? {
         log.error("\(finding.sentence)")
         let file = finding.bundle.map { _ in bundlePath(at: finding.height) }
-        let tree = JSONTree(finding, shownBy: file, under: subject.network)
+        let tree = JSONValue(finding, shownBy: file, under: subject.network)
         guard told.insert(tree.findingKey).inserted else { return nil }
         let line = tree.json()
         board.tell(line)

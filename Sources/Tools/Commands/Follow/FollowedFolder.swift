@@ -27,7 +27,7 @@ struct FollowedFolder {
     ///   - url: Where JSON-RPC is served; nil for nowhere.
     ///   - unverified: Why the audit that has just ended is not whole.
     func write(url: String?, unverified: String? = nil) throws(ConfigurationError) {
-        let settings: JSONTree = [
+        let settings: JSONValue = [
             "rpcUrl": url.map { .string($0) } ?? .null, "unverified": unverified.map { .string($0) } ?? .null,
         ]
         try SettingsFile.write(settings.json(pretty: true), to: settingsPath)
@@ -43,7 +43,7 @@ struct FollowedFolder {
         /// What keeps it waiting.
         let hindrance: String?
         /// What does not agree, oldest first.
-        let findings: [JSONTree]
+        let findings: [JSONValue]
         /// Why the last run is not whole.
         let unverified: String?
 
@@ -63,7 +63,7 @@ struct FollowedFolder {
                 + findings.compactMap { $0.findingText.map { "  \($0)" } } + (unverified.map { [$0] } ?? [])
         }
 
-        var json: JSONTree {
+        var json: JSONValue {
             [
                 "rpcUrl": url.map { .string($0) } ?? .null, "running": .bool(reached != nil),
                 "waitingFor": hindrance.map { .string($0) } ?? .null,
@@ -75,22 +75,23 @@ struct FollowedFolder {
     }
 
     func status() async throws -> Status {
-        let settings = try JSONTree(parsing: try SettingsFile.read(settingsPath), file: settingsPath)
+        let settings = try JSONValue(parsing: try SettingsFile.read(settingsPath), file: settingsPath)
         let findings = try LineFile(Self.findingsName, in: path).lines().map {
-            try JSONTree(parsing: $0, file: Self.findingsName)
+            try JSONValue(parsing: $0, file: Self.findingsName)
         }
-        let unverified = settings["unverified"]?.text
-        guard let url = settings["rpcUrl"]?.text else {
+        let unverified = settings["unverified"]?.string
+        guard let url = settings["rpcUrl"]?.string else {
             return Status(url: nil, reached: nil, hindrance: nil, findings: findings, unverified: unverified)
         }
         let client = RPCClient(try RPCAddress(parsing: url))
         defer { client.close() }
         let report = try? await client.call(.rangerStatus)
-        func height(_ name: String) -> UInt64? { report?[name]?.text.flatMap { try? UInt256(hex: $0) }?.asUInt64 }
+        func height(_ name: String) -> UInt64? { report?[name]?.string.flatMap { try? UInt256(hex: $0) }?.asUInt64 }
         let reached = height("validatedHeight").flatMap { checked in
             height("followedHeight").map { (checked: checked, head: $0) }
         }
         return Status(
-            url: url, reached: reached, hindrance: report?["halted"]?.text, findings: findings, unverified: unverified)
+            url: url, reached: reached, hindrance: report?["halted"]?.string, findings: findings, unverified: unverified
+        )
     }
 }

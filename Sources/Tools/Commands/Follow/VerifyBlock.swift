@@ -8,7 +8,7 @@ import Primitives
 
 extension VerifyFaultCommand {
     /// Checks what `node follow` saved about a block of another network.
-    func verifyBlock(_ input: Bytes) throws -> JSONTree {
+    func verifyBlock(_ input: Bytes) throws -> JSONValue {
         let (bundle, network) = try readBlock(input)
         do throws(BundleRejection) {
             let verdict = try bundle.verify(of: network)
@@ -25,7 +25,7 @@ extension VerifyFaultCommand {
                 say("*** The genesis lists none of these signers. Check that they were validators at this height. ***")
             }
             return [
-                "success": true, "rule": .string(verdict.fault.rule.rawValue), "height": .count(verdict.height),
+                "success": true, "rule": .string(verdict.fault.rule.rawValue), "height": .integer(verdict.height),
                 "block": .string("\(verdict.hash)"), "signers": .texts(verdict.sealers),
                 "genesisSigners": .texts(verdict.sealers.filter(verdict.known.contains)),
             ]

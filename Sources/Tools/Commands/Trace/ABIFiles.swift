@@ -45,7 +45,7 @@ enum ABIFiles {
     }
 
     private static func document(at path: String) throws(ConfigurationError) -> ABIDocument? {
-        let json = try JSONTree(parsing: SettingsFile.read(path), file: path)
+        let json = try JSONValue(parsing: SettingsFile.read(path), file: path)
         do throws(CallDecodingError) {
             let name: Substring? = path.split(separator: "/").last?.prefix { $0 != "." }
             return try ABIDocument(json, fileName: name.map(String.init))

@@ -55,10 +55,10 @@ struct TraceCommand: AsyncParsableCommand {
             throw failure(answers[0].isNull ? "the running chains have no such transaction" : "it is still pending")
         }
         for contract in try answers[2].elements() {
-            guard let document = try ABIDocument(contract), let name = contract["name"]?.text else { continue }
+            guard let document = try ABIDocument(contract), let name = contract["name"]?.string else { continue }
             catalog.add(document, of: (name, try contract.field("address").accountAddress()))
         }
-        let logs = try answers[1].field("logs").elements().map { JSONValue($0) }
+        let logs = try answers[1].field("logs").elements()
         var tree = try CallTree(trace: await trace(from: chain.address), receiptLogs: logs, catalog: catalog)
         for target in tree.targets where catalog.hasArtifacts {
             let code: Bytes = try await chain.code(of: target, at: .latest)
@@ -91,10 +91,10 @@ struct TraceCommand: AsyncParsableCommand {
 
     /// The response is parsed here, because it can nest deeper than the client accepts.
     private func trace(from node: RPCAddress) async throws -> JSONValue {
-        let tracer: JSONTree = [
+        let tracer: JSONValue = [
             "tracer": "callTracer", "tracerConfig": ["withLog": true], "timeout": .string(Self.traceTimeout),
         ]
-        let request: JSONTree = [
+        let request: JSONValue = [
             "jsonrpc": "2.0", "id": 1, "method": "debug_traceTransaction", "params": [.string(hash), tracer],
         ]
         var limits = JSONLimits.file

@@ -76,7 +76,7 @@ extension Provision {
     /// - Parameter node: The root's node that the shards connect to first.
     func writeShards(of root: Genesis, through node: NodeRecord, accounts: [AccountRecord]) throws(TestnetError) {
         guard manifest.shards != nil, let rules = root.rules.shards else { return }
-        var listed: [JSONTree] = []
+        var listed: [JSONValue] = []
         for number in rules.numbers {
             var shard: TestnetManifest = try manifest(ofShard: number, of: root, rules)
             shard.parentNode = node.url
@@ -96,14 +96,14 @@ extension Provision {
         for number in rules.numbers where manifest.hosts != nil {
             let path: String = "\(try folder.shard(number).path)/\(ShardRules.nodesFileName)"
             try configured { () throws(ConfigurationError) in
-                try SettingsFile.write(JSONTree.array(listed).json(pretty: true), to: path)
+                try SettingsFile.write(JSONValue.array(listed).json(pretty: true), to: path)
             }
         }
         let router: String = folder.directory(of: NetworkFolder.routerName)
         try System.makeDirectory(router)
         try configured { () throws(ConfigurationError) in
             try SettingsFile.write([], to: "\(router)/\(NetworkFolder.serviceMarker)")
-            let settings: JSONTree = ["balancer": true]
+            let settings: JSONValue = ["balancer": true]
             try SettingsFile.write(settings.json(pretty: true), to: folder.configPath(of: NetworkFolder.routerName))
         }
     }

@@ -88,7 +88,7 @@ package struct GenesisReplacement: Sendable {
             for name in System.names(in: data) { try System.removeTree("\(data)/\(name)") }
             try System.makeDirectories(data)
             try SettingsFile.write([], to: "\(data)/\(NodeConfiguration.neverVotedMark)")
-            let settings: JSONTree = try JSONTree(file: path).with(["clockOffset": .integer(offset)])
+            let settings: JSONValue = try JSONValue(file: path).with(["clockOffset": .integer(offset)])
             try SettingsFile.write(settings.json(pretty: true), to: path, mode: 0o600)
         }
         try folder.write(fork, pinned)

@@ -22,10 +22,10 @@ package struct GatewayDisturbance: Sendable {
     static let countMax: Int = 1_000
     static let parameterBytesMax: Int = 160
 
-    package var json: JSONTree {
+    package var json: JSONValue {
         [
-            "number": .count(number), "milliseconds": .count(time.milliseconds), "fault": .string(fault.rawValue),
-            "method": .string(method), "at": .count(ordinal), "parameters": .string(parameters),
+            "number": .integer(number), "milliseconds": .integer(time.milliseconds), "fault": .string(fault.rawValue),
+            "method": .string(method), "at": .integer(ordinal), "parameters": .string(parameters),
             "effect": .string(effect), "text": .string(line),
         ]
     }

@@ -24,7 +24,7 @@ final class RouterFeed: NotificationSource {
     var wantsHeads: Bool { subscriptions.all.contains { if case .heads = $0.topic { true } else { false } } }
 
     /// - Parameter header: For the subscribers to heads.
-    func announce(_ block: RouterBlock, header: JSONTree?) { publish(.added(FeedBlock(block, header: header))) }
+    func announce(_ block: RouterBlock, header: JSONValue?) { publish(.added(FeedBlock(block, header: header))) }
 
     func retract(_ blocks: ArraySlice<RouterBlock>) {
         for block in blocks where block.hasLogs { publish(.removed(FeedBlock(block, header: nil))) }
@@ -36,7 +36,7 @@ final class RouterFeed: NotificationSource {
         var batch = NotificationBatch(to: sink)
         for subscription in subscriptions.all {
             for result in subscription.topic.results(of: event, isSubscription: true) {
-                batch.add([subscription]) { $0.value(JSONValue(result)) }
+                batch.add([subscription]) { $0.value(result) }
             }
         }
         batch.handOver()
@@ -44,7 +44,7 @@ final class RouterFeed: NotificationSource {
 }
 
 extension FeedBlock {
-    fileprivate init(_ block: RouterBlock, header: JSONTree?) {
+    fileprivate init(_ block: RouterBlock, header: JSONValue?) {
         self.init(height: block.summary.height, hash: block.summary.hash, header: header) { block.logs(where: $0) }
     }
 }

@@ -25,8 +25,8 @@ extension ShardRouter {
     }
 
     /// - Parameter inFull: Nil leaves the transactions out.
-    func json(of block: RouterBlock, transactions inFull: Bool?) async throws(RPCError) -> JSONTree {
-        let request = RPCRequest.block(withHash: block.summary.hash)
+    func json(of block: RouterBlock, transactions inFull: Bool?) async throws(RPCError) -> JSONValue {
+        let request = RawRequest.block(withHash: block.summary.hash)
         guard case .object(var members) = try await ask(root, request) else { return .null }
         members["gasUsed"] = .quantity(block.gasUsed)
         members["gasLimit"] = .quantity(block.gasLimit)
@@ -41,11 +41,11 @@ extension ShardRouter {
 
     /// What the senders' shards say about these transactions.
     private func fetch(_ method: String, _ indices: [Int], of block: RouterBlock) async throws(RPCError)
-        -> [JSONTree]
+        -> [JSONValue]
     {
-        var results: [JSONTree] = indices.map { _ in .null }
+        var results: [JSONValue] = indices.map { _ in .null }
         for (number, own) in Dictionary(grouping: indices.indices, by: { block.transactions[indices[$0]].shard }) {
-            let calls: [RPCRequest] = own.map { RPCRequest(method, .string(block.transactions[indices[$0]].hash.hex)) }
+            let calls: [RawRequest] = own.map { RawRequest(method, .string(block.transactions[indices[$0]].hash.hex)) }
             let answers = try await relaying { () throws(ChainError) in try await shard(number).request(calls) }
             guard !answers.contains(.null) else { throw .server("a ranger of shard \(number) is behind: try again") }
             for (position, answer) in zip(own, answers) { results[position] = answer }
@@ -53,14 +53,14 @@ extension ShardRouter {
         return results
     }
 
-    func transactions(_ indices: [Int], of block: RouterBlock) async throws(RPCError) -> [JSONTree] {
+    func transactions(_ indices: [Int], of block: RouterBlock) async throws(RPCError) -> [JSONValue] {
         zip(indices, try await fetch("eth_getTransactionByHash", indices, of: block)).map {
             $1.setting(block.inclusion(of: $0))
         }
     }
 
     /// - Parameter indices: In ascending order.
-    func receipts(_ indices: [Int], of block: RouterBlock) async throws(RPCError) -> [JSONTree] {
+    func receipts(_ indices: [Int], of block: RouterBlock) async throws(RPCError) -> [JSONValue] {
         var (gas, counted): (Gas, Int) = (0, 0)
         // The first logs of a transaction that uses `send` can be in earlier blocks.
         let heights: Set<Height> = Set(indices.flatMap { block.transactions[$0].logs }.map(\.height))
@@ -72,7 +72,7 @@ extension ShardRouter {
             gas = block.transactions[counted...index].reduce(gas) { $0 + $1.gasUsed }
             counted = index + 1
 
-            var changes: [String: JSONTree] = block.inclusion(of: index)
+            var changes: [String: JSONValue] = block.inclusion(of: index)
             (changes["status"], changes["cumulativeGasUsed"]) = (entry.succeeded ? "0x1" : "0x0", .quantity(gas))
             changes["logs"] = .array(
                 entry.logs.map { log in (earlier.first { $0.summary.height == log.height } ?? block).json(of: log) })
@@ -82,7 +82,7 @@ extension ShardRouter {
         }
     }
 
-    func receipt(of hash: Hash32) async throws(RPCError) -> JSONTree {
+    func receipt(of hash: Hash32) async throws(RPCError) -> JSONValue {
         guard let (block, index) = try await indexed({ .some($0.place(of: hash)) }) else { return .null }
         return try await receipts([index], of: block)[0]
     }
@@ -92,20 +92,20 @@ extension ShardRouter {
         let pooled: RouterPool.Entry? = pool.entry(hash)
         let (place, home) = try await indexed { ($0.place(of: hash), $0.shard(ofFinal: hash)) }
         if let (block, index) = place {
-            writer.value(JSONValue(try await transactions([index], of: block)[0]))
+            writer.value(try await transactions([index], of: block)[0])
         } else if let pooled {
             writer.transaction(pooled.transaction, sender: pooled.sender, in: nil, at: nil)
         } else if let home {
-            let found: JSONTree = try await ask(shard(home), RPCRequest.transaction(hash))
+            let found: JSONValue = try await ask(shard(home), RawRequest.transaction(hash))
             guard found != .null else { throw .server("a ranger of shard \(home) is behind: try again") }
             writer.value(
-                JSONValue(found.setting(["blockHash": .null, "blockNumber": .null, "transactionIndex": .null])))
+                found.setting(["blockHash": .null, "blockNumber": .null, "transactionIndex": .null]))
         } else {
             writer.null()
         }
     }
 
-    func logs(matching filter: LogFilter) async throws(RPCError) -> JSONTree {
+    func logs(matching filter: LogFilter) async throws(RPCError) -> JSONValue {
         let (from, to): (BlockReference, BlockReference) = filter.bounds
         guard let first = try await height(of: from) else {
             if case .hash = from { throw .server("unknown block") }
@@ -116,7 +116,8 @@ extension ShardRouter {
         return .array(try await logs(matching: filter, from: first, through: last ?? .max))
     }
 
-    func logs(matching filter: LogFilter, from first: Height, through last: Height) async throws(RPCError) -> [JSONTree]
+    func logs(matching filter: LogFilter, from first: Height, through last: Height) async throws(RPCError)
+        -> [JSONValue]
     {
         let (blocks, retained) = try await indexed { index in
             (
@@ -125,7 +126,7 @@ extension ShardRouter {
             )
         }
         try Self.requireRetained(first, from: retained)
-        var found: [JSONTree] = []
+        var found: [JSONValue] = []
         for block in blocks {
             found += block.logs(where: filter.matches)
             guard found.count <= feed.limits.logsMax else {
@@ -141,22 +142,22 @@ extension RouterBlock {
     /// Of all shards together.
     var gasLimit: Gas { summary.gasLimit * UInt64(heights.count) }
 
-    fileprivate func inclusion(of index: Int) -> [String: JSONTree] {
+    fileprivate func inclusion(of index: Int) -> [String: JSONValue] {
         [
             "blockHash": .string(summary.hash.hex), "blockNumber": .quantity(summary.height),
             "blockTimestamp": .quantity(summary.timestamp), "transactionIndex": .quantity(UInt64(index)),
         ]
     }
 
-    fileprivate func json(of entry: RoutedLog) -> JSONTree {
+    fileprivate func json(of entry: RoutedLog) -> JSONValue {
         let index: Int =
             transactions.dropFirst(entry.position).firstIndex { $0.hash == entry.transaction } ?? entry.position
-        return JSONTree.object(inclusion(of: index)).setting([
+        return JSONValue.object(inclusion(of: index)).setting([
             "address": .string(entry.log.address.hex), "topics": .array(entry.log.topics.map { .string($0.hex) }),
             "data": .string(entry.log.data.hex), "transactionHash": .string(entry.transaction.hex),
             "logIndex": .quantity(UInt64(entry.index)), "removed": false,
         ])
     }
 
-    func logs(where isWanted: (Log) -> Bool) -> [JSONTree] { logs.filter { isWanted($0.log) }.map(json) }
+    func logs(where isWanted: (Log) -> Bool) -> [JSONValue] { logs.filter { isWanted($0.log) }.map(json) }
 }

@@ -136,7 +136,7 @@ extension ShardRouter {
         let block: Block = try await shard(number).sealedBlock(at: height).block
         var receipts: [Receipt] = []
         if !block.transactions.isEmpty {
-            let listed: JSONTree = try await shard(number).request(.rawReceipts(of: height))
+            let listed: JSONValue = try await shard(number).request(.rawReceipts(of: height))
             for entry in try listed.elements() {
                 guard let receipt = try? Receipt(envelope: entry.hexData()) else { break }
                 receipts.append(receipt)

@@ -15,7 +15,7 @@ import Waiting
 
 // The router's table of methods.
 extension ShardRouter {
-    private typealias Body = @Sendable (Arguments) async throws(RPCError) -> JSONTree
+    private typealias Body = @Sendable (Arguments) async throws(RPCError) -> JSONValue
 
     private static let argument = Parameter.Kind("as for a node")
     private static let feeHistoryBlocksMax: Height = 1_024
@@ -36,11 +36,11 @@ extension ShardRouter {
         }
         return RPCMethod(
             name, summary, declared, result: "as from a node",
-            .asking { arguments, writer throws(RPCError) in writer.value(JSONValue(try await body(arguments))) })
+            .asking { arguments, writer throws(RPCError) in writer.value(try await body(arguments)) })
     }
 
     private var chainMethods: [RPCMethod] {
-        let constants: [(name: String, summary: String, result: JSONTree)] = [
+        let constants: [(name: String, summary: String, result: JSONValue)] = [
             ("eth_chainId", "the chain id of all shards", .quantity(rules.chainID)),
             ("net_version", "the same in decimal", .string(String(rules.chainID))),
             ("net_listening", "true", true), ("eth_syncing", "false", false),
@@ -56,15 +56,15 @@ extension ShardRouter {
             ) {
                 arguments throws(RPCError) in
                 guard let last = try await self.height(of: arguments.block(1)) else { throw .headerNotFound }
-                guard let wanted = JSONTree(try arguments.required(0)).unsigned else {
+                guard let wanted = try arguments.required(0).unsigned else {
                     throw .invalidArgument(0, "expected a number of blocks")
                 }
                 let count: Height = min(wanted, last + 1, Self.feeHistoryBlocksMax)
                 let blocks: [RouterBlock] = try await self.indexed {
                     Array($0.blocks.prefix(Int(last) + 1).suffix(Int(count)))
                 }
-                let ratios: [JSONTree] = blocks.map { .number(min(1, Double($0.gasUsed) / Double($0.gasLimit))) }
-                func repeated(_ value: JSONTree, _ count: Int) -> JSONTree {
+                let ratios: [JSONValue] = blocks.map { .fraction(min(1, Double($0.gasUsed) / Double($0.gasLimit))) }
+                func repeated(_ value: JSONValue, _ count: Int) -> JSONValue {
                     .array(Array(repeating: value, count: count))
                 }
                 return [
@@ -104,7 +104,7 @@ extension ShardRouter {
 
     private var blockMethods: [RPCMethod] {
         func aboutBlock(
-            _ name: String, _ read: @escaping @Sendable (RouterBlock, Arguments) async throws(RPCError) -> JSONTree
+            _ name: String, _ read: @escaping @Sendable (RouterBlock, Arguments) async throws(RPCError) -> JSONValue
         ) -> RPCMethod {
             method(name, "Reads a block of the router.", "block", "detail?") { arguments throws(RPCError) in
                 guard let block = try await self.block(arguments.blockOrHash(0)) else { return .null }
@@ -167,7 +167,7 @@ extension ShardRouter {
         }
         return relayed.map { name, summary, isForRoot in
             method(name, summary, "argument?") { arguments throws(RPCError) in
-                let request: RPCRequest = RPCRequest(name, parameters: arguments.values.map(JSONTree.init))
+                let request: RawRequest = RawRequest(name, parameters: arguments.values)
                 return try await self.ask(isForRoot ? self.root : self.shard(1), request)
             }
         } + [search]
@@ -230,24 +230,24 @@ extension ShardRouter {
     private var rollbackMethods: [RPCMethod] {
         ["evm_snapshot", "council_decision", "testnet_wait"].map { name in
             method(name, "Asks the root, with which all shards roll back.", "argument?") { arguments throws(RPCError) in
-                let request = RPCRequest(name, parameters: arguments.values.map(JSONTree.init))
+                let request = RawRequest(name, parameters: arguments.values)
                 return try await self.relaying { () throws(ChainError) in
                     try await (name == "council_decision" ? self.root : self.coordinator).requestOnce(request)
                 }
             }
         } + [
             method("evm_revert", "Rolls the root and all shards back.", "snapshot") { arguments throws(RPCError) in
-                try await self.revert(.revert(to: JSONTree(arguments.required(0))))
+                try await self.revert(.revert(to: arguments.required(0)))
             },
             method(Self.followMethodName, "Returns once the router has followed the root's latest rollback.", "era?") {
                 arguments throws(RPCError) in
-                try await self.followRoot(into: arguments[0].flatMap { JSONTree($0).unsigned })
+                try await self.followRoot(into: arguments[0].flatMap { $0.unsigned })
                 return true
             },
         ]
     }
 
-    private func revert(_ request: RPCRequest) async throws(RPCError) -> JSONTree {
+    private func revert(_ request: RawRequest) async throws(RPCError) -> JSONValue {
         for number in rules.numbers {
             do { _ = try await shard(number).height() } catch {
                 throw .server("nothing was reverted: the router needs all shards afterwards. shard\(number): \(error)")
@@ -284,7 +284,7 @@ extension ShardRouter {
                     ($0.placement.home(of: account), $0.placement.owner(ofContract: account) ?? account)
                 }
                 return [
-                    "shard": .count(home.shard), "owner": .string(owner.hex), "isMoving": .bool(home.isInTransit),
+                    "shard": .integer(home.shard), "owner": .string(owner.hex), "isMoving": .bool(home.isInTransit),
                     "url": .string("http://\(self.shard(home.shard).address.endpoint)"),
                 ]
             },

@@ -12,12 +12,13 @@ extension ShardRouter {
     /// A block's transactions are never split over pages, so a page can exceed its size.
     ///
     /// - Parameter height: 0 for the end of the chain.
-    func searchTransactions(of account: Address, before height: Int, pageSize: Int) async throws(RPCError) -> JSONTree {
+    func searchTransactions(of account: Address, before height: Int, pageSize: Int) async throws(RPCError) -> JSONValue
+    {
         let (blocks, retained): ([RouterBlock], Height) = try await indexed { ($0.blocks, $0.firstRetained) }
         let deadline: ContinuousClock.Instant = .now + feed.limits.searchTimeout
         var rest: ArraySlice<RouterBlock> = blocks.prefix(height == 0 ? blocks.count : height)
-        var page: [String: JSONTree] = ["firstPage": .bool(rest.count == blocks.count)]
-        var (found, foundReceipts): ([JSONTree], [JSONTree]) = ([], [])
+        var page: [String: JSONValue] = ["firstPage": .bool(rest.count == blocks.count)]
+        var (found, foundReceipts): ([JSONValue], [JSONValue]) = ([], [])
         if retained > 0 { page["notice"] = .string("the router has no transactions from before block \(retained)") }
         while let block = rest.last {
             guard .now < deadline else {
@@ -29,13 +30,13 @@ extension ShardRouter {
             let matches: [Int] = try await positions(of: account, in: block)
             if !matches.isEmpty {
                 guard found.count < pageSize else { break }
-                let time: [String: JSONTree] = ["timestamp": .count(block.summary.timestamp)]
+                let time: [String: JSONValue] = ["timestamp": .integer(block.summary.timestamp)]
                 found += try await transactions(matches, of: block).reversed()
                 foundReceipts += try await receipts(matches, of: block).reversed().map { $0.setting(time) }
             }
             rest = rest.dropLast()
         }
-        return JSONTree.object(page).setting([
+        return JSONValue.object(page).setting([
             "txs": .array(found), "receipts": .array(foundReceipts), "lastPage": .bool(rest.isEmpty),
         ])
     }
@@ -51,7 +52,7 @@ extension ShardRouter {
             }
         }
         for (index, transaction) in zip(unknown, try await transactions(unknown, of: block))
-        where transaction["from"]?.text == account.hex { matches.append(index) }
+        where transaction["from"]?.string == account.hex { matches.append(index) }
         return matches.sorted()
     }
 }

@@ -86,7 +86,7 @@ extension ShardRouter {
     private func offer(_ entries: [RouterPool.Entry], to number: UInt8, at head: Height) async -> [Hash32:
         NodeRejection]
     {
-        let calls = entries.map { RPCRequest.send($0.transaction.envelope) }
+        let calls = entries.map { RawRequest.send($0.transaction.envelope) }
         var (accepted, refused): ([Hash32], [(entry: RouterPool.Entry, rejection: NodeRejection)]) = ([], [])
         pool.noteOffer(of: entries.map(\.transaction.hash), acceptedBy: nil, at: head)
         do throws(ChainError) {
@@ -204,7 +204,7 @@ extension ShardRouter {
         let call: CallRequest = try Arguments(values: [request]).read(0, CallArgument.init).requestToSend()
         let (key, nonce): (AccountKey, UInt64?) = (try accounts.key(of: call.from), call.nonce)
         var content: Transaction.Content = call.content
-        let type: UInt64? = JSONTree(request)["type"]?.unsigned
+        let type: UInt64? = request["type"]?.unsigned
         let unpriced: Transaction.Kind =
             type == 1 ? .accessList : type == 0 && content.accessList.isEmpty ? .legacy : .dynamicFee
         (content.kind, content.chainID) = (call.kind(unpriced: unpriced), content.chainID ?? rules.chainID)
@@ -213,7 +213,7 @@ extension ShardRouter {
         }
         content.maxFeePerGas = call.maxFeePerGas ?? content.maxPriorityFeePerGas
         if call.gas == nil {
-            let estimate: JSONTree = try await execute("eth_estimateGas", [request])
+            let estimate: JSONValue = try await execute("eth_estimateGas", [request])
             content.gasLimit = try await relaying { () throws(ChainError) in try estimate.uint64() }
         }
         // Two requests must not get the same nonce.

@@ -24,7 +24,7 @@ extension ShardRouter {
     /// Waits while the account is in transit.
     private func place(
         of account: Address, at reference: BlockReference
-    ) async throws(RPCError) -> (shard: UInt8, block: JSONTree) {
+    ) async throws(RPCError) -> (shard: UInt8, block: JSONValue) {
         guard let height = try await height(of: reference) else { throw .headerNotFound }
         return try await indexed { index in
             index.placement.state(of: account, at: min(height, index.head)).map {
@@ -34,26 +34,27 @@ extension ShardRouter {
     }
 
     /// For a method whose first argument is an account and whose last is a block.
-    func readAccount(_ method: String, _ arguments: Arguments, blockAt position: Int) async throws(RPCError) -> JSONTree
+    func readAccount(_ method: String, _ arguments: Arguments, blockAt position: Int) async throws(RPCError)
+        -> JSONValue
     {
         let (account, reference) = (try arguments.address(0), try arguments.blockOrHash(position))
         if method == "eth_getTransactionCount", reference == .pending {
             return .quantity(try await pendingNonce(of: account))
         }
-        let parameters: [JSONTree] = arguments.values.prefix(position).map(JSONTree.init)
+        let parameters: [JSONValue] = Array(arguments.values.prefix(position))
         return try await readState(method, parameters, at: place(of: account, at: reference))
     }
 
-    private func readState(_ method: String, _ parameters: [JSONTree], at place: (shard: UInt8, block: JSONTree))
-        async throws(RPCError) -> JSONTree
+    private func readState(_ method: String, _ parameters: [JSONValue], at place: (shard: UInt8, block: JSONValue))
+        async throws(RPCError) -> JSONValue
     {
-        try await askFinal(place.shard, RPCRequest(method, parameters: parameters + [place.block]))
+        try await askFinal(place.shard, RawRequest(method, parameters: parameters + [place.block]))
     }
 
     /// Runs a call where its recipient lives, as the second half of a transaction would.
-    func execute(_ method: String, _ values: [JSONValue]) async throws(RPCError) -> JSONTree {
+    func execute(_ method: String, _ values: [JSONValue]) async throws(RPCError) -> JSONValue {
         let arguments = Arguments(values: values)
-        let (from, to, value): (Address?, Address?, UInt256?) = try arguments.read(0) { call throws(ArgumentError) in
+        let (from, to, value): (Address?, Address?, UInt256?) = try arguments.read(0) { call throws(JSONMismatch) in
             let fields: JSONObject = try objectArgument(call)
             return try (
                 member(fields, "from", addressArgument), member(fields, "to", addressArgument),
@@ -66,9 +67,9 @@ extension ShardRouter {
         // Both are placed in one block: a sender that is leaving has no KLAY where it was, nor yet where it goes.
         let moment: BlockReference = try await height(of: reference).map { .height($0) } ?? reference
         let (number, block) = try await place(of: host, at: moment)
-        let origin: (shard: UInt8, block: JSONTree) = try await place(of: sender, at: moment)
-        guard case .object(var call) = JSONTree(values[0]) else { throw .invalidArgument(0, "expected an object") }
-        var overrides: JSONTree = arguments[2].map(JSONTree.init) ?? [:]
+        let origin: (shard: UInt8, block: JSONValue) = try await place(of: sender, at: moment)
+        guard case .object(var call) = values[0] else { throw .invalidArgument(0, "expected an object") }
+        var overrides: JSONValue = arguments[2] ?? [:]
         // A shard would compare the chain id with its own.
         call["chainId"] = nil
         let isCrossing: Bool = origin.shard != number
@@ -78,24 +79,24 @@ extension ShardRouter {
             let isOverridden: Bool =
                 arguments[2]?.object?.members.contains { (try? Address(hex: $0.name)) == sender } ?? false
             if value?.isZero == false, !isOverridden {
-                let balance: JSONTree = try await readState("eth_getBalance", [.string(sender.hex)], at: origin)
+                let balance: JSONValue = try await readState("eth_getBalance", [.string(sender.hex)], at: origin)
                 overrides = overrides.setting([sender.hex: ["balance": balance]])
             }
         }
-        var parameters: [JSONTree] = [.object(call), block, overrides]
+        var parameters: [JSONValue] = [.object(call), block, overrides]
         if method == "eth_estimateGas", reference == .latest || reference == .pending {
             // Contracts such as Uniswap's pools do more in their first call of each second.
             let head: BlockSummary = try await relaying { () throws(ChainError) in try await shard(number).head() }
             parameters.append(["time": .quantity(head.timestamp + 1)])
         }
-        let result: JSONTree = try await askFinal(number, RPCRequest(method, parameters: parameters))
+        let result: JSONValue = try await askFinal(number, RawRequest(method, parameters: parameters))
         guard isCrossing, method == "eth_estimateGas", let gas = result.unsigned else { return result }
         return .quantity(
             try await crossingGas(for: arguments.read(0, CallRequest.init).content, estimated: gas, on: number))
     }
 
     /// After a failover, a ranger may not have a final block yet.
-    private func askFinal(_ number: UInt8, _ request: RPCRequest) async throws(RPCError) -> JSONTree {
+    private func askFinal(_ number: UInt8, _ request: RawRequest) async throws(RPCError) -> JSONValue {
         let end: ContinuousClock.Instant = .now + Self.requestTimeout
         var changes: ChainSubscription = ChainSubscription(shard(number))
         while true {
@@ -107,11 +108,11 @@ extension ShardRouter {
     }
 
     /// For a method about a transaction, which its sender's shard answers.
-    func askSendersShard(_ method: String, _ arguments: Arguments) async throws(RPCError) -> JSONTree {
+    func askSendersShard(_ method: String, _ arguments: Arguments) async throws(RPCError) -> JSONValue {
         let hash: Hash32 = try arguments.hash(0)
         guard let number = try await indexed({ .some($0.shard(ofFinal: hash)) }) else {
             throw .server("transaction not found")
         }
-        return try await ask(shard(number), RPCRequest(method, parameters: arguments.values.map(JSONTree.init)))
+        return try await ask(shard(number), RawRequest(method, parameters: arguments.values))
     }
 }

@@ -28,7 +28,7 @@ extension ShardRouter {
         }
     }
 
-    var status: JSONTree {
+    var status: JSONValue {
         let (rootHead, problems) = state.withLock { ($0.rootHead, $0.problems) }
         var findings: [HealthFinding] = peek(Self.findings) ?? []
         if peek({ $0.head + Self.lagMax >= rootHead }) != true {
@@ -39,48 +39,50 @@ extension ShardRouter {
         if let problem = problems.operator {
             findings.append(HealthFinding(.shardOperatorFailing, .warning, subject: "router", problem))
         }
-        let listed: [JSONTree] = findings.map {
+        let listed: [JSONValue] = findings.map {
             [
                 "code": .string($0.code.name), "subject": .string($0.subject), "message": .string($0.message),
-                "advice": $0.advice.map(JSONTree.string) ?? .null,
+                "advice": $0.advice.map(JSONValue.string) ?? .null,
             ]
         }
-        let shardURLs: [JSONTree] = rules.numbers.map { .string("http://\(shard($0).address.endpoint)") }
+        let shardURLs: [JSONValue] = rules.numbers.map { .string("http://\(shard($0).address.endpoint)") }
         return (peek(Self.figures) ?? [:]).setting([
-            "chainId": .count(rules.chainID), "port": .count(settings.listen.port), "pending": .count(pool.count),
-            "epochBlocks": .count(ShardStatistics.epochBlocks), "findings": .array(listed),
+            "chainId": .integer(rules.chainID), "port": .integer(settings.listen.port), "pending": .integer(pool.count),
+            "epochBlocks": .integer(ShardStatistics.epochBlocks), "findings": .array(listed),
             "rootUrl": .string("http://\(root.address.endpoint)"),
             "shardUrls": .array(shardURLs),
         ])
     }
 
-    private static func figures(of index: RouterIndex) -> JSONTree {
+    private static func figures(of index: RouterIndex) -> JSONValue {
         let (statistics, heights) = (index.statistics, index.blocks[Int(index.head)].heights)
-        let shards: [JSONTree] = heights.indices.map {
+        let shards: [JSONValue] = heights.indices.map {
             [
-                "shard": .count($0 + 1), "chainId": .count(index.rules.chainID(ofShard: UInt8($0 + 1))),
-                "finalHeight": .count(heights[$0]), "delivered": .count(statistics.delivered[$0]),
-                "waiting": .count(statistics.sent[$0] - statistics.delivered[$0]),
+                "shard": .integer($0 + 1), "chainId": .integer(index.rules.chainID(ofShard: UInt8($0 + 1))),
+                "finalHeight": .integer(heights[$0]), "delivered": .integer(statistics.delivered[$0]),
+                "waiting": .integer(statistics.sent[$0] - statistics.delivered[$0]),
             ]
         }
-        let epochs: [JSONTree] = statistics.epochs.map {
+        let epochs: [JSONValue] = statistics.epochs.map {
             [
-                "number": .count($0.number), "loads": .array($0.loads.map(JSONTree.count)),
-                "traffic": .array($0.traffic.map { .array($0.map(JSONTree.count)) }),
+                "number": .integer($0.number), "loads": .array($0.loads.map(JSONValue.integer)),
+                "traffic": .array($0.traffic.map { .array($0.map(JSONValue.integer)) }),
             ]
         }
         let busiest = index.groups.sorted { ($0.load, $0.owner) > ($1.load, $1.owner) }.prefix(groupsListedMax)
-        let moves: [JSONTree] = index.placement.moves.suffix(movesListedMax).map {
+        let moves: [JSONValue] = index.placement.moves.suffix(movesListedMax).map {
             [
-                "owner": .string($0.owner.hex), "contracts": .count($0.contracts), "from": .count($0.from),
-                "to": .count($0.to), "departedAt": .count($0.departedAt),
-                "arrivedAt": $0.arrivedAt.map(JSONTree.count) ?? .null,
+                "owner": .string($0.owner.hex), "contracts": .integer($0.contracts), "from": .integer($0.from),
+                "to": .integer($0.to), "departedAt": .integer($0.departedAt),
+                "arrivedAt": $0.arrivedAt.map(JSONValue.integer) ?? .null,
             ]
         }
         return [
-            "head": .count(index.head), "shards": .array(shards), "epochs": .array(epochs), "moves": .array(moves),
+            "head": .integer(index.head), "shards": .array(shards), "epochs": .array(epochs), "moves": .array(moves),
             "busiest": .array(
-                busiest.map { ["owner": .string($0.owner.hex), "shard": .count($0.shard), "load": .count($0.load)] }),
+                busiest.map {
+                    ["owner": .string($0.owner.hex), "shard": .integer($0.shard), "load": .integer($0.load)]
+                }),
         ]
     }
 
@@ -128,9 +130,9 @@ extension ShardRouter: ServerStatus {
     package func health() -> UInt64 { peek { $0.head } ?? 0 }
 
     package func readiness() async -> (head: UInt64, reasons: [String]) {
-        let behind = status["findings"]?.items?.filter { $0["code"]?.text == HealthFinding.Code.routerBehind.name }
+        let behind = status["findings"]?.array?.filter { $0["code"]?.string == HealthFinding.Code.routerBehind.name }
         let ofRoot: [String] = await follower.readiness().reasons
-        return (health(), ofRoot + (behind?.compactMap { $0["message"]?.text } ?? []))
+        return (health(), ofRoot + (behind?.compactMap { $0["message"]?.string } ?? []))
     }
 
     package func writeMetrics(to text: inout MetricsText) {

@@ -140,7 +140,7 @@ package final class ShardRouter: Sendable {
     }
 
     /// A node's result, or its error as the client would have got it.
-    func ask(_ chain: ChainClient, _ request: RPCRequest) async throws(RPCError) -> JSONTree {
+    func ask(_ chain: ChainClient, _ request: RawRequest) async throws(RPCError) -> JSONValue {
         try await relaying { () throws(ChainError) in try await chain.request(request) }
     }
 

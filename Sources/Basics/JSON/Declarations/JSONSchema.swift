@@ -1,5 +1,3 @@
-package import JSON
-
 /// JSON schemas (draft 7, as OpenRPC wants them) of what goes in and out. Each has a name in the document.
 package enum JSONSchema {
     /// A reference to the schema of that name.
@@ -16,12 +14,18 @@ package enum JSONSchema {
 
     /// An object with these members, all of them always there, and maybe others.
     package static func object(_ title: String, _ members: [(String, JSONValue)]) -> JSONValue {
-        [
-            "title": .string(title), "type": "object",
-            "required": .array(members.map { .string($0.0) }),
-            "properties": .object(JSONObject(members.map { JSONObject.Member($0.0, $0.1) })),
-        ]
+        object(title, properties: JSONObject(members.map { JSONObject.Member($0.0, $0.1) }), required: members.map(\.0))
     }
+
+    static func object(_ title: String, properties: JSONObject, required: [String]) -> JSONValue {
+        ["title": .string(title), "type": "object", "required": .texts(required), "properties": .object(properties)]
+    }
+
+    package static func properties(of schema: JSONValue) -> [JSONObject.Member] {
+        schema["properties"]?.object?.members ?? []
+    }
+
+    static func requiredKeys(of schema: JSONValue) -> [String] { schema["required"]?.array?.compactMap(\.string) ?? [] }
 
     /// An object that may have these members.
     package static func options(_ title: String, _ members: [(String, JSONValue)]) -> JSONValue {

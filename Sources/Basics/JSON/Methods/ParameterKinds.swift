@@ -1,5 +1,3 @@
-import JSON
-
 extension Parameter.Kind {
     package static let address = Self("20 bytes in hex", schema: JSONSchema.address)
     package static let hash = Self("32 bytes in hex", schema: JSONSchema.hash)

@@ -1,14 +1,14 @@
 public import JSON
 public import Primitives
 
-extension JSONTree {
+extension JSONValue {
     /// Reads the file of settings at `path`.
     public init(file path: String) throws(ConfigurationError) {
         self = try Self(settings: try SettingsFile.read(path), file: path)
     }
 
     /// Reads the documents in a file of another program, such as a genesis or a state dump, with the parser of settings.
-    public static func documents(in bytes: Bytes, file: String) throws(ConfigurationError) -> [JSONTree] {
+    public static func documents(in bytes: Bytes, file: String) throws(ConfigurationError) -> [JSONValue] {
         do {
             return try JSONParser.parseSequenceLeniently(bytes)
         } catch {
@@ -23,7 +23,7 @@ extension JSONTree {
 
     /// Reads the file of settings at `path` and makes a value of it. An error about a key says where that stands.
     package static func reading<Value>(
-        _ path: String, _ make: (JSONTree) throws(ConfigurationError) -> Value
+        _ path: String, _ make: (JSONValue) throws(ConfigurationError) -> Value
     ) throws(ConfigurationError) -> Value {
         let bytes = try SettingsFile.read(path)
         let document = try Self(settings: bytes, file: path)
@@ -37,7 +37,7 @@ extension JSONTree {
     /// Reads a whole document that a program wrote. `file` only names it in the error.
     public init(parsing bytes: Bytes, file: String) throws(ConfigurationError) {
         do {
-            self.init(try JSONParser.parse(TextEncoding.utf8(bytes), limits: .file))
+            self = try JSONParser.parse(TextEncoding.utf8(bytes), limits: .file)
         } catch {
             throw ConfigurationError(error, file: file)
         }
