@@ -3,6 +3,7 @@ import Chain
 import EthRPC
 import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 

@@ -4,6 +4,7 @@ import Crypto
 import EthRPC
 import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 

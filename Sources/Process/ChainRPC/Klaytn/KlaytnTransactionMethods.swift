@@ -1,6 +1,7 @@
 import Chain
 import EthRPC
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 

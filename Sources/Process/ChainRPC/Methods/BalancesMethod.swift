@@ -2,6 +2,7 @@ import Calls
 import EVM
 import EthRPC
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 

@@ -8,6 +8,7 @@ import Governance
 import JSON
 import NIOCore
 import NativeCalls
+import NodeAPI
 import Primitives
 import RPCServer
 import Validation

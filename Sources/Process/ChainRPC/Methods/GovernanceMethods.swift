@@ -4,6 +4,7 @@ import Crypto
 import EthRPC
 import Governance
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 import Validation

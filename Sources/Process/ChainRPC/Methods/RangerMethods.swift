@@ -6,6 +6,7 @@ package import FaultProofs
 import Governance
 import JSON
 import NIOCore
+import NodeAPI
 import Primitives
 import RPCServer
 import Ranger

@@ -2,6 +2,7 @@ import Calls
 import Chain
 import EthRPC
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 import ToolProfiles

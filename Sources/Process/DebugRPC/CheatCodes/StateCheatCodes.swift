@@ -2,6 +2,7 @@ import Chain
 import EVM
 import EthRPC
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 import ToolProfiles

@@ -3,6 +3,7 @@ import Chain
 package import EthRPC
 import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 

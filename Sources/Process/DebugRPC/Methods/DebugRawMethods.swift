@@ -2,6 +2,7 @@ import Chain
 package import EthRPC
 import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 

@@ -5,6 +5,7 @@ import EVM
 package import EthRPC
 import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 

@@ -6,6 +6,7 @@ import EVM
 package import EthRPC
 import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 import ToolProfiles

@@ -1,6 +1,7 @@
 import Calls
 package import EthRPC
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 

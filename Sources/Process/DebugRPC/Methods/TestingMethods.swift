@@ -4,6 +4,7 @@ import EVM
 package import EthRPC
 package import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 import Validation

@@ -3,6 +3,7 @@ import Chain
 import EVM
 package import EthRPC
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 

@@ -1,6 +1,7 @@
 import EVM
 import EthRPC
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 

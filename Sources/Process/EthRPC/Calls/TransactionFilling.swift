@@ -3,6 +3,7 @@ package import Chain
 import EVM
 import EthereumChain
 import JSON
+import NodeAPI
 package import Primitives
 package import RPCServer
 import ToolProfiles

@@ -1,5 +1,6 @@
 package import Chain
 package import JSON
+package import NodeAPI
 package import Primitives
 import RPCServer
 

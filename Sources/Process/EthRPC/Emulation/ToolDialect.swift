@@ -1,5 +1,6 @@
 import Calls
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 package import ToolProfiles

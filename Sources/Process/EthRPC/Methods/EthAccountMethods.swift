@@ -2,6 +2,7 @@ package import Calls
 package import Chain
 package import Crypto
 package import JSON
+import NodeAPI
 package import Primitives
 package import RPCServer
 package import ToolProfiles

@@ -1,6 +1,7 @@
 import Chain
 import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 

@@ -3,6 +3,7 @@ import Chain
 import EVM
 import EthereumChain
 package import JSON
+import NodeAPI
 package import Primitives
 package import RPCServer
 import ToolProfiles

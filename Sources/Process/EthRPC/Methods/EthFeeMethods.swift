@@ -2,6 +2,7 @@ import Calls
 import Chain
 import EthereumChain
 import JSON
+import NodeAPI
 package import Primitives
 package import RPCServer
 package import ToolProfiles

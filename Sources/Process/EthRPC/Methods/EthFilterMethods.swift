@@ -1,6 +1,7 @@
 import Calls
 import Chain
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 

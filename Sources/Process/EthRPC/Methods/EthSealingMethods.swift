@@ -1,6 +1,7 @@
 package import Chain
 import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 

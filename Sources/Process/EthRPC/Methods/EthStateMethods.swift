@@ -2,6 +2,7 @@ import Calls
 import Chain
 package import EVM
 import JSON
+import NodeAPI
 package import Primitives
 package import RPCServer
 

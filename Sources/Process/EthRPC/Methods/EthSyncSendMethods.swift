@@ -1,5 +1,6 @@
 import Chain
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 import Synchronization

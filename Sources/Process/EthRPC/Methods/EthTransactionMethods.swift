@@ -2,6 +2,7 @@ import Calls
 package import Chain
 import EthereumChain
 package import JSON
+import NodeAPI
 package import Primitives
 package import RPCServer
 import Validation

@@ -1,4 +1,5 @@
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 

@@ -1,6 +1,7 @@
 import Calls
 import Chain
 import EthereumChain
+package import NodeAPI
 import Primitives
 package import RPCServer
 import Synchronization

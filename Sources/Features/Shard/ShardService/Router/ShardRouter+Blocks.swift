@@ -4,6 +4,7 @@ import ChainClient
 import EVM
 import EthRPC
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 import ShardAgents

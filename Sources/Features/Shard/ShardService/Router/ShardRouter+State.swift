@@ -4,6 +4,7 @@ import ChainAccess
 import ChainClient
 import EthRPC
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 import ShardAgents

@@ -1,16 +1,8 @@
 import Calls
-package import JSON
+import JSON
+package import NodeAPI
 package import Primitives
 package import RPCServer
-
-/// Which block a caller means.
-package enum BlockReference: Equatable, Sendable {
-    /// latest, safe and finalized are one: a sealed block is final.
-    case latest
-    case pending
-    case height(Height)
-    case hash(Hash32)
-}
 
 extension Arguments {
     /// A number or a tag; latest where the argument was left out.
@@ -25,34 +17,7 @@ extension Arguments {
 
     /// The same, and plain JSON numbers.
     package func looseBlock(_ index: Int) throws(RPCError) -> BlockReference {
-        guard case .number? = self[index] else { return try blockOrHash(index) }
-        return .height(Height(try read(index, countArgument)))
-    }
-}
-
-package func blockNumberArgument(_ value: JSONValue) throws(JSONMismatch) -> BlockReference {
-    switch value {
-    case .string("latest"), .string("safe"), .string("finalized"): .latest
-    case .string("pending"): .pending
-    case .string("earliest"): .height(0)
-    default: .height(try quantityArgument(value))
-    }
-}
-
-package func blockReferenceArgument(_ value: JSONValue) throws(JSONMismatch) -> BlockReference {
-    if let text = value.string {
-        return text.utf8.count == 66 ? .hash(try hashArgument(value)) : try blockNumberArgument(value)
-    }
-    guard let object = value.object else { throw JSONMismatch("expected a block, found \(value.kind)") }
-    switch (object["blockNumber"], object["blockHash"]) {
-    case (.some(let number), nil): return try blockNumberArgument(number)
-    case (nil, .some(let hash)):
-        if let canonical = object["requireCanonical"], canonical.bool == nil {
-            throw JSONMismatch("requireCanonical must be true or false")
-        }
-        return .hash(try hashArgument(hash))
-    case (.some, .some): throw JSONMismatch("cannot specify both BlockHash and BlockNumber, choose one or the other")
-    case (nil, nil): throw JSONMismatch("a block object needs blockNumber or blockHash")
+        try readOptional(index, looseBlockArgument) ?? .latest
     }
 }
 

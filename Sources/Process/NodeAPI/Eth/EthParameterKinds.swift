@@ -1,5 +1,4 @@
 package import JSON
-import RPCServer
 
 extension Parameter.Kind {
     package static let storageKey = Self("up to 32 bytes in hex", schema: JSONSchema.named("StorageKey"))
