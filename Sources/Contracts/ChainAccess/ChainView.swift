@@ -56,12 +56,12 @@ public enum BlockID: Hashable, Sendable {
 
 /// The header fields that agents use.
 public struct BlockSummary: Hashable, Sendable {
-    public let height: Height
-    public let hash: Hash32
+    public var height: Height
+    public var hash: Hash32
     /// In Unix seconds.
-    public let timestamp: UInt64
-    public let gasLimit: Gas
-    public let baseFee: UInt256
+    public var timestamp: UInt64
+    public var gasLimit: Gas
+    public var baseFee: UInt256
 
     /// How many items of a batch fit into one transaction, with a tenth of its gas for the rest.
     public func capacity(gasEach: Gas, countMax: Int) -> Int {
@@ -104,9 +104,9 @@ public struct LogQuery: Hashable, Sendable {
 
 /// A log with its place in the chain.
 public struct ChainLog: Hashable, Sendable {
-    public let log: Log
-    public let height: Height
-    public let transaction: Hash32
+    public var log: Log
+    public var height: Height
+    public var transaction: Hash32
 
     public var address: Address { log.address }
     public var topics: [Hash32] { log.topics }
@@ -119,15 +119,15 @@ public struct ChainLog: Hashable, Sendable {
 
 /// The receipt of a transaction in a block.
 public struct ChainReceipt: Hashable, Sendable {
-    public let transaction: Hash32
-    public let height: Height
-    public let succeeded: Bool
-    public let gasUsed: Gas
+    public var transaction: Hash32
+    public var height: Height
+    public var succeeded: Bool
+    public var gasUsed: Gas
     /// In peb per gas.
-    public let gasPrice: UInt256
+    public var gasPrice: UInt256
     /// The contract that the transaction created, if it has no recipient.
-    public let createdContract: Address?
-    public let logs: [Log]
+    public var createdContract: Address?
+    public var logs: [Log]
 
     public init(
         transaction: Hash32, height: Height, succeeded: Bool, gasUsed: Gas, gasPrice: UInt256,

@@ -1,6 +1,7 @@
-import Chain
+package import Chain
 package import ChainAccess
 package import JSON
+import NodeAPI
 package import Primitives
 
 // The requests that other modules send to nodes. A feature declares its own in a file with a name like this one.
@@ -78,8 +79,8 @@ extension RawRequest {
     package static func setNextBaseFee(_ fee: UInt256) -> RawRequest {
         RawRequest("anvil_setNextBlockBaseFeePerGas", .string(fee.quantity))
     }
-    package static func applyCheatCodes(_ encoded: [String]) -> RawRequest {
-        RawRequest("testnet_repeatCheatCodes", .array(encoded.map(JSONValue.string)))
+    package static func applyCheatCodes(_ changes: [Override.Change]) -> RawRequest {
+        CheatCodeAPI.repeatCheatCodes(changes).raw
     }
     package static func dumpPart(from cursor: JSONValue, including accounts: [Address]) -> RawRequest {
         RawRequest("testnet_dumpState", cursor, .array(accounts.map { .string($0.hex) }))

@@ -2,6 +2,7 @@ import Calls
 import Chain
 import EthRPC
 import Health
+import NodeAPI
 import RPCServer
 
 /// What /health, /ready, /metrics and the page of methods say about a node.

@@ -6,6 +6,7 @@ import EthRPC
 import EthereumChain
 import Logging
 import NIOPosix
+import NodeAPI
 import Primitives
 import RPCServer
 import Synchronization
@@ -98,8 +99,9 @@ final class ConsoleWorker: Sendable {
                 EthereumBlock(block), senders: sealed.senders, on: chain, under: profile, within: limit)
             for (position, transaction) in block.transactions.enumerated() where output.gap == nil {
                 let message = replay.message(position)
-                try output.collect(from: message, on: &replay.stage, within: limit) { index in
-                    .init(height: block.number, block: block.hash, transaction: transaction.hash, index: index)
+                try output.collect(from: message, on: &replay.stage, within: limit) { line, index in
+                    (line.height, line.block) = (block.number, block.hash)
+                    (line.transaction, line.index) = (transaction.hash, index)
                 }
             }
         } catch {
@@ -117,7 +119,7 @@ final class ConsoleWorker: Sendable {
         var stage = TraceStage(call.state, fork: call.fork)
         do throws(CallError) {
             guard try call.obstacle(gas: gas) == nil else { return }
-            try output.collect(from: call.message(gas: gas), on: &stage, within: .after(Self.timeout)) { _ in nil }
+            try output.collect(from: call.message(gas: gas), on: &stage, within: .after(Self.timeout))
         } catch {
             output.gap = error.whileTracing.message
         }
@@ -139,7 +141,7 @@ final class ConsoleWorker: Sendable {
         /// Executes `message` and adds its lines in order, including those of calls that failed.
         mutating func collect(
             from message: TracedMessage, on stage: inout TraceStage, within limit: TimeLimit,
-            origin: (_ index: Int) -> ConsoleLine.Origin?
+            locate: (inout ConsoleLine, _ index: Int) -> Void = { _, _ in }
         ) throws(CallError) {
             var tracers = TracerGroup(calls: CallTracer())
             _ = try stage.run(message, watchedBy: &tracers, within: limit)
@@ -153,9 +155,9 @@ final class ConsoleWorker: Sendable {
                     return
                 }
                 guard !limit.isOver else { throw .outOfTime }
-                lines.append(
-                    ConsoleLine(
-                        contract: call.from, message: ConsoleCall.message(of: call.input), origin: origin(lines.count)))
+                var line: ConsoleLine = .init(contract: call.from, message: ConsoleCall.message(of: call.input))
+                locate(&line, lines.count)
+                lines.append(line)
             }
         }
     }

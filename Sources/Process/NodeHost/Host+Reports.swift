@@ -4,6 +4,7 @@ import Crypto
 import EthRPC
 import Misconduct
 import Node
+import NodeAPI
 import Primitives
 import RPCServer
 import Ranger

@@ -8,6 +8,7 @@ import Misconduct
 import NIOCore
 import Network
 import Node
+import NodeAPI
 import Primitives
 import RPCServer
 import Ranger

@@ -2,6 +2,7 @@ import ChainClient
 import Crypto
 import EthRPC
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 

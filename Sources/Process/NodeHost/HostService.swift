@@ -5,6 +5,7 @@ import EthRPC
 import EthereumChain
 import FaultProofs
 import Node
+import NodeAPI
 import Primitives
 import RPCServer
 import Ranger

@@ -5,6 +5,7 @@ import EVM
 import EthRPC
 import EthereumChain
 import FaultProofs
+import NodeAPI
 import Primitives
 import RPCServer
 import SampleChain

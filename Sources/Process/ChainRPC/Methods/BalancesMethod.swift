@@ -11,8 +11,7 @@ private let listedAccountsMax = 100_000
 
 func balancesMethod(_ context: RPCContext) -> RPCMethod {
     RPCMethod(
-        "debug_getBalances", "Returns every account that has KLAY after a block, with its balance in peb.",
-        [.optional("block", .blockOrHash)], result: "object: quantities by address",
+        DebugAPI.balances.description,
         .reading { arguments, writer throws(RPCError) in
             let height = try context.stateHeight(arguments.blockOrHash(0))
             // The sum must be the supply of that block, which pending cheat codes are not part of yet.

@@ -3,6 +3,7 @@ import Chain
 import EthRPC
 import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 import Validation
@@ -14,14 +15,12 @@ func blockCheatCodes(_ context: RPCContext) -> [RPCMethod] {
         gasLimit, "Sets the gas limit of the next block and later ones.", [.required("gasLimit", .count)],
         trueFor: gasLimit
     ) { arguments throws(RPCError) in try await context.setGasLimit(arguments.read(0, looseQuantity)) }
-    table += context.cheatCode(
-        bothTools("setNextBlockBaseFeePerGas"), "Sets the base fee of the next block, in peb per gas.",
-        [.required("baseFee", .count)]
-    ) { arguments throws(RPCError) in try await context.apply(.baseFee(arguments.read(0, looseWideQuantity))) }
-    table += context.cheatCode(
-        bothTools("setCoinbase"), "Sets the beneficiary of the next block and later ones.",
-        [.required("address", .address)]
-    ) { arguments throws(RPCError) in try await context.apply(.coinbase(arguments.address(0))) }
+    table += context.cheatCode(CheatCodeAPI.setNextBaseFee, prefixes: toolPrefixes) { fee throws(RPCError) in
+        try await context.apply(.baseFee(fee))
+    }
+    table += context.cheatCode(CheatCodeAPI.setCoinbase, prefixes: toolPrefixes) { address throws(RPCError) in
+        try await context.apply(.coinbase(address))
+    }
     table += context.cheatCode(
         ["anvil_setNextBlockPrevRandao", "hardhat_setPrevRandao"], "Sets the prevRandao of the next block.",
         [.required("value", .hash)]

@@ -3,6 +3,7 @@ import Chain
 import Coordination
 import EthRPC
 import EthereumChain
+import NodeAPI
 import Primitives
 import RPCServer
 import Validation

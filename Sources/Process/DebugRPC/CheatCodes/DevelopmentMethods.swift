@@ -14,8 +14,10 @@ package func developmentMethods(_ context: RPCContext) -> [RPCMethod] {
     return table
 }
 
+let toolPrefixes: [String] = ["anvil", "hardhat"]
+
 /// The name with the prefixes of both tools.
-func bothTools(_ name: String) -> [String] { ["anvil_\(name)", "hardhat_\(name)"] }
+func bothTools(_ name: String) -> [String] { toolPrefixes.map { "\($0)_\(name)" } }
 
 extension RPCContext {
     /// The tool that the prefix names. For `evm_`, the tool that the node emulates.
@@ -38,6 +40,20 @@ extension RPCContext {
                     try await body(arguments)
                     if returnsTrue { writer.bool(true) } else { writer.null() }
                 })
+        }
+    }
+
+    /// The same for a declared method.
+    ///
+    /// - Parameter prefixes: The namespaces in which it is served. By default, that is the declared one.
+    func cheatCode<Parameters>(
+        _ method: MethodDeclaration<Parameters, Void>, prefixes: [String]? = nil, trueFor: [String] = [],
+        _ body: @escaping @Sendable (Parameters) async throws(RPCError) -> Void
+    ) -> [RPCMethod] {
+        let suffix: Substring = method.name.drop { $0 != "_" }
+        let names: [String] = prefixes?.map { $0 + suffix } ?? [method.name]
+        return cheatCode(names, method.description.summary, method.description.parameters, trueFor: trueFor) {
+            arguments throws(RPCError) in try await body(arguments.parameters(of: method))
         }
     }
 }

@@ -5,6 +5,7 @@ import EVM
 import EthRPC
 import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 
@@ -27,22 +28,10 @@ func stateDumpCheatCodes(_ context: RPCContext) -> [RPCMethod] {
             [.required("dump", .data)], trueFor: bothTools("loadState")
         ) { arguments throws(RPCError) in try await context.load(arguments.read(0, AnvilDump.init(argument:))) }
         + [
-            RPCMethod(
-                "testnet_dumpState",
-                "Returns a part of a dump's JSON as gzipped `text`, and the cursor of the `next` part or null.",
-                [
-                    .optional("cursor", Parameter.Kind("object: next of the previous part")),
-                    .optional("accounts", Parameter.Kind("array of addresses that are listed even if they are empty")),
-                ], result: "object",
-                .reading { arguments, writer throws(RPCError) in
-                    let listed: [Address]? = try arguments.readOptional(1) { value throws(JSONMismatch) in
-                        guard let items = value.array else { throw JSONMismatch("expected an array of addresses") }
-                        return try items.map(addressArgument)
-                    }
-                    let (text, next) = try context.dumpPart(
-                        from: arguments.readOptional(0, DumpCursor.init), including: Set(listed ?? []))
-                    writer.value(["text": .string(try context.compressed(text).hex), "next": next?.json ?? .null])
-                })
+            .reading(CheatCodeAPI.dumpState) { cursor, listed throws(RPCError) in
+                let (text, next) = try context.dumpPart(from: cursor, including: Set(listed ?? []))
+                return DumpPart(text: try context.compressed(text), next: next)
+            }
         ]
 }
 

@@ -15,19 +15,17 @@ func miningCheatCodes(_ context: RPCContext) -> [RPCMethod] {
 private let detailedBlocksMax: UInt64 = 1_000
 
 private func mineMethods(_ context: RPCContext) -> [RPCMethod] {
-    let options: [Parameter] = [.optional("timestamp", .miningOptions)]
-    let one = RPCMethod(
-        "evm_mine", "Mines a block immediately, optionally with the given timestamp.", options, result: "text",
-        .asking { arguments, writer throws(RPCError) in
-            _ = try await context.mine(arguments, blocksMax: .max)
-            writer.string(context.cheatCodes.tool.returnsDecimalStrings ? "0" : "0x0")
-        })
+    let one: RPCMethod = .asking(CheatCodeAPI.mine) { options throws(RPCError) in
+        _ = try await context.mine(options, blocksMax: .max)
+        return context.cheatCodes.tool.returnsDecimalStrings ? "0" : "0x0"
+    }
     let detailed = ["anvil_mine_detailed", "evm_mine_detailed"].map { name in
         RPCMethod(
-            name, "Mines like evm_mine, and returns the new blocks with their transactions.", options,
+            name, "Mines like evm_mine, and returns the new blocks with their transactions.", one.parameters,
             result: "array of objects",
             .asking { arguments, writer throws(RPCError) in
-                let heights = try await context.mine(arguments, blocksMax: detailedBlocksMax)
+                let heights = try await context.mine(
+                    arguments.parameters(of: CheatCodeAPI.mine), blocksMax: detailedBlocksMax)
                 writer.beginArray()
                 for height in heights {
                     guard let block = try context.blocks.block(at: height) else { throw .headerNotFound }
@@ -36,21 +34,17 @@ private func mineMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endArray()
             })
     }
-    let many = bothTools("mine").flatMap { name in
-        context.cheatCode(
-            [name], "Mines a number of blocks immediately, with the given number of seconds between their timestamps.",
-            [.optional("blocks", .count), .optional("secondsBetween", .count)]
-        ) { arguments throws(RPCError) in
-            let blocks = try arguments.readOptional(0, looseQuantity) ?? 1
-            var (step, first) = (try arguments.readOptional(1, looseQuantity), [Override.Change]())
+    let many = toolPrefixes.flatMap { prefix in
+        context.cheatCode(CheatCodeAPI.mineBlocks, prefixes: [prefix]) { blocks, seconds throws(RPCError) in
+            var (step, first): (UInt64?, [Override.Change]) = (seconds, [])
             if context.cheatCodes.overrides != nil {
-                if let usual = context.dialect(of: name).miningStep {
+                if let usual = context.dialect(of: "\(prefix)_").miningStep {
                     step = step ?? usual
                 } else if let step {
                     first = [.timeIncrease(seconds: step)]
                 }
             }
-            try await context.mine(blocks, secondsBetween: step, after: first)
+            try await context.mine(blocks ?? 1, secondsBetween: step, after: first)
         }
     }
     return [one] + detailed + many
@@ -59,12 +53,9 @@ private func mineMethods(_ context: RPCContext) -> [RPCMethod] {
 private func automineMethods(_ context: RPCContext) -> [RPCMethod] {
     let tool: ToolProfile = context.cheatCodes.tool
     let setters = context.cheatCode(
-        ["anvil_setAutomine", "evm_setAutomine"],
-        "Turns automine on or off. If on, a block is mined as soon as a transaction is pending, and only then. "
-            + "If off, blocks are mined on request.",
-        [.required("automine", .flag)], trueFor: tool.confirmsAutomine ? ["evm_setAutomine"] : []
-    ) { arguments throws(RPCError) in
-        let isOn = try arguments.read(0, booleanArgument)
+        CheatCodeAPI.setAutomine, prefixes: ["anvil", "evm"],
+        trueFor: tool.confirmsAutomine ? [CheatCodeAPI.setAutomine.name] : []
+    ) { isOn throws(RPCError) in
         if tool.automineKeepsInterval, try context.isAutomining() == isOn { return }
         try await context.apply(.miningMode(isOn ? .onDemand : .byHand))
     }
@@ -79,11 +70,10 @@ private func automineMethods(_ context: RPCContext) -> [RPCMethod] {
 }
 
 private func intervalMethods(_ context: RPCContext) -> [RPCMethod] {
-    func setter(_ name: String, _ summary: String, _ parameter: String) -> [RPCMethod] {
-        let dialect = context.dialect(of: name)
-        return context.cheatCode([name], summary, [.required(parameter, .count)]) { arguments throws(RPCError) in
-            let (milliseconds, overflow) = try arguments.read(0, looseQuantity)
-                .multipliedReportingOverflow(by: dialect.intervalUnit)
+    func setter(_ method: MethodDeclaration<UInt64, Void>) -> [RPCMethod] {
+        let dialect = context.dialect(of: method.name)
+        return context.cheatCode(method) { interval throws(RPCError) in
+            let (milliseconds, overflow) = interval.multipliedReportingOverflow(by: dialect.intervalUnit)
             guard !overflow, milliseconds <= intervalMillisecondsMax else {
                 throw .invalidArgument(0, "the interval is longer than a year")
             }
@@ -100,11 +90,7 @@ private func intervalMethods(_ context: RPCContext) -> [RPCMethod] {
             }
             writer.number(milliseconds / 1_000)
         })
-    let manual = "With 0, blocks are mined only on request."
-    return [getter] + setter("anvil_setIntervalMining", "Sets the block interval in seconds. \(manual)", "seconds")
-        + setter(
-            "evm_setIntervalMining",
-            "Sets the block interval in milliseconds, or in seconds on a network like anvil. \(manual)", "interval")
+    return [getter] + setter(CheatCodeAPI.setIntervalSeconds) + setter(CheatCodeAPI.setIntervalMining)
 }
 
 private let intervalMillisecondsMax: UInt64 = 366 * 86_400_000
@@ -113,10 +99,10 @@ extension RPCContext {
     fileprivate func isAutomining() throws(RPCError) -> Bool { try miningMode(at: chain.headHeight) == .onDemand }
 
     /// Mines as the options in argument 0 say, and returns the heights of the new blocks.
-    fileprivate func mine(_ arguments: Arguments, blocksMax: UInt64) async throws(RPCError) -> Range<Height> {
-        let (timestamp, blocks) = try arguments.readOptional(0, miningOptions) ?? (nil, 1)
+    fileprivate func mine(_ options: MiningOptions?, blocksMax: UInt64) async throws(RPCError) -> Range<Height> {
+        let blocks: UInt64 = (options ?? MiningOptions()).blocks
         guard blocks <= blocksMax else { throw .invalidArgument(0, "expected at most \(blocksMax) blocks") }
-        guard let timestamp else { return try await mine(blocks) }
+        guard let timestamp = options?.timestamp else { return try await mine(blocks) }
         return try await mine(blocks, after: [nextTimestamp(timestamp, in: cheatCodes.tool)])
     }
 }

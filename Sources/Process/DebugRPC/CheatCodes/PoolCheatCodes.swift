@@ -1,5 +1,6 @@
 import EthRPC
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 import ToolProfiles
@@ -29,22 +30,8 @@ func poolCheatCodes(_ context: RPCContext, _ pool: any PoolService) -> [RPCMetho
         ["anvil_removePoolTransactions"], "Removes a sender's transactions from the pools of all running nodes.",
         [.required("address", .address)]
     ) { arguments throws(RPCError) in _ = try await drop(.sender(arguments.address(0))) }
-    let local = RPCMethod(
-        "testnet_dropTransactions",
-        "Removes transactions from this node's pool only, and returns how many: {hash}, {from}, or {} for all.",
-        [.required("filter", Parameter.Kind("object: hash or from"))], result: "number",
-        .asking { arguments, writer throws(RPCError) in
-            writer.number(try await pool.dropHere(arguments.read(0, poolSelection)))
-        })
-    return table + [local]
-}
-
-private func poolSelection(_ value: JSONValue) throws(JSONMismatch) -> PoolSelection {
-    let object = try objectArgument(value)
-    if object.members.isEmpty { return .all }
-    if object.members.count == 1 {
-        if let hash = try member(object, "hash", hashArgument) { return .transaction(hash) }
-        if let sender = try member(object, "from", addressArgument) { return .sender(sender) }
+    let local: RPCMethod = .asking(CheatCodeAPI.dropTransactions) { selection throws(RPCError) in
+        try await pool.dropHere(selection)
     }
-    throw JSONMismatch("expected {hash}, {from} or {}")
+    return table + [local]
 }

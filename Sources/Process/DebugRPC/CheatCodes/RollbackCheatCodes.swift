@@ -3,6 +3,7 @@ import Chain
 import EthRPC
 import Governance
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 
@@ -65,26 +66,10 @@ func rollbackCheatCodes(_ context: RPCContext, _ eras: any RollbackService) -> [
 
 /// For a client that replaces blocks and wants their cheat codes in the new ones, as the gateway does.
 private func cheatCodeCopyMethods(_ context: RPCContext) -> [RPCMethod] {
-    let read: RPCMethod = RPCMethod(
-        "testnet_cheatCodes", "Returns the lasting cheat codes that were used while a block was the head, each as RLP.",
-        [.required("number", .quantity)], result: "array of strings",
-        .reading { arguments, writer throws(RPCError) in
-            writer.array(try context.lastingChanges(above: arguments.quantity(0))) { writer, change in
-                writer.hex(change.rlp)
-            }
-        })
+    let read: RPCMethod = .reading(CheatCodeAPI.cheatCodes, context.lastingChanges)
     return [read]
-        + context.cheatCode(
-            ["testnet_repeatCheatCodes"], "Applies a result of testnet_cheatCodes again.",
-            [.required("cheatCodes", .words)]
-        ) { arguments throws(RPCError) in
-            try await context.apply(
-                arguments.read(0) { value throws(JSONMismatch) -> [Override.Change] in
-                    guard let items = value.array else { throw JSONMismatch("expected an array, found \(value.kind)") }
-                    do { return try items.map { try Override.Change(rlp: dataArgument($0)) } } catch {
-                        throw JSONMismatch("expected cheat codes: \(error)")
-                    }
-                })
+        + context.cheatCode(CheatCodeAPI.repeatCheatCodes) { changes throws(RPCError) in
+            try await context.apply(changes)
         }
 }
 

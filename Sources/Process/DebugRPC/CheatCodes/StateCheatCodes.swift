@@ -42,11 +42,7 @@ func stateCheatCodes(_ context: RPCContext) -> [RPCMethod] {
     ) { address, arguments throws(RPCError) in
         .storage(address, slot: try arguments.read(1, looseWord), value: try arguments.read(2, looseWord))
     }
-    table += context.cheatCode(
-        bothTools("addBalance"), "Adds to the balance of an account, in peb.",
-        [.required("address", .address), .required("amount", .wideQuantity)]
-    ) { arguments throws(RPCError) in
-        let (address, amount) = (try arguments.address(0), try arguments.read(1, looseWideQuantity))
+    table += context.cheatCode(CheatCodeAPI.addBalance, prefixes: toolPrefixes) { address, amount throws(RPCError) in
         guard try context.account(address, at: context.chain.headHeight)?.balance ?? 0 <= .max - amount else {
             throw .server("that is more than an account can have")
         }

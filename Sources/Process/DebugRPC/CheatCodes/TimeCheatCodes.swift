@@ -3,6 +3,7 @@ import EthRPC
 import EthereumChain
 import Governance
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 import ToolProfiles

@@ -1,6 +1,7 @@
 package import Chain
 import Compression
 package import JSON
+import NodeAPI
 package import Primitives
 import RPCServer
 
@@ -60,12 +61,12 @@ package struct AnvilDump: Sendable {
         }
     }
 
-    /// The changes for a new chain in batches that each fit into a block, as the RLP that `testnet_repeatCheatCodes` takes.
+    /// The changes for a new chain in batches that each fit into a block.
     ///
     /// - Parameter limits: Those of a block.
-    package func batches(within limits: (count: Int, weight: Int), after genesis: Genesis) -> [[String]] {
+    package func batches(within limits: (count: Int, weight: Int), after genesis: Genesis) -> [[Override.Change]] {
         let existing: Set<Address> = Set(genesis.accounts.filter { $0.nonce > 0 || !$0.code.isEmpty }.map(\.address))
-        var (batches, weight): ([[String]], Int) = ([], .max / 2)
+        var (batches, weight): ([[Override.Change]], Int) = ([], .max / 2)
         for change in changes {
             // A new chain has these values already, unless it is a fork.
             if case .nonce(let address, 0) = change, genesis.origin == nil, !existing.contains(address) { continue }
@@ -75,7 +76,7 @@ package struct AnvilDump: Sendable {
                 batches.append([])
                 weight = 0
             }
-            batches[batches.count - 1].append(change.rlp.hex)
+            batches[batches.count - 1].append(change)
             weight += own
         }
         return batches

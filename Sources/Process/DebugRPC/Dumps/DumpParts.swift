@@ -3,36 +3,9 @@ import Chain
 import EVM
 import EthRPC
 import EthereumChain
-import JSON
+import NodeAPI
 import Primitives
 import RPCServer
-
-/// Where the next part of a dump begins.
-struct DumpCursor {
-    let height: Height
-    /// Names the node and what can change the state at that height: rollbacks and pending overrides.
-    let version: String
-    var address: Address = .zero
-    /// The last slot of the account that an earlier part has. Nil if none has the account.
-    var slot: UInt256?
-
-    var json: JSONValue {
-        [
-            "height": .string(height.quantity), "version": .string(version), "address": .string(address.hex),
-            "slot": slot.map { .string($0.quantity) } ?? .null,
-        ]
-    }
-}
-
-extension DumpCursor {
-    init(_ value: JSONValue) throws(JSONMismatch) {
-        self.init(
-            height: try required(value, "height", quantityArgument),
-            version: try required(value, "version", textArgument),
-            address: try required(value, "address", addressArgument),
-            slot: try member(objectArgument(value), "slot", wideQuantityArgument))
-    }
-}
 
 extension RPCContext {
     /// A part ends after the first account or slot beyond this size.

@@ -23,8 +23,7 @@ package func debugRawMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.hex(try context.existingBlock(arguments, "block").block.rlp)
             }),
         RPCMethod(
-            "debug_getRawReceipts", "Returns the receipts of a block, encoded as in the receipts trie.", block,
-            result: "array of bytes or null",
+            DebugAPI.rawReceipts.description,
             .reading { arguments, writer throws(RPCError) in
                 guard let block = try context.block(arguments.blockOrHash(0)) else { return writer.null() }
                 writer.beginArray()

@@ -16,9 +16,7 @@ import Validation
 package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "debug_traceTransaction", "Re-executes a sealed transaction and returns its trace.",
-            [.required("hash", .hash), .optional("options", .traceOptions)],
-            result: "trace in the format of the selected tracer",
+            DebugAPI.traceTransaction.description,
             .reading { arguments, writer throws(RPCError) in
                 let hash = try arguments.hash(0)
                 writer.mayGrow(context.largeAnswers, smallerTrace)
@@ -68,12 +66,7 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
                 let options = try TraceOptions(arguments, 2, context)
                 try context.traceCall(arguments, options, to: &writer)
             }),
-        RPCMethod(
-            "debug_decodeConsoleLog", "Returns the message of a console.log call, given its input from a trace.",
-            [.required("input", .data)], result: "text",
-            .reading { arguments, writer throws(RPCError) in
-                writer.string(ConsoleCall.message(of: try arguments.data(0)))
-            }),
+        .reading(DebugAPI.decodeConsoleLog) { ConsoleCall.message(of: $0) },
     ]
 }
 

@@ -2,26 +2,14 @@ import Chain
 import Crypto
 package import EthRPC
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 
 /// txpool_*: what waits for a block, in geth's form.
 package func txpoolMethods(_ context: RPCContext) -> [RPCMethod] {
     [
-        RPCMethod(
-            "txpool_status",
-            "Returns the number of transactions in the pool: pending (executable now) and queued (behind a nonce "
-                + "gap).",
-            result: "object",
-            .asking { _, writer throws(RPCError) in
-                let count = await context.node.poolCount()
-                writer.beginObject()
-                writer.name("pending")
-                writer.quantity(count.pending)
-                writer.name("queued")
-                writer.quantity(count.queued)
-                writer.endObject()
-            }),
+        .asking(EthAPI.poolStatus) { await context.node.poolCount() },
         RPCMethod(
             "txpool_content", "Returns all transactions in the pool, by sender and nonce.", result: "object",
             .asking { _, writer throws(RPCError) in
@@ -31,8 +19,7 @@ package func txpoolMethods(_ context: RPCContext) -> [RPCMethod] {
                 }
             }),
         RPCMethod(
-            "txpool_contentFrom", "Returns one sender's transactions in the pool, by nonce.",
-            [.required("address", .address)], result: "object",
+            EthAPI.poolContentFrom.description,
             .asking { arguments, writer throws(RPCError) in
                 let address = try arguments.address(0)
                 let found = await context.node.poolContent(of: address).first

@@ -1,6 +1,7 @@
 import Chain
 package import EthereumChain
 package import JSON
+import NodeAPI
 package import Primitives
 package import RPCServer
 import Validation
@@ -33,20 +34,10 @@ extension JSONWriter {
         }
         if case let overrides = try loaded.overrides(), !overrides.isEmpty {
             name("overrides")
-            array(overrides) { writer, entry in writer.object { $0.fields(of: entry.change) } }
+            array(overrides) { writer, entry in writer.value(OverrideSummary(entry.change).json) }
         }
         further(&self)
         endObject()
-    }
-
-    private mutating func fields(of change: Override.Change) {
-        let (kind, address, slot, value) = change.fields
-        for case (let key, let text?) in [
-            ("kind", kind), ("address", address?.hex), ("slot", slot?.quantity), ("value", value),
-        ] as [(StaticString, String?)] {
-            name(key)
-            string(text)
-        }
     }
 
     private mutating func transactions(of loaded: LoadedBlock, hydrated: Bool) throws(RPCError) {

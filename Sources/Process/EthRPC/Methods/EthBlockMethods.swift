@@ -9,8 +9,7 @@ package import RPCServer
 package func ethBlockMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_getBlockByNumber", "Returns a block by number.",
-            [.required("block", .block), .optional("hydrated", .flag)], result: "block or null",
+            EthAPI.blockByNumber.description,
             .asking { arguments, writer throws(RPCError) in
                 let hydrated = try arguments.flag(1) ?? false
                 let reference = try arguments.block(0)
@@ -24,8 +23,7 @@ package func ethBlockMethods(_ context: RPCContext) -> [RPCMethod] {
                 try writer.pendingBlock(after: head, baseFee: context.nextBaseFee(after: head.header))
             }),
         RPCMethod(
-            "eth_getBlockByHash", "Returns a block by hash.",
-            [.required("hash", .hash), .optional("hydrated", .flag)], result: "block or null",
+            EthAPI.blockByHash.description,
             .reading { arguments, writer throws(RPCError) in
                 let hydrated = try arguments.flag(1) ?? false
                 try writer.blockOrNull(context.block(.hash(arguments.hash(0))), hydrated: hydrated)
@@ -61,8 +59,7 @@ package func ethBlockMethods(_ context: RPCContext) -> [RPCMethod] {
                 try writer.transactionCount(context.block(.hash(arguments.hash(0))))
             }),
         RPCMethod(
-            "eth_getBlockReceipts", "Returns the receipts of all transactions in a block.",
-            [.required("block", .blockOrHash)], result: "array of receipts or null",
+            EthAPI.blockReceipts.description,
             .asking { arguments, writer throws(RPCError) in
                 let reference = try arguments.blockOrHash(0)
                 guard let block = try await context.at(reference).block(reference) else { return writer.null() }

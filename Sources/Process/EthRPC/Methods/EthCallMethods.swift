@@ -10,23 +10,18 @@ import ToolProfiles
 import Validation
 
 /// Of eth_call and its like.
-package let callParameters: [Parameter] = [
-    .required("transaction", .call), .optional("block", .blockOrHash),
-    .optional("stateOverrides", .stateOverrides), .optional("blockOverrides", .blockOverrides),
-]
+package let callParameters: [Parameter] = EthAPI.call.description.parameters
 
 /// eth_call, eth_estimateGas and eth_createAccessList: what a transaction would do in a block, without sending it.
 package func ethCallMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_call", "Executes a call on the state of a block, without sending a transaction.", callParameters,
-            result: "bytes",
+            EthAPI.call.description,
             .asking { arguments, writer throws(RPCError) in
                 writer.hex(try await context.at(arguments.blockOrHash(1)).call(arguments))
             }),
         RPCMethod(
-            "eth_estimateGas", "Returns the lowest gas limit at which a transaction succeeds.", callParameters,
-            result: "quantity",
+            EthAPI.estimateGas.description,
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(context.estimationBlock(arguments))
                 if let gas = try context.klaytnEstimate(arguments) { return writer.quantity(gas) }

@@ -1,6 +1,7 @@
 import Calls
 import Chain
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 
@@ -8,10 +9,10 @@ package import RPCServer
 package func ethChainMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_chainId", "Returns the chain id used to sign transactions (EIP-695).", result: "quantity",
+            EthAPI.chainID.description,
             .immediate { _, writer in writer.quantity(context.profile.chainID) }),
         RPCMethod(
-            "eth_blockNumber", "Returns the number of the latest sealed block.", result: "quantity",
+            EthAPI.blockNumber.description,
             .immediate { _, writer in writer.quantity(context.chain.headHeight) }),
         RPCMethod(
             "eth_syncing", "Returns the sync progress, or false if the node is not syncing.", result: "object or false",

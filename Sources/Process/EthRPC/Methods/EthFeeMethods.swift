@@ -11,10 +11,7 @@ package import ToolProfiles
 package func ethFeeMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_gasPrice",
-            "Returns the suggested priority fee plus the base fee of the latest or the next block, whichever is "
-                + "higher.",
-            result: "quantity",
+            EthAPI.gasPrice.description,
             .reading { arguments, writer throws(RPCError) in
                 writer.quantity(try context.gasPrice(as: context.tool(arguments)))
             }),
@@ -34,12 +31,7 @@ package func ethFeeMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.quantity(context.profile.blobBaseFee(of: try context.head().header))
             }),
         RPCMethod(
-            "eth_feeHistory", "Returns the base fees, gas used ratios and priority fees of past blocks (EIP-1559).",
-            [
-                .required("blockCount", .quantity), .required("newestBlock", .block),
-                .optional("percentiles", .percentiles),
-            ],
-            result: "object",
+            EthAPI.feeHistory.description,
             .reading { arguments, writer throws(RPCError) in try context.feeHistory(arguments, &writer) }),
     ]
 }

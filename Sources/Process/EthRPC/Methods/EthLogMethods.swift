@@ -11,8 +11,7 @@ import ToolProfiles
 package func ethLogMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_getLogs", "Returns the logs in a block or block range that match a filter.",
-            [.required("filter", .logFilter)], result: "array of logs",
+            EthAPI.logs.description,
             .reading { arguments, writer throws(RPCError) in
                 var filter: LogFilter = try arguments.read(0, LogFilter.init)
                 if context.tool(arguments).clampsLogRange, case .range(let from, .height(let to)) = filter.span,

@@ -10,17 +10,14 @@ package import RPCServer
 package func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_getBalance", "Returns the balance of an account, in peb.",
-            [.required("address", .address), .optional("block", .blockOrHash)], result: "quantity",
+            EthAPI.balance.description,
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))
                 writer.quantity(try context.account(arguments)?.balance ?? .zero)
             }
         ).recalling { context.knownAccount($0)?.balance },
         RPCMethod(
-            "eth_getTransactionCount",
-            "Returns the nonce of an account. With the pending tag, transactions in the pool are included.",
-            [.required("address", .address), .optional("block", .blockOrHash)], result: "quantity",
+            EthAPI.nonce.description,
             .asking { arguments, writer throws(RPCError) in
                 guard try arguments.blockOrHash(1) == .pending else {
                     return writer.quantity(try context.account(arguments)?.nonce ?? 0)
@@ -29,16 +26,13 @@ package func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
             }
         ).recalling { context.knownAccount($0).map { UInt256($0.nonce) } },
         RPCMethod(
-            "eth_getCode", "Returns the code of an account.",
-            [.required("address", .address), .optional("block", .blockOrHash)], result: "bytes",
+            EthAPI.code.description,
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))
                 writer.hex(try context.code(of: context.account(arguments)))
             }),
         RPCMethod(
-            "eth_getStorageAt", "Returns the value of a storage slot of an account.",
-            [.required("address", .address), .required("key", .storageKey), .optional("block", .blockOrHash)],
-            result: "32 bytes",
+            EthAPI.storage.description,
             .asking { arguments, writer throws(RPCError) in
                 let address = try arguments.address(0)
                 let slot = try arguments.storageKey(1).slot
@@ -56,10 +50,7 @@ package func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
             result: "object of 32-byte values",
             .reading { arguments, writer throws(RPCError) in try context.storageValues(arguments, &writer) }),
         RPCMethod(
-            "eth_getProof",
-            "Returns the Merkle proof of an account and its storage slots against the state root (EIP-1186).",
-            [.required("address", .address), .required("keys", .storageKeys), .optional("block", .blockOrHash)],
-            result: "proof",
+            EthAPI.proof.description,
             .reading { arguments, writer throws(RPCError) in try context.proof(arguments, &writer) }),
     ]
 }

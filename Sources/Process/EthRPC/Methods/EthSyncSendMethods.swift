@@ -11,12 +11,11 @@ package func ethSyncSendMethods(_ context: RPCContext) -> [RPCMethod] {
     let room = Room(places: context.limits.synchronousSendsMax)
     return [
         RPCMethod(
-            "eth_sendRawTransactionSync",
-            "Submits a signed transaction and waits for its receipt. The timeout is in milliseconds.",
-            [.required("transaction", .data), .optional("timeout", .milliseconds)], result: "receipt",
+            EthAPI.sendRawTransactionSync.description,
             .asking { arguments, writer throws(RPCError) in
                 let limit = context.limits.synchronousSendTimeout
-                let timeout = try arguments.readOptional(1, millisecondsArgument).map { min($0, limit) } ?? limit
+                let timeout =
+                    try arguments.readOptional(1, JSONFormat.receiptTimeout.read).map { min($0, limit) } ?? limit
                 guard room.enter() else { throw .server("too many calls are waiting for receipts; try again") }
                 defer { room.leave() }
                 guard let sent = await context.submit([arguments]).first else {
@@ -54,19 +53,6 @@ private final class Room: Sendable {
     }
 
     func leave() { taken.withLock { $0 -= 1 } }
-}
-
-/// A number of milliseconds above zero: a hex quantity, or a JSON number as geth takes it.
-private func millisecondsArgument(_ value: JSONValue) throws(JSONMismatch) -> Duration {
-    let count: UInt64
-    if let number = value.int64 {
-        guard number > 0 else { throw JSONMismatch("expected a positive number of milliseconds") }
-        count = UInt64(number)
-    } else {
-        count = try quantityArgument(value)
-    }
-    guard count > 0 else { throw JSONMismatch("expected a positive number of milliseconds") }
-    return .milliseconds(Int64(clamping: count))
 }
 
 extension RPCContext {

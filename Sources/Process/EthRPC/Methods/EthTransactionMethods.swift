@@ -11,12 +11,10 @@ import Validation
 package func ethTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_sendRawTransaction", "Submits a signed transaction to the transaction pool.",
-            [.required("transaction", .data)], result: "transaction hash",
+            EthAPI.sendRawTransaction.description,
             .together { calls in await context.submit(calls) }),
         RPCMethod(
-            "eth_getTransactionByHash", "Returns a sealed or pending transaction by hash.",
-            [.required("hash", .hash)], result: "transaction or null",
+            EthAPI.transaction.description,
             .asking { arguments, writer throws(RPCError) in
                 let hash = try arguments.hash(0)
                 if try await !context.knownTransaction(hash, to: &writer) { writer.null() }
@@ -44,8 +42,7 @@ package func ethTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
                 try writer.transaction(at: index, of: context.block(.hash(arguments.hash(0))))
             }),
         RPCMethod(
-            "eth_getTransactionReceipt", "Returns the receipt of a sealed transaction.",
-            [.required("hash", .hash)], result: "receipt or null",
+            EthAPI.receipt.description,
             .reading { arguments, writer throws(RPCError) in
                 writer.mayGrow(context.largeAnswers, "use eth_getLogs on its block and filter by address or topic")
                 if try !context.receipt(of: arguments.hash(0), to: &writer) { writer.null() }

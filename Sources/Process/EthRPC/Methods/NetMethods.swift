@@ -2,6 +2,7 @@ import Calls
 import Chain
 import Crypto
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 
@@ -21,7 +22,7 @@ package func netMethods(_ context: RPCContext) -> [RPCMethod] {
             "net_listening", "Returns whether this node accepts peer connections.", result: "true",
             .immediate { _, writer in writer.bool(true) }),
         RPCMethod(
-            "net_peerCount", "Returns the number of connected peers.", result: "quantity",
+            EthAPI.peerCount.description,
             .asking { _, writer in writer.quantity(await context.node.peers().count) }),
     ]
 }

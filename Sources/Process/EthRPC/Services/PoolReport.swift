@@ -1,18 +1,6 @@
 public import Chain
 public import Primitives
 
-/// How many transactions wait for a block.
-public struct PoolCount: Hashable, Sendable {
-    /// Those that could run one after the other from their sender's next nonce on.
-    public let pending: Int
-    /// Those behind a gap of nonces.
-    public let queued: Int
-
-    public init(pending: Int, queued: Int) {
-        (self.pending, self.queued) = (pending, queued)
-    }
-}
-
 /// What waits of one sender, by nonce.
 public struct PoolSenderReport: Sendable {
     public let sender: Address

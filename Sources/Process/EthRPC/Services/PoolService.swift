@@ -1,12 +1,5 @@
-public import Primitives
+public import NodeAPI
 public import RPCServer
-
-/// Which pending transactions to drop.
-public enum PoolSelection: Hashable, Sendable {
-    case all
-    case transaction(Hash32)
-    case sender(Address)
-}
 
 /// Removes pending transactions, on a development chain.
 public protocol PoolService: Sendable {

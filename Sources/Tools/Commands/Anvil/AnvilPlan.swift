@@ -34,7 +34,7 @@ struct AnvilPlan: Sendable {
         var limits: (count: Int, weight: Int) = genesis.rules.overrideLimits
         limits.count -= Self.reservedOverrides
         limits.weight -= Self.reservedOverrides * Override(id: 0, .coinbase(.zero)).weight
-        let batches: [[String]] = dump?.batches(within: limits, after: genesis) ?? []
+        let batches: [[Override.Change]] = dump?.batches(within: limits, after: genesis) ?? []
         let isPending: Bool = batches.count == 1 && batches[0].count <= Self.pendingChangesMax
         let sealed: Height = try await chain.height() + (isPending ? 0 : Height(batches.count))
         if let height, height > sealed { _ = try await chain.requestOnce(.mine(blocks: height - sealed)) }

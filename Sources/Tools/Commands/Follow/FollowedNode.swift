@@ -1,6 +1,7 @@
 import Chain
 import EthRPC
 import Follower
+import NodeAPI
 import Primitives
 
 /// What a node that follows another network says beside its chain.

@@ -5,6 +5,7 @@ import EVM
 import EthRPC
 import EthereumChain
 import FaultProofs
+import NodeAPI
 import Primitives
 
 /// What is beside the chain where nothing is sealed any more: a pool that takes transactions and keeps them, and

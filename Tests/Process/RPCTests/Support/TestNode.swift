@@ -2,6 +2,7 @@ import Chain
 import Crypto
 import EthRPC
 import FaultProofs
+import NodeAPI
 import Primitives
 import RPCServer
 import Ranger
