@@ -33,7 +33,7 @@ func impersonationCheatCodes(_ context: RPCContext) -> [RPCMethod] {
         .asking { arguments, writer throws(RPCError) in
             let argument = try context.transactionArgument(arguments)
             let sender = try arguments.read(0) { value throws(JSONMismatch) in
-                try required(value, "from", addressArgument)
+                try JSONReader(value).required("from", .addressArgument)
             }
             let hash = try await context.sendInTurn(as: context.tool(arguments)) { () throws(RPCError) in
                 SentTransaction(.claimed(try await context.filled(argument), from: sender), from: sender)

@@ -34,13 +34,13 @@ package struct AnvilDump: Sendable {
         } catch {
             throw JSONMismatch("expected a state dump: \(error)")
         }
-        let root: JSONObject = try objectArgument(document)
-        let block: JSONObject = try member(root, "block", objectArgument) ?? JSONObject()
-        let number: Height? = try member(block, "number", looseQuantity)
-        height = try member(root, "best_block_number", looseQuantity) ?? number
-        timestamp = try member(block, "timestamp", looseQuantity)
-        transactionCount = root["transactions"]?.array?.count ?? 0
-        for entry in try required(document, "accounts", objectArgument).members {
+        let root: JSONReader = try .init(document)
+        let block: JSONReader? = try root.object("block")
+        let number: Height? = try block?.optional("number", .looseNumber)
+        height = try root.optional("best_block_number", .looseNumber) ?? number
+        timestamp = try block?.optional("timestamp", .looseNumber)
+        transactionCount = root.fields["transactions"]?.array?.count ?? 0
+        for entry in try root.required("accounts", with: Self.entries) {
             do throws(JSONMismatch) {
                 try add(entry.value, at: addressArgument(.string(entry.name)))
             } catch {
@@ -49,14 +49,19 @@ package struct AnvilDump: Sendable {
         }
     }
 
-    private mutating func add(_ account: JSONValue, at address: Address) throws(JSONMismatch) {
+    private static func entries(_ value: JSONValue) throws(JSONMismatch) -> [JSONObject.Member] {
+        try JSONReader(value).fields.members
+    }
+
+    private mutating func add(_ value: JSONValue, at address: Address) throws(JSONMismatch) {
         guard !Self.isChains(address) else { return }
+        let account: JSONReader = try .init(value)
         changes += [
-            .balance(address, try required(account, "balance", looseWideQuantity)),
-            .nonce(address, try required(account, "nonce", looseQuantity)),
-            .code(address, try required(account, "code", dataArgument)),
+            .balance(address, try account.required("balance", .looseNumber)),
+            .nonce(address, try account.required("nonce", .looseNumber)),
+            .code(address, try account.required("code", .dataArgument)),
         ]
-        for slot in try required(account, "storage", objectArgument).members {
+        for slot in try account.required("storage", with: Self.entries) {
             changes.append(.storage(address, slot: try looseWord(.string(slot.name)), value: try looseWord(slot.value)))
         }
     }

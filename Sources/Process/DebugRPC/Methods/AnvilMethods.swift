@@ -121,7 +121,9 @@ extension RPCContext {
         let request: CallRequest = try transactionArgument(arguments).requestToSend()
         guard let nonce = request.nonce else { throw .invalidArgument(0, "nonce is missing") }
         guard await pooled(from: request.from, nonce: nonce) != nil else { throw .server("transaction not found") }
-        var fields: [JSONObject.Member] = try arguments.read(0, objectArgument).members
+        var fields: [JSONObject.Member] = try arguments.read(0) { value throws(JSONMismatch) in
+            try JSONReader(value).fields.members
+        }
         // Zero keeps the value. Of two fields with one name, the later counts.
         if let price = arguments[1], price != .string("0x0") {
             fields += [.init("gasPrice", price), .init("maxFeePerGas", .null), .init("maxPriorityFeePerGas", .null)]

@@ -57,12 +57,12 @@ private struct PayloadAttributes {
     let beaconRoot: Hash32?
 
     init(_ argument: JSONValue) throws(JSONMismatch) {
-        let object = try objectArgument(argument)
-        timestamp = try required(argument, "timestamp", quantityArgument)
-        prevRandao = try required(argument, "prevRandao", hashArgument)
-        feeRecipient = try required(argument, "suggestedFeeRecipient", addressArgument)
-        withdrawals = try optionalElements(object, "withdrawals", withdrawalArgument)
-        beaconRoot = try member(object, "parentBeaconBlockRoot", hashArgument)
+        let object: JSONReader = try .init(argument)
+        timestamp = try object.required("timestamp", .quantityArgument)
+        prevRandao = try object.required("prevRandao", .hashArgument)
+        feeRecipient = try object.required("suggestedFeeRecipient", .addressArgument)
+        withdrawals = try object.items("withdrawals", withdrawalArgument)
+        beaconRoot = try object.optional("parentBeaconBlockRoot", .hashArgument)
     }
 }
 

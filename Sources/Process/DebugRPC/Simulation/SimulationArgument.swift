@@ -11,22 +11,22 @@ struct SimulationArgument {
     let showsTransactions: Bool
 
     init(_ argument: JSONValue) throws(JSONMismatch) {
-        let object = try objectArgument(argument)
+        let object: JSONReader = try .init(argument)
         request = SimulationRequest(
-            try elements(object, "blockStateCalls", SimulationRequest.BlockRequest.init),
-            tracesTransfers: try member(object, "traceTransfers", booleanArgument) ?? false,
-            isValidated: try member(object, "validation", booleanArgument) ?? false)
-        showsTransactions = try member(object, "returnFullTransactions", booleanArgument) ?? false
+            try object.items("blockStateCalls", SimulationRequest.BlockRequest.init) ?? [],
+            tracesTransfers: try object.optional("traceTransfers", .flagArgument) ?? false,
+            isValidated: try object.optional("validation", .flagArgument) ?? false)
+        showsTransactions = try object.optional("returnFullTransactions", .flagArgument) ?? false
     }
 }
 
 extension SimulationRequest.BlockRequest {
     fileprivate init(_ value: JSONValue) throws(JSONMismatch) {
-        let object = try objectArgument(value)
+        let object: JSONReader = try .init(value)
         self.init(
-            overrides: try member(object, "blockOverrides", BlockOverrides.init) ?? .none,
-            stateOverrides: try member(object, "stateOverrides", StateOverrides.init) ?? .none,
-            calls: try elements(object, "calls", CallRequest.init))
+            overrides: try object.optional("blockOverrides", with: BlockOverrides.init) ?? .none,
+            stateOverrides: try object.optional("stateOverrides", with: StateOverrides.init) ?? .none,
+            calls: try object.items("calls", CallRequest.init) ?? [])
     }
 }
 

@@ -23,29 +23,24 @@ struct TraceFilter {
     init() {}
 
     init(_ value: JSONValue) throws(JSONMismatch) {
-        let object = try objectArgument(value)
+        let object: JSONReader = try .init(value)
         // A misspelled field would silently match too much.
-        if let unknown = object.members.first(where: { !Self.fields.contains($0.name) && !$0.value.isNull }) {
+        if let unknown = object.fields.members.first(where: { !Self.fields.contains($0.name) && !$0.value.isNull }) {
             throw JSONMismatch(
                 "unknown field \(unknown.name.prefix(RPCError.echoedTextMax)): expected one of "
                     + Self.fields.joined(separator: ", "))
         }
-        fromBlock = try member(object, "fromBlock", Self.block) ?? .height(0)
-        toBlock = try member(object, "toBlock", Self.block) ?? .latest
-        senders = Set(try elements(object, "fromAddress", addressArgument))
-        recipients = Set(try elements(object, "toAddress", addressArgument))
-        toSkip = try member(object, "after", countArgument) ?? 0
-        toTake = try member(object, "count", countArgument) ?? .max
-        switch try member(object, "mode", textArgument) ?? "intersection" {
+        fromBlock = try object.optional("fromBlock", .looseBlock) ?? .height(0)
+        toBlock = try object.optional("toBlock", .looseBlock) ?? .latest
+        senders = Set(try object.items("fromAddress", addressArgument) ?? [])
+        recipients = Set(try object.items("toAddress", addressArgument) ?? [])
+        toSkip = try object.optional("after", .countArgument) ?? 0
+        toTake = try object.optional("count", .countArgument) ?? .max
+        switch try object.optional("mode", .textArgument) ?? "intersection" {
         case "intersection": break
         case "union": isUnion = !senders.isEmpty && !recipients.isEmpty
         default: throw JSONMismatch("mode: expected intersection or union")
         }
-    }
-
-    private static func block(_ value: JSONValue) throws(JSONMismatch) -> BlockReference {
-        guard case .number = value else { return try blockReferenceArgument(value) }
-        return .height(Height(try countArgument(value)))
     }
 
     /// Whether `count` calls were taken.

@@ -98,12 +98,12 @@ private struct Given {
     init() {}
 
     init(_ value: JSONValue) throws(JSONMismatch) {
-        let options = try objectArgument(value)
-        tracer = try member(options, "tracer", Self.text) ?? ""
-        timeout = try member(options, "timeout", Self.text) ?? ""
-        stateOverrides = try member(options, "stateOverrides", StateOverrides.init) ?? .none
-        blockOverrides = try member(options, "blockOverrides", BlockOverrides.init) ?? .none
-        let details = try member(options, "tracerConfig", objectArgument) ?? JSONObject()
+        let options = try Self.object(value)
+        tracer = try options.optional("tracer", .textArgument) ?? ""
+        timeout = try options.optional("timeout", .textArgument) ?? ""
+        stateOverrides = try options.optional("stateOverrides", with: StateOverrides.init) ?? .none
+        blockOverrides = try options.optional("blockOverrides", with: BlockOverrides.init) ?? .none
+        let details = try options.optional("tracerConfig", with: Self.object)
         switch tracer {
         case "": watcher = .opcodes(try Self.structLogger(options))
         case "muxTracer": watcher = try together(details)
@@ -113,7 +113,7 @@ private struct Given {
 
     /// One of the tracers that stand alone and in muxTracer; nil for a name that none has.
     private static func named(
-        _ name: String, _ details: JSONObject
+        _ name: String, _ details: JSONReader?
     ) throws(JSONMismatch) -> TraceOptions.Watcher? {
         switch name {
         // The second is Klaytn's name.
@@ -134,7 +134,7 @@ private struct Given {
         case "erc7562Tracer":
             .conduct(
                 ERC7562Tracer.Options(
-                    ignored: try optionalElements(details, "ignoredOpcodes", opcode).map(Set.init)
+                    ignored: try details?.items("ignoredOpcodes", opcode).map(Set.init)
                         ?? ERC7562Tracer.Options.harmless,
                     logs: try flag(details, "withLog")))
         case "noopTracer": .nobody
@@ -143,10 +143,10 @@ private struct Given {
     }
 
     /// What muxTracer brings together: by name the configuration of each. Of two with one name the later counts.
-    private mutating func together(_ tracers: JSONObject) throws(JSONMismatch) -> TraceOptions.Watcher? {
+    private mutating func together(_ tracers: JSONReader?) throws(JSONMismatch) -> TraceOptions.Watcher? {
         var named: [TraceOptions.Named] = []
-        for name in Set(tracers.members.map(\.name)).sorted() {
-            let details = try member(tracers, name, objectArgument) ?? JSONObject()
+        for name in Set(tracers?.fields.members.map(\.name) ?? []).sorted() {
+            let details = try tracers?.optional(name, with: Self.object)
             guard let watcher = try Self.named(name, details) else {
                 tracer = name
                 return nil
@@ -156,8 +156,8 @@ private struct Given {
         return .together(named)
     }
 
-    private static func structLogger(_ options: JSONObject) throws(JSONMismatch) -> StructLogger.Options {
-        let limit = try member(options, "limit") { value throws(JSONMismatch) in
+    private static func structLogger(_ options: JSONReader) throws(JSONMismatch) -> StructLogger.Options {
+        let limit = try options.optional("limit") { value throws(JSONMismatch) in
             guard let limit = value.int64, limit >= 0 else {
                 throw JSONMismatch("expected an integer, found \(value.kind)")
             }
@@ -178,15 +178,13 @@ private struct Given {
         return opcode
     }
 
-    private static func text(_ value: JSONValue) throws(JSONMismatch) -> String {
-        guard let text = value.string else { throw JSONMismatch("expected a string, found \(value.kind)") }
-        return text
+    /// Its error names the kind of the value, as those of the other arguments do.
+    private static func object(_ value: JSONValue) throws(JSONMismatch) -> JSONReader {
+        guard value.object != nil else { throw JSONMismatch("expected an object, found \(value.kind)") }
+        return try JSONReader(value)
     }
 
-    private static func flag(_ object: JSONObject, _ name: String) throws(JSONMismatch) -> Bool {
-        try member(object, name) { value throws(JSONMismatch) in
-            guard let flag = value.bool else { throw JSONMismatch("expected true or false, found \(value.kind)") }
-            return flag
-        } ?? false
+    private static func flag(_ object: JSONReader?, _ name: String) throws(JSONMismatch) -> Bool {
+        try object?.optional(name, .flagArgument) ?? false
     }
 }

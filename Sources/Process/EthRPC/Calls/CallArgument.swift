@@ -18,45 +18,46 @@ package struct CallArgument {
     init(_ request: CallRequest) { (self.request, isAmbiguous) = (request, false) }
 
     package init(_ argument: JSONValue) throws(JSONMismatch) {
-        guard let object = argument.object else {
+        guard argument.object != nil else {
             throw JSONMismatch("expected a transaction object, found \(argument.kind)")
         }
-        let from = try member(object, "from", addressArgument) ?? .zero
-        let gas = try member(object, "gas", quantityArgument)
-        let nonce = try member(object, "nonce", quantityArgument)
-        let gasPrice = try member(object, "gasPrice", wideQuantityArgument)
-        let maxFeePerGas = try member(object, "maxFeePerGas", wideQuantityArgument)
-        let maxPriorityFeePerGas = try member(object, "maxPriorityFeePerGas", wideQuantityArgument)
+        let object: JSONReader = try .init(argument)
+        let from = try object.optional("from", .addressArgument) ?? .zero
+        let gas: Gas? = try object.optional("gas", .quantityArgument)
+        let nonce: UInt64? = try object.optional("nonce", .quantityArgument)
+        let gasPrice: UInt256? = try object.optional("gasPrice", .quantityArgument)
+        let maxFeePerGas: UInt256? = try object.optional("maxFeePerGas", .quantityArgument)
+        let maxPriorityFeePerGas: UInt256? = try object.optional("maxPriorityFeePerGas", .quantityArgument)
         if gasPrice != nil, maxFeePerGas != nil || maxPriorityFeePerGas != nil {
             throw JSONMismatch("both gasPrice and (maxFeePerGas or maxPriorityFeePerGas) specified")
         }
-        for name in ["blobs", "commitments", "proofs"] where object[name]?.isNull == false {
+        for name in ["blobs", "commitments", "proofs"] where object.has(name) {
             throw JSONMismatch("\(name): blob sidecars are not supported; pass blobVersionedHashes instead")
         }
-        let authorizations = try elements(object, "authorizationList", authorizationArgument)
-        let blobs = try elements(object, "blobVersionedHashes", hashArgument)
+        let authorizations = try object.items("authorizationList", authorizationArgument) ?? []
+        let blobs = try object.items("blobVersionedHashes", hashArgument) ?? []
         // `input`, or `data` as it was called before.
-        let input = try member(object, "input", dataArgument)
-        let data = try member(object, "data", dataArgument)
+        let input = try object.optional("input", .dataArgument)
+        let data = try object.optional("data", .dataArgument)
         isAmbiguous = input != nil && data != nil && input != data
-        let chainID = try member(object, "chainId", quantityArgument)
-        let type = try KlaytnType(namedIn: object)
+        let chainID: UInt64? = try object.optional("chainId", .quantityArgument)
+        let type = try KlaytnType(namedIn: object.fields)
         // Without a recipient it would run as a deployment.
         let own = type?.runsCode == false ? from : nil
-        var to = try member(object, "to", addressArgument)
+        var to = try object.optional("to", .addressArgument)
         if let type { to = type.recipient(to) }
         request = CallRequest(
             from: from, to: to ?? own,
-            value: try member(object, "value", wideQuantityArgument) ?? .zero, data: input ?? data ?? [], gas: gas,
+            value: try object.optional("value", .quantityArgument) ?? .zero, data: input ?? data ?? [], gas: gas,
             nonce: nonce, chainID: chainID, gasPrice: gasPrice, maxFeePerGas: maxFeePerGas,
             maxPriorityFeePerGas: maxPriorityFeePerGas,
-            accessList: try optionalElements(object, "accessList", accessListEntry),
-            maxFeePerBlobGas: try member(object, "maxFeePerBlobGas", wideQuantityArgument) ?? .zero,
+            accessList: try object.items("accessList", accessListEntry),
+            maxFeePerBlobGas: try object.optional("maxFeePerBlobGas", .quantityArgument) ?? .zero,
             blobVersionedHashes: blobs, authorizations: authorizations)
-        request.feePayer = try member(object, "feePayer", addressArgument)
+        request.feePayer = try object.optional("feePayer", .addressArgument)
         // The sender may have nothing.
         if request.feePayer != nil || type?.hasFeePayer == true { request = request.offering(cap: 0, tip: 0) }
-        isKlaytns = type != nil || ["feePayer", "feeRatio", "key"].contains(where: object.names)
+        isKlaytns = type != nil || ["feePayer", "feeRatio", "key"].contains(where: object.has)
     }
 }
 
@@ -67,15 +68,18 @@ extension CallRequest {
 }
 
 private func accessListEntry(_ value: JSONValue) throws(JSONMismatch) -> AccessListEntry {
-    AccessListEntry(
-        address: try required(value, "address", addressArgument),
-        storageKeys: try elements(value.object ?? JSONObject(), "storageKeys", hashArgument))
+    let object: JSONReader = try .init(value)
+    return AccessListEntry(
+        address: try object.required("address", .addressArgument),
+        storageKeys: try object.items("storageKeys", hashArgument) ?? [])
 }
 
 private func authorizationArgument(_ value: JSONValue) throws(JSONMismatch) -> Authorization {
-    Authorization(
-        chainID: try required(value, "chainId", wideQuantityArgument),
-        address: try required(value, "address", addressArgument), nonce: try required(value, "nonce", quantityArgument),
-        yParity: UInt8(clamping: try required(value, "yParity", quantityArgument)),
-        r: try required(value, "r", wideQuantityArgument), s: try required(value, "s", wideQuantityArgument))
+    let object: JSONReader = try .init(value)
+    return Authorization(
+        chainID: try object.required("chainId", .quantityArgument),
+        address: try object.required("address", .addressArgument),
+        nonce: try object.required("nonce", .quantityArgument),
+        yParity: UInt8(clamping: try object.required("yParity", JSONFormat<UInt64>.quantityArgument)),
+        r: try object.required("r", .quantityArgument), s: try object.required("s", .quantityArgument))
 }

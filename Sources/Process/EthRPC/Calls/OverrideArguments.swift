@@ -11,7 +11,7 @@ extension StateOverrides {
         var accounts: [AccountOverride] = []
         var seen: Set<Address> = []
         // Of two members with one name the later counts.
-        for override in try objectArgument(argument).members.reversed() {
+        for override in try JSONReader(argument).fields.members.reversed() {
             let address = try addressArgument(.string(override.name))
             guard seen.insert(address).inserted else { continue }
             do {
@@ -26,20 +26,20 @@ extension StateOverrides {
 
 extension StateOverrides.AccountOverride {
     fileprivate init(_ address: Address, _ value: JSONValue) throws(JSONMismatch) {
-        let object = try objectArgument(value)
+        let object: JSONReader = try .init(value)
         self.init(
-            address, nonce: try member(object, "nonce", quantityArgument),
-            balance: try member(object, "balance", wideQuantityArgument),
-            code: try member(object, "code", dataArgument), state: try member(object, "state", wordsArgument),
-            stateDiff: try member(object, "stateDiff", wordsArgument),
-            movePrecompileTo: try member(object, "movePrecompileToAddress", addressArgument))
+            address, nonce: try object.optional("nonce", .quantityArgument),
+            balance: try object.optional("balance", .quantityArgument),
+            code: try object.optional("code", .dataArgument), state: try object.optional("state", with: wordsArgument),
+            stateDiff: try object.optional("stateDiff", with: wordsArgument),
+            movePrecompileTo: try object.optional("movePrecompileToAddress", .addressArgument))
     }
 }
 
 /// An object of slots and what they hold, both 32 bytes.
 private func wordsArgument(_ value: JSONValue) throws(JSONMismatch) -> [StateOverrides.Word] {
     var words: [StateOverrides.Word] = []
-    for word in try objectArgument(value).members {
+    for word in try JSONReader(value).fields.members {
         words.append(
             StateOverrides.Word(
                 slot: UInt256(try hashArgument(.string(word.name))), value: UInt256(try hashArgument(word.value))))
@@ -50,18 +50,18 @@ private func wordsArgument(_ value: JSONValue) throws(JSONMismatch) -> [StateOve
 /// geth's block overrides.
 extension BlockOverrides {
     package init(_ argument: JSONValue) throws(JSONMismatch) {
-        let object = try objectArgument(argument)
+        let object: JSONReader = try .init(argument)
         self.init(
-            number: try member(object, "number", quantityArgument),
-            difficulty: try member(object, "difficulty", wideQuantityArgument),
-            time: try member(object, "time", quantityArgument),
-            gasLimit: try member(object, "gasLimit", quantityArgument),
-            feeRecipient: try member(object, "feeRecipient", addressArgument),
-            prevRandao: try member(object, "prevRandao", hashArgument),
-            baseFeePerGas: try member(object, "baseFeePerGas", wideQuantityArgument),
-            blobBaseFee: try member(object, "blobBaseFee", wideQuantityArgument),
-            beaconRoot: try member(object, "beaconRoot", hashArgument),
-            withdrawals: try optionalElements(object, "withdrawals", withdrawalArgument))
+            number: try object.optional("number", .quantityArgument),
+            difficulty: try object.optional("difficulty", .quantityArgument),
+            time: try object.optional("time", .quantityArgument),
+            gasLimit: try object.optional("gasLimit", .quantityArgument),
+            feeRecipient: try object.optional("feeRecipient", .addressArgument),
+            prevRandao: try object.optional("prevRandao", .hashArgument),
+            baseFeePerGas: try object.optional("baseFeePerGas", .quantityArgument),
+            blobBaseFee: try object.optional("blobBaseFee", .quantityArgument),
+            beaconRoot: try object.optional("beaconRoot", .hashArgument),
+            withdrawals: try object.items("withdrawals", withdrawalArgument))
     }
 
     /// The overrides for a single call, which begins and ends no block.
@@ -74,9 +74,10 @@ extension BlockOverrides {
 }
 
 package func withdrawalArgument(_ value: JSONValue) throws(JSONMismatch) -> Withdrawal {
-    Withdrawal(
-        index: try required(value, "index", quantityArgument),
-        validatorIndex: try required(value, "validatorIndex", quantityArgument),
-        address: try required(value, "address", addressArgument),
-        amount: try required(value, "amount", quantityArgument))
+    let object: JSONReader = try .init(value)
+    return Withdrawal(
+        index: try object.required("index", .quantityArgument),
+        validatorIndex: try object.required("validatorIndex", .quantityArgument),
+        address: try object.required("address", .addressArgument),
+        amount: try object.required("amount", .quantityArgument))
 }

@@ -13,11 +13,12 @@ extension RPCContext {
         guard profile.hasKlaytnTransactions else { return nil }
         let request = try arguments.read(0, CallRequest.init)
         let transaction = try arguments.read(0) { (value) throws(JSONMismatch) -> KlaytnTransaction? in
-            let object = try objectArgument(value)
-            guard let type = try KlaytnType(namedIn: object) else { return nil }
+            let object: JSONReader = try .init(value)
+            guard let type = try KlaytnType(namedIn: object.fields) else { return nil }
             // Libraries also send a key in a form of their own.
-            let isReadable = object["key"]?.object?.names("keyType") ?? true
-            let key = try type.fields.contains(.key) && isReadable ? member(object, "key", accountKeyArgument) : nil
+            let isReadable = object.fields["key"]?.object?.names("keyType") ?? true
+            let key =
+                try type.fields.contains(.key) && isReadable ? object.optional("key", with: accountKeyArgument) : nil
             return KlaytnTransaction(
                 type, chainID: profile.chainID, nonce: 0, gasPrice: 0, gasLimit: 0, from: request.from,
                 to: request.content.to,

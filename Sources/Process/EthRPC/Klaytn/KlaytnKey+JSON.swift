@@ -45,28 +45,32 @@ package func accountKeyArgument(_ value: JSONValue) throws(JSONMismatch) -> Klay
         let encoding = try dataArgument(value)
         do { return try KlaytnKey(encoding: encoding) } catch { throw JSONMismatch("invalid account key: \(error)") }
     }
-    switch try required(value, "keyType", countArgument) {
+    let object: JSONReader = try .init(value)
+    switch try object.required("keyType", .countArgument) {
     case 0: return .unchanged
     case 1: return .legacy
-    case 2: return .publicKey(try required(value, "key", publicKeyArgument))
+    case 2: return .publicKey(try object.required("key", with: publicKeyArgument))
     case 3: return .fail
-    case 4: return try required(value, "key", multisigArgument)
-    case 5: return .roles(try elements(objectArgument(value), "key", accountKeyArgument))
+    case 4: return try object.required("key", with: multisigArgument)
+    case 5: return .roles(try object.items("key", accountKeyArgument) ?? [])
     case let type: throw JSONMismatch("keyType: expected 0 to 5, found \(type)")
     }
 }
 
 private func multisigArgument(_ value: JSONValue) throws(JSONMismatch) -> KlaytnKey {
-    let keys = try elements(objectArgument(value), "keys") { (member) throws(JSONMismatch) in
-        KlaytnKey.Weighted(
-            weight: UInt64(try required(member, "weight", countArgument)),
-            key: try required(member, "key", publicKeyArgument))
+    let object: JSONReader = try .init(value)
+    let keys = try object.items("keys") { item throws(JSONMismatch) in
+        let member: JSONReader = try .init(item)
+        return KlaytnKey.Weighted(
+            weight: UInt64(try member.required("weight", .countArgument)),
+            key: try member.required("key", with: publicKeyArgument))
     }
-    return .multisig(threshold: UInt64(try required(value, "threshold", countArgument)), keys)
+    return .multisig(threshold: UInt64(try object.required("threshold", .countArgument)), keys ?? [])
 }
 
 private func publicKeyArgument(_ value: JSONValue) throws(JSONMismatch) -> AccountPublicKey {
-    let (x, y) = (try required(value, "x", paddedArgument), try required(value, "y", paddedArgument))
+    let object: JSONReader = try .init(value)
+    let (x, y) = (try object.required("x", with: paddedArgument), try object.required("y", with: paddedArgument))
     guard let key = AccountPublicKey(x: x, y: y) else { throw JSONMismatch("x and y are not on the curve") }
     return key
 }

@@ -6,7 +6,7 @@ import RPCServer
 extension KlaytnType {
     /// What `typeInt` says, or else `type`; nil where that is one of Ethereum's, or there is neither.
     package init?(namedIn object: JSONObject) throws(JSONMismatch) {
-        guard let number = try member(object, "typeInt", countArgument) else {
+        guard let number = try JSONReader(.object(object)).optional("typeInt", .countArgument) else {
             guard let type = object["type"] else { return nil }
             let number = try? countArgument(type)
             guard

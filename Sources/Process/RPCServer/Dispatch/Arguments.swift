@@ -63,3 +63,20 @@ extension Arguments {
         return size
     }
 }
+
+// Arguments in the formats of other programs are never written, so their parts have readers but no formats.
+extension JSONReader {
+    package func required<Value>(_ key: String, with read: (JSONValue) throws(JSONMismatch) -> Value)
+        throws(JSONMismatch) -> Value
+    {
+        guard let value = try optional(key, with: read) else { throw JSONMismatch("\(path(of: key)) is missing") }
+        return value
+    }
+
+    /// The items of an array, or nil if the field is missing.
+    package func items<Item>(_ key: String, _ read: (JSONValue) throws(JSONMismatch) -> Item) throws(JSONMismatch)
+        -> [Item]?
+    {
+        try optional(key) { value throws(JSONMismatch) in try value.readItems(read) }
+    }
+}
