@@ -1,14 +1,41 @@
 package import Configuration
+internal import JSON
 internal import Lab
 
 /// An action or a condition that a feature adds to scenario files. Its description appears in progress lines and results.
 package protocol ScenarioTerm: Sendable, CustomStringConvertible {
     /// The value of "do" or "see".
     static var name: String { get }
-    /// Its own keys in the step or the expectation.
-    static var keys: [String] { get }
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError)
+    /// Its own keys in the step or the expectation, and how they make the term.
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self>
+}
+
+extension ScenarioTerm {
+    static func featureKeys(in outline: ScenarioOutline) -> ScenarioKeys<FeatureTerm> {
+        .init(keys(in: outline)) { FeatureTerm(name: name, summary: $0.description, body: $0) }
+    }
+}
+
+/// An action or an expectation that a scenario file can name, whether it is built in or a feature's.
+struct TermDeclaration<Value> {
+    let name: String
+    var alias: String?
+    let keys: () -> ScenarioKeys<Value>
+}
+
+extension JSONReader {
+    /// Reads the term that `nameKey` names. The object may have the `commonKeys` besides those of the term.
+    func term<Value>(
+        namedBy nameKey: String, among terms: [TermDeclaration<Value>], commonKeys: [String] = []
+    ) throws(JSONMismatch) -> Value {
+        let names: [(String, Int)] = terms.enumerated().flatMap { index, term in
+            [term.name, term.alias].compactMap { $0.map { ($0, index) } }
+        }
+        let keys: ScenarioKeys<Value> = terms[try required(nameKey, .keyword(among: names) { $0.0 }).1].keys()
+        try rejectKeys(otherThan: [nameKey] + commonKeys + keys.names)
+        return try keys.read(self)
+    }
 }
 
 /// The terms that scenario files may use besides the built-in ones.
@@ -21,12 +48,15 @@ package struct ScenarioVocabulary: Sendable {
 }
 
 /// What a term can be checked against before anything is started.
-package struct ScenarioOutline {
+package struct ScenarioOutline: Sendable {
     /// The scenario's file. Paths in it are relative to its directory.
     package let file: String
     /// The settings of the network.
     package let manifest: TestnetManifest
     let vocabulary: ScenarioVocabulary
+    /// The defaults of an inject step.
+    let fault: String?
+    let level: Level?
     /// The actions so far, including that of an expectation's own step.
     var disruptions: [Disruption] = []
 
@@ -40,18 +70,4 @@ package struct ScenarioOutline {
         (0..<manifest.council).map(manifest.nodeName) + disruptions.compactMap(\.newcomer)
     }
     package var rangers: [String] { (0..<manifest.rangers).map { manifest.nodeName(manifest.council + $0) } }
-
-    /// Reads the term that `field[key]` names. Nil if that is one of `builtIn`.
-    ///
-    /// - Parameter commonKeys: The keys that the field may have besides the term's own.
-    func term(
-        _ field: JSONField, namedBy key: String, among types: [any ScenarioTerm.Type], builtIn: [String],
-        commonKeys: [String]
-    ) throws(ConfigurationError) -> FeatureTerm? {
-        let name = try field[key].choice(among: builtIn + types.map { $0.name }, by: \.self)
-        guard let type = types.first(where: { $0.name == name }) else { return nil }
-        try field.object(commonKeys + type.keys)
-        let body = try type.init(field, in: self)
-        return FeatureTerm(name: name, summary: body.description, body: body)
-    }
 }

@@ -81,6 +81,18 @@ struct ScenarioFileTests {
         }
     }
 
+    @Test(arguments: Disruption.Kind.allCases)
+    func `every action is declared, and reports an unknown key before a missing one`(kind: Disruption.Kind) {
+        let error: ConfigurationError? = #expect(throws: ConfigurationError.self) {
+            try parse { $0["steps"] = [["do": .string(kind.rawValue), "typo": 1]] }
+        }
+        guard case .unknownKey(_, "steps[0].typo", let known) = error else {
+            Issue.record("\(String(describing: error))")
+            return
+        }
+        #expect(Set(known).count == known.count)
+    }
+
     @Test
     func `timeout is another name for patience`() throws {
         #expect(try parse { $0["timeout"] = "7s" }.patience == .seconds(7))

@@ -53,12 +53,11 @@ extension Feature {
 /// Does what `channel inject --wait` does, after `channel up` if necessary. It fails if nobody notices.
 struct ChannelFaultAction: ScenarioAction {
     static let name = "channel-fault"
-    static let keys = ["fault"]
 
     private let fault: ChannelFault
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        fault = try field["fault"].choice()
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        .init(.required("fault", JSONFormat<ChannelFault>.choice)) { Self(fault: $0) }
     }
 
     var description: String { "inject the channel fault \(fault.rawValue)" }
@@ -75,12 +74,10 @@ struct ChannelFaultAction: ScenarioAction {
 /// The latest channel fault has cost no honest node anything but gas.
 struct NoChannelLossCondition: ScenarioCondition {
     static let name = "no-channel-loss"
-    static let keys: [String] = []
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        guard !outline.earlier(ChannelFaultAction.self).isEmpty else {
-            throw field["see"].fault("a step \"channel-fault\" before this expectation")
-        }
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        .constant(Self()).requiring(
+            !outline.earlier(ChannelFaultAction.self).isEmpty, "a step \"channel-fault\" before this expectation")
     }
 
     var description: String { "no honest channel node loses money" }

@@ -20,14 +20,11 @@ struct ScenarioChild: Sendable, Equatable {
 
     /// Nil for a child of the root.
     var parent: String? { name.lastIndex(of: "/").map { String(name[..<$0]) } }
-}
 
-extension ScenarioChild {
     /// One that an earlier step has created.
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        name = try field.string()
-        guard outline.earlier(CreateChildAction.self).map(\.child).contains(self) else {
-            throw field.fault("the name of a chain that an earlier create-child step creates")
+    static func format(in outline: ScenarioOutline) -> JSONFormat<Self> {
+        JSONFormat.string.converting("the name of a chain that an earlier create-child step creates") { name in
+            outline.earlier(CreateChildAction.self).map(\.child).first { $0.name == name }
         }
     }
 }
@@ -35,7 +32,6 @@ extension ScenarioChild {
 /// Does what `up --child` does, and waits for the first deposits.
 struct CreateChildAction: ScenarioAction {
     static let name = "create-child"
-    static let keys = ["child", "council", "rangers", "blockTime"]
 
     let child: ScenarioChild
     private let council, rangers: Int
@@ -43,19 +39,23 @@ struct CreateChildAction: ScenarioAction {
 
     private static let depositTimeout = Duration.seconds(120)
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        let child = ScenarioChild(name: try field["child"].string())
-        let known = outline.earlier(Self.self).map(\.child.name)
-        let parts = child.name.split(separator: "/", omittingEmptySubsequences: false)
-        guard parts.allSatisfy({ PlainName.isOne(String($0)) }) else { throw field["child"].fault(PlainName.words) }
-        guard !known.contains(child.name) else { throw field["child"].fault("a name that no earlier step has used") }
-        if let parent = child.parent, !known.contains(parent) {
-            throw field["child"].fault("an earlier step that creates \(parent)")
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        let known: [String] = outline.earlier(Self.self).map(\.child.name)
+        let name: JSONFormat<String> = .string.checking(PlainName.words) {
+            $0.split(separator: "/", omittingEmptySubsequences: false).allSatisfy { PlainName.isOne(String($0)) }
+        }.checking("a name that no earlier step has used") { !known.contains($0) }
+        let childKey: ScenarioKeys<String> = .required("child", name)
+        return .init(
+            childKey, .defaulted("council", .integer(in: 1...TestnetManifest.councilMax), 4),
+            .defaulted("rangers", .integer(in: 0...TestnetManifest.rangersMax), 1),
+            .defaulted("blockTime", .duration, outline.manifest.blockTime)
+        ) { name, council, rangers, blockTime throws(TermRejection) in
+            let child: ScenarioChild = .init(name: name)
+            if let parent = child.parent, !known.contains(parent) {
+                throw childKey.rejection(expected: "an earlier step that creates \(parent)")
+            }
+            return Self(child: child, council: council, rangers: rangers, blockTime: blockTime)
         }
-        self.child = child
-        council = try field["council"].present?.integer(1...TestnetManifest.councilMax) ?? 4
-        rangers = try field["rangers"].present?.integer(0...TestnetManifest.rangersMax) ?? 1
-        blockTime = try field["blockTime"].present?.duration() ?? outline.manifest.blockTime
     }
 
     var description: String { "create the child chain \(child.name)" }
@@ -82,7 +82,6 @@ struct CreateChildAction: ScenarioAction {
 /// Makes a quorum of a child's validators seal an invalid block, and waits until they have.
 struct ForgeAction: ScenarioAction {
     static let name = "forge"
-    static let keys = ["child", "fault"]
 
     /// The child's state before the forgery.
     fileprivate struct Forgery: Sendable {
@@ -99,10 +98,13 @@ struct ForgeAction: ScenarioAction {
     private static let blocksAhead: UInt64 = 3
     private static let timeout = Duration.seconds(120)
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        child = try ScenarioChild(field["child"], in: outline)
-        let known = Injection.Fault.builtIn.filter { $0.levels.contains(.sealed) }
-        fault = (try field["fault"].present?.choice(among: known, by: \.rawValue) ?? .hiddenMint).rawValue
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        let known: [Injection.Fault] = Injection.Fault.builtIn.filter { $0.levels.contains(.sealed) }
+        let fault: ScenarioKeys<Injection.Fault> = .defaulted(
+            "fault", .keyword(among: known) { $0.rawValue }, .hiddenMint)
+        return .init(.required("child", ScenarioChild.format(in: outline)), fault) {
+            Self(child: $0, fault: $1.rawValue)
+        }
     }
 
     var description: String { "seal a block with \(fault) on \(child.name)" }
@@ -137,18 +139,16 @@ struct ForgeAction: ScenarioAction {
 /// The parent has accepted a proof against the latest forgery on a child.
 struct RefutedCheckpointCondition: ScenarioCondition {
     static let name = "checkpoint-refuted"
-    static let keys = ["child", "frozen"]
 
     private let child: ScenarioChild
     /// Whether the whole council is guilty, so that the child is frozen instead of rolled back.
     private let isFrozen: Bool
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        child = try ScenarioChild(field["child"], in: outline)
-        isFrozen = try field["frozen"].present?.bool() ?? false
-        guard outline.earlier(ForgeAction.self).map(\.child).contains(child) else {
-            throw field["child"].fault("a chain on which an earlier forge step seals an invalid block")
-        }
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        let forged: [ScenarioChild] = outline.earlier(ForgeAction.self).map(\.child)
+        let child: JSONFormat<ScenarioChild> = ScenarioChild.format(in: outline)
+            .checking("a chain on which an earlier forge step seals an invalid block") { forged.contains($0) }
+        return .init(.required("child", child), .defaulted("frozen", .bool, false)) { Self(child: $0, isFrozen: $1) }
     }
 
     var description: String { "the forgery is refuted, and \(child.name) is \(isFrozen ? "frozen" : "rolled back")" }

@@ -14,11 +14,14 @@ private enum ScenarioAccount: CustomStringConvertible {
     case address(Address)
     case development(Int)
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        if field.value?.int64 != nil {
-            self = .development(try field.integer(0...outline.manifest.accounts - 1))
-        } else {
-            self = .address(try field.address())
+    static func number(in outline: ScenarioOutline) -> JSONFormat<Int> {
+        .integer(in: 0...outline.manifest.accounts - 1)
+    }
+
+    static func format(in outline: ScenarioOutline) -> JSONFormat<Self> {
+        let address: JSONFormat<Address> = .checksummedAddress
+        return .scenarioValue(address.expected) { json throws(JSONMismatch) in
+            try json.int64 == nil ? .address(address.read(json)) : .development(number(in: outline).read(json))
         }
     }
 
@@ -39,18 +42,17 @@ private enum ScenarioAccount: CustomStringConvertible {
 
 /// KLAY that a step sends between a child chain and its parent.
 private struct ScenarioTransfer {
-    static let keys = ["child", "value", "from", "to"]
-
     let child: ScenarioChild
     let value: UInt256
     private let sender: Int
     private let recipient: ScenarioAccount
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        (child, value) = (try ScenarioChild(field["child"], in: outline), try field["value"].amount())
-        let sender = try field["from"].present?.integer(0...outline.manifest.accounts - 1) ?? ScenarioNetwork.sender
-        self.sender = sender
-        recipient = field["to"].value == nil ? .development(sender) : try ScenarioAccount(field["to"], in: outline)
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        .init(
+            .required("child", ScenarioChild.format(in: outline)), .required("value", .amount),
+            .defaulted("from", ScenarioAccount.number(in: outline), ScenarioNetwork.sender),
+            .optional("to", ScenarioAccount.format(in: outline))
+        ) { Self(child: $0, value: $1, sender: $2, recipient: $3 ?? .development($2)) }
     }
 
     /// Returns when the source chain has included the message. Its delivery is left to the expectations.
@@ -63,12 +65,11 @@ private struct ScenarioTransfer {
 
 struct DepositAction: ScenarioAction {
     static let name = "deposit"
-    static let keys = ScenarioTransfer.keys
 
     private let transfer: ScenarioTransfer
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        transfer = try ScenarioTransfer(field, in: outline)
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        .init(ScenarioTransfer.keys(in: outline)) { Self(transfer: $0) }
     }
 
     var description: String { "deposit \(transfer.value.formattedKLAY) on \(transfer.child.name)" }
@@ -80,12 +81,11 @@ struct DepositAction: ScenarioAction {
 
 struct WithdrawAction: ScenarioAction {
     static let name = "withdraw"
-    static let keys = ScenarioTransfer.keys
 
     private let transfer: ScenarioTransfer
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        transfer = try ScenarioTransfer(field, in: outline)
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        .init(ScenarioTransfer.keys(in: outline)) { Self(transfer: $0) }
     }
 
     var description: String { "withdraw \(transfer.value.formattedKLAY) from \(transfer.child.name)" }
@@ -98,23 +98,26 @@ struct WithdrawAction: ScenarioAction {
 /// The balance of an account on the root or on a child chain.
 struct BalanceCondition: ScenarioCondition {
     static let name = "balance"
-    static let keys = ["account", "child", "equals", "atLeast", "atMost"]
 
     private let account: ScenarioAccount
     private let child: String?
     private let least, most: UInt256?
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        account = try ScenarioAccount(field["account"], in: outline)
-        child = field["child"].value == nil ? nil : try ScenarioChild(field["child"], in: outline).name
-        let (exact, least, most) = try (
-            field["equals"].present?.amount(), field["atLeast"].present?.amount(), field["atMost"].present?.amount()
-        )
-        guard (exact == nil) != (least == nil && most == nil) else {
-            throw field["equals"].fault("either \"equals\", or \"atLeast\" and \"atMost\" or one of them")
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        let equals: ScenarioKeys<UInt256?> = .optional("equals", .amount)
+        let atMost: ScenarioKeys<UInt256?> = .optional("atMost", .amount)
+        return .init(
+            .required("account", ScenarioAccount.format(in: outline)),
+            .optional("child", ScenarioChild.format(in: outline)), equals, .optional("atLeast", .amount), atMost
+        ) { account, child, exact, least, most throws(TermRejection) in
+            guard (exact == nil) != (least == nil && most == nil) else {
+                throw equals.rejection(expected: "either \"equals\", or \"atLeast\" and \"atMost\" or one of them")
+            }
+            if let least, let most, most < least {
+                throw atMost.rejection(expected: "an amount of at least \"atLeast\"")
+            }
+            return Self(account: account, child: child?.name, least: exact ?? least, most: exact ?? most)
         }
-        if let least, let most, most < least { throw field["atMost"].fault("an amount of at least \"atLeast\"") }
-        (self.least, self.most) = (exact ?? least, exact ?? most)
     }
 
     var description: String {

@@ -21,7 +21,6 @@ private enum ScenarioParty: Int {
 /// Does what `task post` does.
 struct PostTaskAction: ScenarioAction {
     static let name = "post-task"
-    static let keys = ["program", "input", "inputText", "reward", "challengePeriod"]
 
     fileprivate struct Posted: Sendable {
         let task: MarketTask
@@ -34,27 +33,30 @@ struct PostTaskAction: ScenarioAction {
 
     private let program: String
     private let question: TaskQuestion
-    private var terms = TaskTerms()
+    private let terms: TaskTerms
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        let program = try field["program"].string()
-        guard field["input"].value == nil || field["inputText"].value == nil else {
-            throw field["inputText"].fault("either \"input\" or \"inputText\", not both")
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        let programKey: ScenarioKeys<String> = .required("program", .string)
+        let defaults: TaskTerms = .init()
+        return .init(
+            programKey, .bytes("input"), .defaulted("reward", .amount, defaults.reward),
+            .defaulted("challengePeriod", .integer(in: CourtMove.windows), defaults.window)
+        ) { program, input, reward, period throws(TermRejection) in
+            var terms: TaskTerms = defaults
+            (terms.reward, terms.window) = (reward, period)
+            do {
+                let module: Bytes =
+                    program == builtIn
+                    ? try ShippedFile.compiled(program, "module")
+                    : try SettingsFile.read(SettingsPath.resolve(program, besides: outline.file))
+                let input: Bytes = try input ?? (program == builtIn ? ShippedFile.compiled(program, "header") : [])
+                let question: TaskQuestion = try .init(module: module, named: program, input: input)
+                return Self(program: program, question: question, terms: terms)
+            } catch {
+                throw programKey.rejection(
+                    expected: "\"\(builtIn)\" or a WebAssembly file (\(error.readableDescription))")
+            }
         }
-        var input = try field.bytes("input")
-        if program == Self.builtIn, input == nil { input = try ShippedFile.compiled(program, "header") }
-        do {
-            let module =
-                program == Self.builtIn
-                ? try ShippedFile.compiled(program, "module")
-                : try SettingsFile.read(SettingsPath.resolve(program, besides: outline.file))
-            question = try TaskQuestion(module: module, named: program, input: input ?? [])
-        } catch {
-            throw field["program"].fault("\"\(Self.builtIn)\" or a WebAssembly file (\(error.readableDescription))")
-        }
-        self.program = program
-        terms.reward = try field["reward"].present?.amount() ?? terms.reward
-        terms.window = try field["challengePeriod"].present?.unsigned(CourtMove.windows) ?? terms.window
     }
 
     var description: String { "post a task for \(program)" }
@@ -70,14 +72,15 @@ struct PostTaskAction: ScenarioAction {
 /// Runs a solver until the scenario ends, as `firetower solver` does.
 struct StartSolverAction: ScenarioAction {
     static let name = "start-solver"
-    static let keys = ["cheat"]
 
     private let cheats: Bool
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        cheats = try field["cheat"].present?.bool() ?? false
-        guard !outline.earlier(Self.self).map(\.cheats).contains(cheats) else {
-            throw field["do"].fault("at most one honest and one cheating solver")
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        .init(.defaulted("cheat", .bool, false)) { cheats throws(TermRejection) in
+            guard !outline.earlier(Self.self).map(\.cheats).contains(cheats) else {
+                throw .term("at most one honest and one cheating solver")
+            }
+            return Self(cheats: cheats)
         }
     }
 
@@ -93,10 +96,9 @@ struct StartSolverAction: ScenarioAction {
 /// Runs a challenger until the scenario ends, as `firetower challenger` does.
 struct StartChallengerAction: ScenarioAction {
     static let name = "start-challenger"
-    static let keys: [String] = []
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        guard outline.earlier(Self.self).isEmpty else { throw field["do"].fault("at most one challenger") }
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        .constant(Self()).requiring(outline.earlier(Self.self).isEmpty, "at most one challenger")
     }
 
     var description: String { "start a challenger" }
@@ -107,10 +109,9 @@ struct StartChallengerAction: ScenarioAction {
 /// The court has refuted a claim for the latest task.
 struct RefutedClaimCondition: ScenarioCondition {
     static let name = "claim-refuted"
-    static let keys: [String] = []
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        try outline.requireTask(for: field)
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        .constant(Self()).requiringTask(in: outline)
     }
 
     var description: String { "a claim is refuted" }
@@ -125,7 +126,6 @@ struct RefutedClaimCondition: ScenarioCondition {
 /// The solver of the latest task has been paid for a result.
 struct FinishedTaskCondition: ScenarioCondition {
     static let name = "task-finished"
-    static let keys = ["result", "output", "outputText"]
 
     private enum Result {
         case correct, wrong
@@ -134,16 +134,12 @@ struct FinishedTaskCondition: ScenarioCondition {
 
     private let result: Result
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        try outline.requireTask(for: field)
-        let given = Self.keys.filter { field[$0].value != nil }
-        guard given.count <= 1 else { throw field[given[1]].fault("only one of \(Self.keys.enumeration)") }
-        if let output = try field.bytes("output") {
-            result = .output(output)
-        } else {
-            let word = try field["result"].present?.choice(among: ["correct", "wrong"], by: \.self)
-            result = word == "wrong" ? .wrong : .correct
-        }
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        let result: ScenarioKeys<Bool> = .defaulted(
+            "result", .keyword(among: [true, false]) { $0 ? "correct" : "wrong" }, true)
+        return .init(result, .bytes("output").excluding(result)) { isCorrect, output in
+            Self(result: output.map(Result.output) ?? (isCorrect ? .correct : .wrong))
+        }.requiringTask(in: outline)
     }
 
     var description: String {
@@ -167,18 +163,18 @@ struct FinishedTaskCondition: ScenarioCondition {
     }
 }
 
-extension JSONField {
+extension ScenarioKeys<Bytes?> {
     /// The hex bytes at `key`, or the text at that key with the suffix "Text". Nil if both are absent.
-    fileprivate func bytes(_ key: String) throws(ConfigurationError) -> Bytes? {
-        if let hex = self[key].present { return try hex.data() }
-        guard let text = self[key + "Text"].present else { return nil }
-        return Bytes(try text.string().utf8)
+    fileprivate static func bytes(_ key: String) -> Self {
+        let hex: Self = .optional(key, .code)
+        let text: ScenarioKeys<String?> = .optional(key + "Text", .string)
+        return .init(hex, text.excluding(hex)) { bytes, text in bytes ?? text.map { Bytes($0.utf8) } }
     }
 }
 
-extension ScenarioOutline {
-    fileprivate func requireTask(for field: JSONField) throws(ConfigurationError) {
-        guard !earlier(PostTaskAction.self).isEmpty else { throw field["see"].fault("a post-task step before it") }
+extension ScenarioKeys {
+    fileprivate func requiringTask(in outline: ScenarioOutline) -> Self {
+        requiring(!outline.earlier(PostTaskAction.self).isEmpty, "a post-task step before it")
     }
 }
 

@@ -10,7 +10,6 @@ import Scenarios
 /// Makes a validator start a drill. It does not wait for the end, so that later steps can disturb the drill.
 struct DrillAction: ScenarioAction {
     static let name = "drill"
-    static let keys = ["node"]
 
     /// The drills that were revealed before this one started.
     fileprivate struct Start: Sendable {
@@ -19,9 +18,10 @@ struct DrillAction: ScenarioAction {
 
     private let node: String
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        try outline.requireEconomy(for: field["do"])
-        node = try field["node"].present?.choice(among: outline.validators, by: \.self) ?? outline.validators[0]
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        let validator: JSONFormat<String> = .keyword(among: outline.validators) { $0 }
+        return .init(.defaulted("node", validator, outline.validators[0])) { Self(node: $0) }.requiringEconomy(
+            in: outline)
     }
 
     var description: String { "start a drill on \(node)" }
@@ -37,14 +37,15 @@ struct DrillAction: ScenarioAction {
 /// The latest drill was revealed, and the chain has credited these rangers for flagging it.
 struct DrillFlaggedCondition: ScenarioCondition {
     static let name = "drill-flagged"
-    static let keys = ["by"]
 
     private let rangers: [String]
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        guard !outline.earlier(DrillAction.self).isEmpty else { throw field["see"].fault("a drill step before it") }
-        let isAll = field["by"].value == nil || field["by"].value == "every-ranger"
-        rangers = isAll ? outline.rangers : try field["by"].choices(of: outline.rangers)
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        let rangers: JSONFormat<[String]> = .scenarioValue("an array") { json throws(JSONMismatch) in
+            json == "every-ranger" ? outline.rangers : try JSONFormat.keywords(among: outline.rangers).read(json)
+        }
+        return .init(.defaulted("by", rangers, outline.rangers)) { Self(rangers: $0) }
+            .requiring(!outline.earlier(DrillAction.self).isEmpty, "a drill step before it")
     }
 
     var description: String { "\(rangers.enumeration) flagged the drill on chain" }
@@ -66,20 +67,21 @@ struct DrillFlaggedCondition: ScenarioCondition {
 /// Exactly these validators have been slashed on the current chain.
 struct SlashedCondition: ScenarioCondition {
     static let name = "slashed"
-    static let keys = ["nodes"]
 
     /// Nil for the nodes that took part in the injected faults.
     private let nodes: [String]?
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        try outline.requireEconomy(for: field["see"])
-        let list = field["nodes"]
-        switch list.value {
-        case .string("culprits") where outline.hasInjectedFault: nodes = nil
-        case .string("nobody"), .array([]): nodes = []
-        case .array: nodes = try list.choices(of: outline.validators)
-        default: throw list.fault("a list of validators, \"nobody\", or \"culprits\" after an inject step")
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        let expected: String = "a list of validators, \"nobody\", or \"culprits\" after an inject step"
+        let nodes: JSONFormat<Self> = .scenarioValue(expected) { json throws(JSONMismatch) in
+            switch json {
+            case .string("culprits") where outline.hasInjectedFault: Self(nodes: nil)
+            case .string("nobody"), .array([]): Self(nodes: [])
+            case .array: Self(nodes: try JSONFormat.keywords(among: outline.validators).read(json))
+            default: throw JSONMismatch(expected: expected, found: json)
+            }
         }
+        return .required("nodes", nodes).requiringEconomy(in: outline)
     }
 
     var description: String { "the chain has slashed \(nodes.map(Self.text) ?? "the faulty nodes")" }
@@ -100,9 +102,9 @@ struct SlashedCondition: ScenarioCondition {
     private static func text(_ names: [String]) -> String { names.isEmpty ? "nobody" : names.enumeration }
 }
 
-extension ScenarioOutline {
-    fileprivate func requireEconomy(for field: JSONField) throws(ConfigurationError) {
-        guard manifest.economy != nil else { throw field.fault("\"economy\": true in the scenario, which this needs") }
+extension ScenarioKeys {
+    fileprivate func requiringEconomy(in outline: ScenarioOutline) -> Self {
+        requiring(outline.manifest.economy != nil, "\"economy\": true in the scenario, which this needs")
     }
 }
 

@@ -46,12 +46,11 @@ extension Feature {
 /// Does what `plasma inject --wait` does, after `plasma up` if necessary. It fails if nobody notices.
 struct PlasmaFaultAction: ScenarioAction {
     static let name = "plasma-fault"
-    static let keys = ["fault"]
 
     private let fault: PlasmaFault
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        fault = try field["fault"].choice()
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        .init(.required("fault", JSONFormat<PlasmaFault>.choice)) { Self(fault: $0) }
     }
 
     var description: String { "inject the Plasma fault \(fault.rawValue)" }
@@ -68,12 +67,10 @@ struct PlasmaFaultAction: ScenarioAction {
 /// The latest Plasma fault has cost its victim neither the coin nor a bond.
 struct NoCoinLossCondition: ScenarioCondition {
     static let name = "no-coin-loss"
-    static let keys: [String] = []
 
-    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        guard !outline.earlier(PlasmaFaultAction.self).isEmpty else {
-            throw field["see"].fault("a step \"plasma-fault\" before this expectation")
-        }
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        .constant(Self()).requiring(
+            !outline.earlier(PlasmaFaultAction.self).isEmpty, "a step \"plasma-fault\" before this expectation")
     }
 
     var description: String { "the owner keeps the coin or is paid for it" }
