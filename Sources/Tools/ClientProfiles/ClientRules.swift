@@ -1,5 +1,6 @@
 import EthereumChain
 import Follower
+import JSON
 import Primitives
 import Seals
 
@@ -11,23 +12,25 @@ protocol ClientRules {
     static var olderVersions: [ClientVersion] { get }
 
     /// Whether the client would start with this configuration and nothing in it is meant for another client.
-    static func canRun(_ config: DocumentFields) -> Bool
+    static func canRun(_ config: JSONReader) -> Bool
 
     /// - Parameter version: Nil for the latest.
-    static func configuration(of genesis: GenesisFields, version: ClientVersion?) throws(ImportProblem)
+    static func configuration(of genesis: GenesisFields, version: ClientVersion?) throws(JSONMismatch)
         -> ChainConfiguration
 }
 
 /// A genesis file, with the two parts that every client reads first.
 struct GenesisFields: Sendable {
-    let document: DocumentFields
-    let config: DocumentFields
+    let document: JSONReader
+    let config: JSONReader
     let timestamp: UInt64
 
-    init(_ document: DocumentFields) throws(ImportProblem) {
-        guard let config = try document.fields("config") else { throw document.wrong("config", "is missing") }
+    init(_ document: JSONReader) throws(JSONMismatch) {
+        guard let config = try document.object("config") else {
+            throw document.mismatch("config", expected: "an object")
+        }
         (self.document, self.config) = (document, config)
-        timestamp = try document.number("timestamp") ?? 0
+        timestamp = try document.optional("timestamp", .uint64) ?? 0
     }
 }
 

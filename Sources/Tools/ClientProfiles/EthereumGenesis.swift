@@ -2,6 +2,7 @@ public import Chain
 import EVM
 public import EthereumChain
 import Follower
+import JSON
 import Primitives
 public import Seals
 
@@ -31,23 +32,24 @@ public struct EthereumGenesis: Sendable {
 
 extension ChainConfiguration {
     /// Block 0.
-    func block(of genesis: GenesisFields, stateRoot: Hash32) throws(ImportProblem) -> EthereumBlock {
+    func block(of genesis: GenesisFields, stateRoot: Hash32) throws(JSONMismatch) -> EthereumBlock {
         let document = genesis.document
         var header = EthereumHeader(
-            parentHash: try document.hash("parentHash") ?? .zero, stateRoot: stateRoot, number: 0,
-            gasLimit: try document.number("gasLimit") ?? 5_000, timestamp: genesis.timestamp, baseFeePerGas: baseFee,
+            parentHash: try document.optional("parentHash", .hexHash) ?? .zero, stateRoot: stateRoot, number: 0,
+            gasLimit: try document.optional("gasLimit", .uint64) ?? 5_000, timestamp: genesis.timestamp,
+            baseFeePerGas: baseFee,
             withdrawalsRoot: nil, blobGasUsed: nil, excessBlobGas: nil, parentBeaconBlockRoot: nil, requestsHash: nil)
-        header.beneficiary = try document.address("coinbase") ?? .zero
-        header.difficulty = try document.word("difficulty") ?? 0
-        header.extraData = try document.data("extraData") ?? []
-        header.nonce = try document.number("nonce") ?? 0
-        header.prevRandao = try document.hash("mixHash") ?? .zero
+        header.beneficiary = try document.optional("coinbase", .hexAddress) ?? .zero
+        header.difficulty = try document.optional("difficulty", .uint256) ?? 0
+        header.extraData = try document.optional("extraData", .hexData) ?? []
+        header.nonce = try document.optional("nonce", .uint64) ?? 0
+        header.prevRandao = try document.optional("mixHash", .hexHash) ?? .zero
         // A header's encoding ends at the first field that it lacks.
         let fork = baseFee == nil ? .berlin : rules.phase(of: header).fork
         if fork >= .shanghai { header.withdrawalsRoot = Header.emptyTrieRoot }
         if fork >= .cancun {
-            header.blobGasUsed = try document.number("blobGasUsed") ?? 0
-            header.excessBlobGas = try document.number("excessBlobGas") ?? 0
+            header.blobGasUsed = try document.optional("blobGasUsed", .uint64) ?? 0
+            header.excessBlobGas = try document.optional("excessBlobGas", .uint64) ?? 0
             header.parentBeaconBlockRoot = .zero
         }
         if fork >= .prague { header.requestsHash = Header.emptyRequestsHash }

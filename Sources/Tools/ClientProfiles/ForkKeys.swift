@@ -2,6 +2,7 @@ import Configuration
 import EVM
 import EthereumChain
 import Follower
+import JSON
 import Primitives
 
 /// The keys by which a client activates Ethereum's forks.
@@ -33,17 +34,19 @@ struct ForkKeys {
         """
 
     /// The time at which the first fork by time activates, as the file has it.
-    static func firstTime(in config: DocumentFields) throws(ImportProblem) -> UInt64? {
-        try byTime.map { fork throws(ImportProblem) in try config.number(fork.name + "Time") }.compactMap(\.self).min()
+    static func firstTime(in config: JSONReader) throws(JSONMismatch) -> UInt64? {
+        try byTime.map { fork throws(JSONMismatch) in try config.optional(fork.name + "Time", .uint64) }.compactMap(
+            \.self
+        ).min()
     }
 
     /// The chain without seals. A fork implies all earlier ones.
-    func configuration(of genesis: GenesisFields) throws(ImportProblem) -> ChainConfiguration {
+    func configuration(of genesis: GenesisFields) throws(JSONMismatch) -> ChainConfiguration {
         let config = genesis.config
-        guard let chainID = try config.number("chainId") else { throw config.wrong("chainId", "is missing") }
+        let chainID: UInt64 = try config.required("chainId", .uint64)
         var early: [EthereumRules.EarlyFork] = []
         for (name, fork) in byHeight where fork <= latest {
-            guard let height = try config.number(name) else { continue }
+            guard let height = try config.optional(name, .uint64) else { continue }
             // A fork at the height of the one before takes its place.
             early.removeAll { $0.activation >= height }
             early.append(EthereumRules.EarlyFork(activation: height, fork: fork))
@@ -57,11 +60,11 @@ struct ForkKeys {
                 caveats.append(RuleCaveat(.heights(1...homestead - 1), reason))
             }
         }
-        if let height = config.member("daoForkBlock")?.value.word?.asUInt64, height > 0 {
+        if let height = config.value("daoForkBlock")?.word?.asUInt64, height > 0 {
             caveats.append(RuleCaveat(.heights(height...height), "Firetower does not apply the DAO fork"))
         }
         var rules = EthereumRules(chainID: chainID, phases: phases, earlyForks: early)
-        if let address = try config.address("depositContractAddress") { rules.depositContract = address }
+        if let address = try config.optional("depositContractAddress", .hexAddress) { rules.depositContract = address }
         func starts(endingIn suffix: String, after start: UInt64) -> [UInt64] {
             let members = config.members.filter { $0.name.lowercased().hasSuffix(suffix) }
             return Set(members.compactMap { $0.value.word?.asUInt64 }.filter { $0 > start }).sorted()
@@ -71,19 +74,21 @@ struct ForkKeys {
         return ChainConfiguration(rules: rules, caveats: caveats)
     }
 
-    private func phases(of genesis: GenesisFields) throws(ImportProblem) -> [EthereumRules.Phase] {
-        let schedules = try genesis.config.fields("blobSchedule")
+    private func phases(of genesis: GenesisFields) throws(JSONMismatch) -> [EthereumRules.Phase] {
+        let schedules = try genesis.config.object("blobSchedule")
         var phases: [EthereumRules.Phase] = []
         for (name, fork, known) in Self.byTime where fork <= latest {
-            guard let time = try genesis.config.number(name + "Time") else { continue }
+            guard let time = try genesis.config.optional(name + "Time", .uint64) else { continue }
             var blobs = known
-            if let schedules, let schedule = try schedules.fields(name) {
+            if let schedules, let schedule = try schedules.object(name) {
                 blobs = BlobSchedule(
-                    target: try schedule.number("target") ?? known.target, max: try schedule.number("max") ?? known.max,
-                    baseFeeUpdateFraction: try schedule.number("baseFeeUpdateFraction") ?? known.baseFeeUpdateFraction)
+                    target: try schedule.optional("target", .uint64) ?? known.target,
+                    max: try schedule.optional("max", .uint64) ?? known.max,
+                    baseFeeUpdateFraction: try schedule.optional("baseFeeUpdateFraction", .uint64)
+                        ?? known.baseFeeUpdateFraction)
                 guard blobs.max > 0, blobs.max <= 1_000, blobs.target <= blobs.max, blobs.baseFeeUpdateFraction > 0
                 else {
-                    throw schedules.wrong(
+                    throw schedules.invalid(
                         name, "expected a max from 1 to 1,000, a target up to max, and a baseFeeUpdateFraction above 0")
                 }
             }

@@ -2,15 +2,22 @@ import Chain
 import Configuration
 import EthereumChain
 public import Follower
+import JSON
 import Primitives
 import Seals
 import Validation
 
 /// A genesis file before it is known which client's reading applies.
 public struct GenesisDocument: Sendable {
-    private let document: DocumentFields
+    private let source: ImportedJSON
+    private var document: JSONReader { source.objects[0] }
 
-    public init(file: String) throws(ImportProblem) { document = try DocumentFields(file: file) }
+    public init(file: String) throws(ImportProblem) {
+        source = try ImportedJSON(ImportedFile.text(of: file, limit: ImportLimits.documentBytesMax), file: file)
+        guard source.objects.count == 1 else {
+            throw .malformed(file: file, reason: "expected one JSON object, found \(source.objects.count.grouped)")
+        }
+    }
 
     /// Whether it is the genesis of one of Firetower's own networks, which has another format.
     public var namesCouncil: Bool { document.has("council") }
@@ -27,8 +34,14 @@ public struct GenesisDocument: Sendable {
     public func network(
         as requested: ClientProfile?, servedBy nodes: [RemoteIdentity] = []
     ) throws(ImportProblem) -> (network: EthereumNetwork, source: ProfileSource) {
+        if let config = document.section("config") { try refuseKlaytn(config, nodes) }
+        do { return try chooseNetwork(as: requested, servedBy: nodes) } catch { throw source.problem(error) }
+    }
+
+    private func chooseNetwork(
+        as requested: ClientProfile?, servedBy nodes: [RemoteIdentity]
+    ) throws(JSONMismatch) -> (network: EthereumNetwork, source: ProfileSource) {
         let genesis = try GenesisFields(document)
-        try refuseKlaytn(genesis.config, nodes)
         let reported = nodes.lazy.compactMap { $0.clientVersion.flatMap(ClientProfile.init(clientVersion:)) }.first
         let inferred = Self.client(for: genesis.config)
         var clients = ClientProfile.Client.allCases.filter { $0 == inferred || $0.rules.canRun(genesis.config) }
@@ -63,24 +76,27 @@ public struct GenesisDocument: Sendable {
 
     /// The first key that activates a fork by time which no supported client has.
     func unknownFork() throws(ImportProblem) -> String? {
-        let config = try GenesisFields(document).config
-        return try GenesisKeys.unknown(in: config).map(\.name).first {
-            $0.lowercased().hasSuffix("time") && config.has($0)
+        do throws(JSONMismatch) {
+            let config = try GenesisFields(document).config
+            return try GenesisKeys.unknown(in: config).map(\.name).first {
+                $0.lowercased().hasSuffix("time") && config.has($0)
+            }
+        } catch {
+            throw source.problem(error)
         }
     }
 
     /// The client that a configuration is written for.
-    private static func client(for config: DocumentFields) -> ClientProfile.Client {
+    private static func client(for config: JSONReader) -> ClientProfile.Client {
         if Besu.hasOwnSections(config) { return .besu }
         if GoQuorum.hasOwnSections(config) || config.has("ibft") { return .goquorum }
         guard Geth.isNeutral(config) else { return .besu }
         return .geth
     }
 
-    private func network(of genesis: GenesisFields, as profile: ClientProfile) throws(ImportProblem) -> EthereumNetwork
-    {
+    private func network(of genesis: GenesisFields, as profile: ClientProfile) throws(JSONMismatch) -> EthereumNetwork {
         let chain = try profile.client.rules.configuration(of: genesis, version: profile.version)
-        let accounts = try document.fields("alloc")?.accounts(padsAddresses: chain.padsAddresses) ?? []
+        let accounts = try document.object("alloc")?.accounts(padsAddresses: chain.padsAddresses) ?? []
         let block = try chain.block(of: genesis, stateRoot: GenesisState(holding: accounts).settlement.stateRoot)
         var network = EthereumNetwork(genesis: block, accounts: accounts, rules: chain.rules, seals: chain.seals)
         network.profile = profile.description
@@ -116,7 +132,7 @@ public struct GenesisDocument: Sendable {
         }
     }
 
-    private func refuseKlaytn(_ config: DocumentFields, _ nodes: [RemoteIdentity]) throws(ImportProblem) {
+    private func refuseKlaytn(_ config: JSONReader, _ nodes: [RemoteIdentity]) throws(ImportProblem) {
         for node in nodes {
             let client = node.clientVersion?.prefix { $0 != "/" }.lowercased()
             if let client, ["klaytn", "kaia"].contains(client) {

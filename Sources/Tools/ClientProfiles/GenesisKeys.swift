@@ -1,5 +1,6 @@
 import Configuration
 import Follower
+import JSON
 import Primitives
 
 /// Keys of a genesis' `config`, in lower case.
@@ -25,17 +26,17 @@ struct GenesisKeys {
     }
 
     /// Whether `config` has a key that only `client` reads.
-    static func hasKey(onlyFor client: ClientProfile.Client, in config: DocumentFields) -> Bool {
+    static func hasKey(onlyFor client: ClientProfile.Client, in config: JSONReader) -> Bool {
         let others = ClientProfile.Client.allCases.filter { $0 != client }.map { $0.rules.keys.config }
         return client.rules.keys.config.contains { key in config.has(key) && !others.contains { $0.contains(key) } }
     }
 
     /// The keys that no supported client has: they may belong to a newer or a modified one.
-    static func unknown(in config: DocumentFields) throws(ImportProblem) -> [(fields: DocumentFields, name: String)] {
-        var sections = protocols.compactMap(config.object) + (try config.list("transitions") ?? [])
-        for name in protocols { sections += try config.object("transitions")?.list(name) ?? [] }
+    static func unknown(in config: JSONReader) throws(JSONMismatch) -> [(fields: JSONReader, name: String)] {
+        var sections = protocols.compactMap(config.section) + (try config.list("transitions") ?? [])
+        for name in protocols { sections += try config.section("transitions")?.list(name) ?? [] }
         var places = [(config, known.config)] + sections.map { ($0, known.consensus) }
-        if let transitions = config.object("transitions") { places.append((transitions, Set(protocols))) }
+        if let transitions = config.section("transitions") { places.append((transitions, Set(protocols))) }
         return places.flatMap { fields, known in
             fields.members.filter { !known.contains($0.name.lowercased()) && !isComment($0.name) }.map {
                 (fields, $0.name)
@@ -44,15 +45,15 @@ struct GenesisKeys {
     }
 
     /// One caveat for each of those keys. It begins where a key such as `fooBlock` or `fooTime`, or its transition, says.
-    static func caveats(in config: DocumentFields) throws(ImportProblem) -> [RuleCaveat] {
+    static func caveats(in config: JSONReader) throws(JSONMismatch) -> [RuleCaveat] {
         try unknown(in: config).map { fields, name in
-            let (lowercased, value) = (name.lowercased(), fields.member(name)?.value.word?.asUInt64)
+            let (lowercased, value) = (name.lowercased(), fields.value(name)?.word?.asUInt64)
             var scope = RuleCaveat.Scope.everything
             if let value, lowercased.hasSuffix("block") {
                 scope = .heights(value...Height.max)
             } else if let value, lowercased.hasSuffix("time") {
                 scope = .fromTime(value)
-            } else if let start = fields.member("block")?.value.word?.asUInt64, !config.has("shanghaiTime") {
+            } else if let start = fields.value("block")?.word?.asUInt64, !config.has("shanghaiTime") {
                 scope = .heights(start...Height.max)
             }
             return RuleCaveat(

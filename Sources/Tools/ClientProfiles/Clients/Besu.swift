@@ -2,6 +2,7 @@ import Configuration
 import EVM
 import EthereumChain
 import Follower
+import JSON
 import Primitives
 import Seals
 
@@ -28,19 +29,19 @@ struct Besu: ClientRules {
     /// A transition's `block` from here on is a timestamp beyond doubt.
     private static let timestampMin: UInt64 = 1_000_000_000
 
-    static func canRun(_ config: DocumentFields) -> Bool {
+    static func canRun(_ config: JSONReader) -> Bool {
         hasOwnSections(config)
             || !(GoQuorum.hasOwnSections(config) || config.has("ibft")
-                || config.object("clique")?.has("period") == true)
+                || config.section("clique")?.has("period") == true)
     }
 
     /// Whether the configuration has a part that only Besu can read.
-    static func hasOwnSections(_ config: DocumentFields) -> Bool {
-        config.has("ibft2") || config.object("transitions") != nil || config.object("qbft")?.has("startBlock") == true
-            || config.object("clique")?.has("blockPeriodSeconds") == true
+    static func hasOwnSections(_ config: JSONReader) -> Bool {
+        config.has("ibft2") || config.section("transitions") != nil || config.section("qbft")?.has("startBlock") == true
+            || config.section("clique")?.has("blockPeriodSeconds") == true
     }
 
-    private let config: DocumentFields
+    private let config: JSONReader
     private let version: ClientVersion?
     /// Transitions from this value on name a timestamp instead of a height.
     private let timesFrom: UInt64?
@@ -48,7 +49,7 @@ struct Besu: ClientRules {
     private var base = PermissionedRules()
     private var chain: ChainConfiguration
 
-    static func configuration(of genesis: GenesisFields, version: ClientVersion?) throws(ImportProblem)
+    static func configuration(of genesis: GenesisFields, version: ClientVersion?) throws(JSONMismatch)
         -> ChainConfiguration
     {
         var client = try Besu(genesis, version)
@@ -59,7 +60,7 @@ struct Besu: ClientRules {
         return client.chain
     }
 
-    private init(_ genesis: GenesisFields, _ version: ClientVersion?) throws(ImportProblem) {
+    private init(_ genesis: GenesisFields, _ version: ClientVersion?) throws(JSONMismatch) {
         (config, self.version) = (genesis.config, version)
         timesFrom = version.isBefore(24) ? nil : try ForkKeys.firstTime(in: config)
         // A milestone implies all earlier ones, so those that only delayed the difficulty bomb count too.
@@ -71,21 +72,21 @@ struct Besu: ClientRules {
         forks.byHeight.sort { $0.fork < $1.fork }
         chain = try forks.configuration(of: genesis)
         chain.padsAddresses = true
-        base.codeBytesMax = try config.number("contractSizeLimit").map { Int(clamping: $0) }
+        base.codeBytesMax = try config.optional("contractSizeLimit", .uint64).map { Int(clamping: $0) }
     }
 
-    private mutating func readFees(_ document: DocumentFields) throws(ImportProblem) {
-        let named = try document.word("baseFeePerGas")
+    private mutating func readFees(_ document: JSONReader) throws(JSONMismatch) {
+        let named = try document.optional("baseFeePerGas", .uint256)
         chain.rules.londonBaseFee = named ?? EthereumRules.initialBaseFee
-        chain.baseFee = try config.number("londonBlock") == 0 ? chain.rules.londonBaseFee : named
-        if try config.flag("fixedBaseFee") == true { base.baseFee = .chosen }
-        if try config.flag("zeroBaseFee") == true { base.baseFee = .fixed(0) }
+        chain.baseFee = try config.optional("londonBlock", .uint64) == 0 ? chain.rules.londonBaseFee : named
+        if try config.optional("fixedBaseFee", .bool) == true { base.baseFee = .chosen }
+        if try config.optional("zeroBaseFee", .bool) == true { base.baseFee = .fixed(0) }
     }
 
     // MARK: Consensus
 
-    private mutating func readConsensus() throws(ImportProblem) {
-        let terminal = try config.word("terminalTotalDifficulty")
+    private mutating func readConsensus() throws(JSONMismatch) {
+        let terminal = try config.optional("terminalTotalDifficulty", .uint256)
         let parts = terminal == 0 ? [] : Self.formats.filter { config.has($0.name) }
         guard let first = parts.first else {
             guard base != PermissionedRules() else { return }
@@ -94,14 +95,14 @@ struct Besu: ClientRules {
         }
         var (seals, rules) = (SealSettings(first.format), Schedule(base))
         seals.endsAtMerge = terminal != nil
-        let migration = parts.count > 1 ? try config.fields("qbft")?.number("startBlock") ?? 0 : nil
+        let migration = parts.count > 1 ? try config.object("qbft")?.optional("startBlock", .uint64) ?? 0 : nil
         for (name, format) in parts {
-            guard let section = try config.fields(name) else { continue }
+            guard let section = try config.object(name) else { continue }
             let start = format == .qbft ? migration ?? 0 : 0
             let end = format == .qbft ? .max : migration ?? .max
             var current = try begin(format, section, from: start, &seals)
             rules.change(from: start, to: current)
-            for (value, fields) in try config.object("transitions")?.transitions(name) ?? [] where value < end {
+            for (value, fields) in try config.section("transitions")?.transitions(name) ?? [] where value < end {
                 let (from, isTime) = (max(value, start), timesFrom.map { value >= $0 && value > start } == true)
                 try apply(fields, from: from, isTime: isTime, &seals)
                 if format == .qbft || format == .ibft2 { try applyRewards(fields, to: &current) }
@@ -117,8 +118,8 @@ struct Besu: ClientRules {
 
     /// A section stands alone: what it does not name has its default, not the value of the section before.
     private func begin(
-        _ format: SealFormat, _ section: DocumentFields, from start: Height, _ seals: inout SealSettings
-    ) throws(ImportProblem) -> PermissionedRules {
+        _ format: SealFormat, _ section: JSONReader, from start: Height, _ seals: inout SealSettings
+    ) throws(JSONMismatch) -> PermissionedRules {
         seals.format.change(from: start, to: format)
         seals.epochLength.change(from: start, to: try section.positive("epochLength") ?? 30_000)
         seals.blockPeriod.change(from: start, to: try period(in: section) ?? (format == .clique ? 15 : 1))
@@ -127,8 +128,8 @@ struct Besu: ClientRules {
         switch format {
         case .clique: return rules
         case .istanbul:
-            let end = try config.fields("qbft")?.number("startBlock") ?? .max
-            if let height = try section.number("ceil2Nby3Block"), height < end {
+            let end = try config.object("qbft")?.optional("startBlock", .uint64) ?? .max
+            if let height = try section.optional("ceil2Nby3Block", .uint64), height < end {
                 seals.usesTwoFPlusOne.change(from: height, to: false)
             }
             return rules
@@ -141,10 +142,10 @@ struct Besu: ClientRules {
     }
 
     private mutating func apply(
-        _ transition: DocumentFields, from start: UInt64, isTime: Bool, _ seals: inout SealSettings
-    ) throws(ImportProblem) {
+        _ transition: JSONReader, from start: UInt64, isTime: Bool, _ seals: inout SealSettings
+    ) throws(JSONMismatch) {
         // Milliseconds in the section keep overriding the seconds of a transition.
-        let hasMilliseconds = Self.formats.contains { config.object($0.name)?.has("xBlockPeriodMilliseconds") == true }
+        let hasMilliseconds = Self.formats.contains { config.section($0.name)?.has("xBlockPeriodMilliseconds") == true }
         if let period = try period(in: transition), !hasMilliseconds || transition.has("xBlockPeriodMilliseconds") {
             seals.blockPeriod.change(from: start, isTime: isTime, to: period)
         }
@@ -161,30 +162,33 @@ struct Besu: ClientRules {
         }
     }
 
-    private func applyRewards(_ fields: DocumentFields, to rules: inout PermissionedRules) throws(ImportProblem) {
-        if let reward = try fields.word("blockReward") { rules.blockReward = reward }
+    private func applyRewards(_ fields: JSONReader, to rules: inout PermissionedRules) throws(JSONMismatch) {
+        if let reward = try fields.optional("blockReward", .uint256) { rules.blockReward = reward }
         // An empty string clears the beneficiary; the zero address is paid like any other.
-        if let text = try fields.text("miningBeneficiary") {
-            rules.beneficiary = text.allSatisfy(\.isWhitespace) ? nil : try fields.address("miningBeneficiary")
+        if let text = try fields.optional("miningBeneficiary", .string) {
+            rules.beneficiary =
+                text.allSatisfy(\.isWhitespace) ? nil : try fields.optional("miningBeneficiary", .hexAddress)
         }
-        if let limit = try fields.number("perTxGasLimit") { rules.transactionGasMax = limit == 0 ? .max : limit }
+        if let limit = try fields.optional("perTxGasLimit", .uint64) {
+            rules.transactionGasMax = limit == 0 ? .max : limit
+        }
     }
 
     /// In whole seconds, which is all that timestamps show.
-    private func period(in fields: DocumentFields) throws(ImportProblem) -> UInt64? {
+    private func period(in fields: JSONReader) throws(JSONMismatch) -> UInt64? {
         if let milliseconds = try fields.positive("xBlockPeriodMilliseconds") { return milliseconds / 1_000 }
-        return try fields.number("blockPeriodSeconds")
+        return try fields.optional("blockPeriodSeconds", .uint64)
     }
 
-    private func contract(in fields: DocumentFields) throws(ImportProblem) -> Address? {
-        try fields.address("validatorContractAddress").flatMap { $0 == .zero ? nil : $0 }
+    private func contract(in fields: JSONReader) throws(JSONMismatch) -> Address? {
+        try fields.optional("validatorContractAddress", .hexAddress).flatMap { $0 == .zero ? nil : $0 }
     }
 
     // MARK: The rest
 
-    private mutating func readSystemCalls() throws(ImportProblem) {
-        let withdrawals = try config.address("withdrawalRequestContractAddress")
-        let consolidations = try config.address("consolidationRequestContractAddress")
+    private mutating func readSystemCalls() throws(JSONMismatch) {
+        let withdrawals = try config.optional("withdrawalRequestContractAddress", .hexAddress)
+        let consolidations = try config.optional("consolidationRequestContractAddress", .hexAddress)
         if let withdrawals, let consolidations, config.has("depositContractAddress") {
             (chain.rules.systemCalls.withdrawals, chain.rules.systemCalls.consolidations) = (
                 withdrawals, consolidations
@@ -195,11 +199,11 @@ struct Besu: ClientRules {
         }
     }
 
-    private mutating func noteCaveats() throws(ImportProblem) {
-        if let size = try config.number("evmStackSize"), size != 1_024 {
+    private mutating func noteCaveats() throws(JSONMismatch) {
+        if let size = try config.optional("evmStackSize", .uint64), size != 1_024 {
             chain.caveats.append(RuleCaveat(.everything, "Firetower ignores evmStackSize: its stack has 1,024 words"))
         }
-        if let curve = try config.text("ecCurve"), curve.lowercased() != "secp256k1" {
+        if let curve = try config.optional("ecCurve", .string), curve.lowercased() != "secp256k1" {
             chain.caveats.append(
                 RuleCaveat(.everything, "Firetower ignores ecCurve: it checks secp256k1 signatures only"))
         }

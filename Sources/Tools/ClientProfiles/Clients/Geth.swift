@@ -1,6 +1,7 @@
 import EVM
 import EthereumChain
 import Follower
+import JSON
 import Primitives
 import Seals
 
@@ -9,18 +10,18 @@ enum Geth: ClientRules {
     static let keys = GenesisKeys(config: ForkKeys.shared + "enableVerkleAtGenesis", consensus: "period epoch")
     static let olderVersions = [ClientVersion(1, 9)]
 
-    static func canRun(_ config: DocumentFields) -> Bool {
-        hasForksInOrder(config) && isNeutral(config) && config.object("clique")?.has("blockPeriodSeconds") != true
+    static func canRun(_ config: JSONReader) -> Bool {
+        hasForksInOrder(config) && isNeutral(config) && config.section("clique")?.has("blockPeriodSeconds") != true
     }
 
     /// Whether nothing in the configuration is meant for GoQuorum or Besu.
-    static func isNeutral(_ config: DocumentFields) -> Bool {
+    static func isNeutral(_ config: JSONReader) -> Bool {
         !["istanbul", "ibft", "qbft", "transitions"].contains(where: config.has) && !config.isTrue("isQuorum")
             && !GenesisKeys.hasKey(onlyFor: .besu, in: config)
     }
 
     /// geth and GoQuorum refuse a genesis that skips a fork. Some old GoQuorum files skip Homestead and EIP-155.
-    static func hasForksInOrder(_ config: DocumentFields) -> Bool {
+    static func hasForksInOrder(_ config: JSONReader) -> Bool {
         let order = ["eip150", "eip158", "byzantium", "constantinople", "istanbul", "berlin", "london"]
         let present = order.map { config.has($0 + "Block") }
         let implied = ["petersburgBlock": 3, "muirGlacierBlock": 4, "shanghaiTime": 6]
@@ -28,7 +29,7 @@ enum Geth: ClientRules {
             && implied.allSatisfy { key, needed in !config.has(key) || present[needed] }
     }
 
-    static func configuration(of genesis: GenesisFields, version: ClientVersion?) throws(ImportProblem)
+    static func configuration(of genesis: GenesisFields, version: ClientVersion?) throws(JSONMismatch)
         -> ChainConfiguration
     {
         let config = genesis.config
@@ -36,7 +37,7 @@ enum Geth: ClientRules {
         var chain = try forks(of: config, upTo: latest).configuration(of: genesis)
         let rules = chain.rules
         if rules.phases[0].activation == 0 || rules.earlyForks[0].fork >= .london {
-            chain.baseFee = try genesis.document.word("baseFeePerGas") ?? EthereumRules.initialBaseFee
+            chain.baseFee = try genesis.document.optional("baseFeePerGas", .uint256) ?? EthereumRules.initialBaseFee
         }
         if config.isTrue("enableVerkleAtGenesis") {
             chain.caveats.append(RuleCaveat(.everything, "Firetower does not support Verkle trees"))
@@ -49,7 +50,7 @@ enum Geth: ClientRules {
     }
 
     /// Without `petersburgBlock`, Constantinople activates as Petersburg.
-    static func forks(of config: DocumentFields, upTo latest: Fork) -> ForkKeys {
+    static func forks(of config: JSONReader, upTo latest: Fork) -> ForkKeys {
         var forks = ForkKeys(latest: latest)
         if !config.has("petersburgBlock"), let index = forks.byHeight.firstIndex(where: { $0.fork == .constantinople })
         {
@@ -59,12 +60,12 @@ enum Geth: ClientRules {
     }
 
     /// Nil without a `clique` section, and for a chain that is past the merge from its first block.
-    static func clique(in config: DocumentFields) throws(ImportProblem) -> SealSettings? {
-        let terminal = try config.word("terminalTotalDifficulty")
-        guard let section = try config.fields("clique"), terminal != 0 else { return nil }
+    static func clique(in config: JSONReader) throws(JSONMismatch) -> SealSettings? {
+        let terminal = try config.optional("terminalTotalDifficulty", .uint256)
+        guard let section = try config.object("clique"), terminal != 0 else { return nil }
         var seals = SealSettings(.clique)
         seals.endsAtMerge = terminal != nil
-        seals.blockPeriod = Schedule(try section.number("period") ?? 0)
+        seals.blockPeriod = Schedule(try section.optional("period", .uint64) ?? 0)
         if let epoch = try section.positive("epoch") { seals.epochLength = Schedule(epoch) }
         return seals
     }

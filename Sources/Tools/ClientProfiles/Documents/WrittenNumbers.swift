@@ -1,3 +1,4 @@
+import JSON
 import Primitives
 
 /// Hex as people write it: with 0x, with 0X, or without.
@@ -33,4 +34,41 @@ extension UInt256 {
         guard let word = try? UInt256(decimal: digits) else { return nil }
         self = word
     }
+}
+
+extension JSONValue {
+    /// The value as a whole number: a JSON number, or a string in hex or decimal.
+    var word: UInt256? {
+        switch self {
+        case .number(let digits): UInt256(wholeNumber: digits)
+        case .string(let text):
+            HexText.isPrefixed(text) || text.isEmpty ? HexText.word(text) : UInt256(wholeNumber: text)
+        default: nil
+        }
+    }
+}
+
+extension JSONFormat<UInt256> {
+    static let uint256: JSONFormat<UInt256> = .scalar(
+        "a whole number below 2^256", schema: [:], parse: { $0.word }, write: { .string($0.quantity) })
+}
+
+extension JSONFormat<UInt64> {
+    static let uint64: JSONFormat<UInt64> = .scalar(
+        "a whole number below 2^64", schema: [:], parse: { $0.word?.asUInt64 }, write: { .quantity($0) })
+}
+
+extension JSONFormat<Bytes> {
+    static let hexData: JSONFormat<Bytes> = .text(
+        Bytes.form, parse: { Bytes(hexText: HexText.prefixed($0)) }, write: { $0.hex })
+}
+
+extension JSONFormat<Address> {
+    static let hexAddress: JSONFormat<Address> = .text(
+        Address.form, parse: { Address(hexText: HexText.prefixed($0)) }, write: { $0.hex })
+}
+
+extension JSONFormat<Hash32> {
+    static let hexHash: JSONFormat<Hash32> = .text(
+        Hash32.form, parse: { Hash32(hexText: HexText.prefixed($0)) }, write: { $0.hex })
 }
