@@ -44,13 +44,17 @@ package struct CallTree {
     ///   - trace: The result of callTracer with `withLog`.
     ///   - receiptLogs: They include the events of native contracts, which no opcode emits and callTracer lacks.
     package init(trace: JSONValue, receiptLogs: [JSONValue], catalog: ABICatalog) throws(CallDecodingError) {
-        (root, self.catalog) = (try Call(trace), catalog)
+        let logs: [LogRecord]
+        do throws(JSONMismatch) {
+            (root, self.catalog) = (try Call(trace), catalog)
+            logs = try receiptLogs.map(LogRecord.init(json:))
+        } catch {
+            throw CallDecodingError("the node's trace is invalid: \(error)")
+        }
         var (emitters, callCounts) = (Set<Address>(), [Address: Int]())
         root.survey(&emitters, &callCounts)
         var assigned: [Address: [LogRecord]] = [:]
-        for json in receiptLogs {
-            let log = try LogRecord(json: json)
-            guard !emitters.contains(log.address) else { continue }
+        for log in logs where !emitters.contains(log.address) {
             if callCounts[log.address] == 1 {
                 assigned[log.address, default: []].append(log)
             } else {
@@ -63,18 +67,17 @@ package struct CallTree {
 
 extension CallTree.Call {
     /// Calls nest at most 1,024 deep.
-    fileprivate init(_ json: JSONValue) throws(CallDecodingError) {
-        self.init(
-            type: try json.read("type") { $0 }, from: try json.read("from") { try Address(hex: $0) },
-            to: try json.readIfPresent("to") { try Address(hex: $0) },
-            value: try json.readIfPresent("value") { try UInt256(hex: $0) } ?? 0,
-            gasUsed: try json.read("gasUsed") { try UInt256(hex: $0).asUInt64 },
-            input: try json.read("input") { try Bytes(hex: $0) },
-            output: try json.readIfPresent("output") { try Bytes(hex: $0) } ?? [], error: json["error"]?.string)
+    fileprivate init(_ json: JSONValue) throws(JSONMismatch) {
+        let reader: JSONReader = try .init(json, options: .readsNull)
+        try self.init(
+            type: reader.required("type", .string), from: reader.required("from", .address),
+            to: reader.optional("to", .address), value: reader.optional("value", .quantity) ?? 0,
+            gasUsed: reader.required("gasUsed", .hexNumber), input: reader.required("input", .data),
+            output: reader.optional("output", .data) ?? [], error: json["error"]?.string)
         var calls = (json["calls"]?.array ?? [])[...]
         for log in json["logs"]?.array ?? [] {
             // The position is the number of calls before the log.
-            let position: Int = try log.read("position") { try UInt256(hex: $0).asInt }
+            let position: UInt64 = try JSONReader(log).required("position", .hexNumber)
             while calls.startIndex < position, let call = calls.popFirst() { steps.append(.call(try Self(call))) }
             steps.append(.event(try LogRecord(json: log)))
         }
@@ -106,37 +109,18 @@ extension CallTree.Call {
 }
 
 extension LogRecord {
-    fileprivate init(json: JSONValue) throws(CallDecodingError) {
-        var topics: [Hash32] = []
-        for topic in json["topics"]?.array ?? [] { topics.append(try topic.parsed("topics") { try Hash32(hex: $0) }) }
-        self.init(
-            address: try json.read("address") { try Address(hex: $0) }, topics: topics,
-            data: try json.read("data") { try Bytes(hex: $0) })
+    fileprivate init(json: JSONValue) throws(JSONMismatch) {
+        let reader: JSONReader = try .init(json)
+        try self.init(
+            address: reader.required("address", .address), topics: reader.optional("topics", .array(.hash)) ?? [],
+            data: reader.required("data", .data))
     }
 }
 
-extension JSONValue {
-    fileprivate func parsed<Value>(_ name: String, _ parse: (String) throws -> Value?) throws(CallDecodingError)
-        -> Value
-    {
-        guard let string, let value = try? parse(string) else {
-            throw CallDecodingError("the field \"\(name)\" of the node's trace is missing or invalid")
-        }
-        return value
-    }
-
-    fileprivate func read<Value>(_ name: String, _ parse: (String) throws -> Value?) throws(CallDecodingError) -> Value
-    {
-        try (self[name] ?? .null).parsed(name, parse)
-    }
-
-    fileprivate func readIfPresent<Value>(
-        _ name: String, _ parse: (String) throws -> Value?
-    ) throws(CallDecodingError) -> Value? {
-        guard let field = self[name] else { return nil }
-        let value: Value = try field.parsed(name, parse)
-        return value
-    }
+extension JSONFormat<UInt64> {
+    /// Unlike `quantity`, this rejects decimal digits.
+    fileprivate static let hexNumber: JSONFormat<UInt64> = .text(
+        UInt64.form, parse: { try? UInt256(hex: $0).asUInt64 }, write: { $0.quantity })
 }
 
 extension CallTree {

@@ -10,62 +10,63 @@ extension EthereumBlock {
     /// checks it, and that the roots are those of the lists. Each transaction has the hash that the answer gives it.
     ///
     /// - Parameter ommers: The headers that the answer names as `uncles`, in that order.
-    public init(json: JSONValue, ommers: [EthereumHeader] = []) throws(AnswerFault) {
-        let members = try AnswerMembers(json)
-        let header = try EthereumHeader(members)
-        guard let transactions = try members.list("transactions", Transaction.init(json:)) else {
-            throw AnswerFault("transactions", expected: "an array", found: json["transactions"])
+    public init(json: JSONValue, ommers: [EthereumHeader] = []) throws(JSONMismatch) {
+        let reader = try JSONReader(json)
+        let header = try EthereumHeader(reader)
+        guard let transactions = try reader.list("transactions", Transaction.init(json:)) else {
+            throw reader.mismatch("transactions", expected: "an array")
         }
-        let named = try members.list("uncles", Hash32.init(json:)) ?? []
+        let named = try reader.list("uncles", JSONFormat.hash.read) ?? []
         guard named == ommers.map(\.hash) else {
-            throw AnswerFault(
-                "uncles", expected: "the hashes of the \(ommers.count.counted("uncle header")) received",
-                found: "\(named.count.counted("other hash", "other hashes"))")
+            throw JSONMismatch(
+                .wrong(
+                    expected: "the hashes of the \(ommers.count.counted("uncle header")) received",
+                    found: "\(named.count.counted("other hash", "other hashes"))"), at: "uncles")
         }
-        let withdrawals = try members.list("withdrawals", Withdrawal.init(json:)) ?? []
+        let withdrawals = try reader.list("withdrawals", Withdrawal.init(json:)) ?? []
         guard withdrawals.isEmpty || header.withdrawalsRoot != nil else {
-            throw AnswerFault("withdrawalsRoot", expected: Hash32.form, found: json["withdrawalsRoot"])
+            throw reader.mismatch("withdrawalsRoot", expected: Hash32.form)
         }
         self.init(
             header: header, transactions: transactions, ommers: ommers,
-            withdrawals: header.withdrawalsRoot == nil ? nil : withdrawals, hash: try members.required("hash"))
+            withdrawals: header.withdrawalsRoot == nil ? nil : withdrawals, hash: try reader.required("hash"))
     }
 }
 
 extension EthereumHeader {
     /// The header that the members of a block say, or those of a head in a subscription.
-    public init(json: JSONValue) throws(AnswerFault) {
-        try self.init(AnswerMembers(json))
+    public init(json: JSONValue) throws(JSONMismatch) {
+        try self.init(JSONReader(json))
     }
 
     /// Some nodes leave out what their network has no use for: the nonce and the digest of a proof of work.
-    init(_ members: AnswerMembers) throws(AnswerFault) {
+    init(_ reader: JSONReader) throws(JSONMismatch) {
         self.init(
-            parentHash: try members.required("parentHash"), stateRoot: try members.required("stateRoot"),
-            number: try members.required("number"), gasLimit: try members.required("gasLimit"),
-            timestamp: try members.required("timestamp"), baseFeePerGas: try members.optional("baseFeePerGas"),
-            withdrawalsRoot: try members.optional("withdrawalsRoot"),
-            blobGasUsed: try members.optional("blobGasUsed"), excessBlobGas: try members.optional("excessBlobGas"),
-            parentBeaconBlockRoot: try members.optional("parentBeaconBlockRoot"),
-            requestsHash: try members.optional("requestsHash"))
-        ommersHash = try members.required("sha3Uncles")
-        beneficiary = try members.required("miner")
-        transactionsRoot = try members.required("transactionsRoot")
-        receiptsRoot = try members.required("receiptsRoot")
-        logsBloom = try members.required("logsBloom")
-        difficulty = try members.required("difficulty")
-        gasUsed = try members.required("gasUsed")
-        extraData = try members.required("extraData")
-        prevRandao = try members.optional("mixHash", or: "prevRandao") ?? .zero
-        nonce = try members.optional("nonce") ?? 0
+            parentHash: try reader.required("parentHash"), stateRoot: try reader.required("stateRoot"),
+            number: try reader.required("number"), gasLimit: try reader.required("gasLimit"),
+            timestamp: try reader.required("timestamp"), baseFeePerGas: try reader.optional("baseFeePerGas"),
+            withdrawalsRoot: try reader.optional("withdrawalsRoot"),
+            blobGasUsed: try reader.optional("blobGasUsed"), excessBlobGas: try reader.optional("excessBlobGas"),
+            parentBeaconBlockRoot: try reader.optional("parentBeaconBlockRoot"),
+            requestsHash: try reader.optional("requestsHash"))
+        ommersHash = try reader.required("sha3Uncles")
+        beneficiary = try reader.required("miner")
+        transactionsRoot = try reader.required("transactionsRoot")
+        receiptsRoot = try reader.required("receiptsRoot")
+        logsBloom = try reader.required("logsBloom")
+        difficulty = try reader.required("difficulty")
+        gasUsed = try reader.required("gasUsed")
+        extraData = try reader.required("extraData")
+        prevRandao = try reader.optional("mixHash", or: "prevRandao") ?? .zero
+        nonce = try reader.optional("nonce") ?? 0
     }
 }
 
 extension Withdrawal {
-    init(json: JSONValue) throws(AnswerFault) {
-        let members = try AnswerMembers(json)
+    init(json: JSONValue) throws(JSONMismatch) {
+        let reader = try JSONReader(json)
         self.init(
-            index: try members.required("index"), validatorIndex: try members.required("validatorIndex"),
-            address: try members.required("address"), amount: try members.required("amount"))
+            index: try reader.required("index"), validatorIndex: try reader.required("validatorIndex"),
+            address: try reader.required("address"), amount: try reader.required("amount"))
     }
 }

@@ -8,35 +8,35 @@ extension Transaction {
     ///
     /// Nodes differ in what they tell: old ones have no `type`, and the signature is in `v`, in `yParity` or in both.
     /// The hash decides: it must be the one that the answer names.
-    public init(json: JSONValue) throws(AnswerFault) {
-        let members = try AnswerMembers(json)
-        let kind = try Kind(members)
+    public init(json: JSONValue) throws(JSONMismatch) {
+        let reader = try JSONReader(json)
+        let kind = try Kind(reader)
         var content = Content(
-            kind: kind, chainID: kind == .legacy ? nil : try members.required("chainId") as UInt64,
-            nonce: try members.required("nonce"),
-            maxFeePerGas: try members.required(kind.hasGasPrice ? "gasPrice" : "maxFeePerGas"),
-            gasLimit: try members.required("gas"), to: try members.optional("to"),
-            value: try members.required("value"),
-            data: try members.required("input", or: "data"))
-        if !kind.hasGasPrice { content.maxPriorityFeePerGas = try members.required("maxPriorityFeePerGas") }
-        if kind != .legacy { content.accessList = try members.list("accessList", AccessListEntry.init(json:)) ?? [] }
+            kind: kind, chainID: kind == .legacy ? nil : try reader.required("chainId") as UInt64,
+            nonce: try reader.required("nonce"),
+            maxFeePerGas: try reader.required(kind.hasGasPrice ? "gasPrice" : "maxFeePerGas"),
+            gasLimit: try reader.required("gas"), to: try reader.optional("to"),
+            value: try reader.required("value"),
+            data: try reader.required("input", or: "data"))
+        if !kind.hasGasPrice { content.maxPriorityFeePerGas = try reader.required("maxPriorityFeePerGas") }
+        if kind != .legacy { content.accessList = try reader.list("accessList", AccessListEntry.init(json:)) ?? [] }
         if kind == .blob {
-            content.maxFeePerBlobGas = try members.required("maxFeePerBlobGas")
-            content.blobVersionedHashes = try members.list("blobVersionedHashes", Hash32.init(json:)) ?? []
+            content.maxFeePerBlobGas = try reader.required("maxFeePerBlobGas")
+            content.blobVersionedHashes = try reader.list("blobVersionedHashes", JSONFormat.hash.read) ?? []
         }
         if kind == .setCode {
-            content.authorizations = try members.list("authorizationList", Authorization.init(json:)) ?? []
+            content.authorizations = try reader.list("authorizationList", Authorization.init(json:)) ?? []
         }
         let signature = AccountSignature(
-            r: try members.required("r"), s: try members.required("s"), yParity: try content.readParity(members))
+            r: try reader.required("r"), s: try reader.required("s"), yParity: try content.readParity(reader))
         do throws(TransactionError) {
             try self.init(checking: content, signature: signature)
         } catch {
-            throw AnswerFault(expected: "an Ethereum transaction", found: error.description)
+            throw JSONMismatch(.wrong(expected: "an Ethereum transaction", found: error.description))
         }
-        let named: Hash32 = try members.required("hash")
+        let named: Hash32 = try reader.required("hash")
         guard hash == named else {
-            throw AnswerFault("hash", expected: "\(hash) (computed from the fields)", found: "\(named)")
+            throw JSONMismatch(.wrong(expected: "\(hash) (computed from the fields)", found: "\(named)"), at: "hash")
         }
     }
 }
@@ -44,20 +44,20 @@ extension Transaction {
 extension Transaction.Kind {
     /// The type that the answer names. Nodes from before there were any (EIP-2718) name none, and some newer ones
     /// forget to: then the members tell it that only one kind has.
-    fileprivate init(_ members: AnswerMembers) throws(AnswerFault) {
-        if let number: UInt64 = try members.optional("type") {
+    fileprivate init(_ reader: JSONReader) throws(JSONMismatch) {
+        if let number: UInt64 = try reader.optional("type") {
             guard let kind = UInt8(exactly: number).flatMap(Self.init(rawValue:)), !kind.isKlaytn else {
-                throw AnswerFault("type", expected: "an Ethereum transaction type (0 to 4)", found: members["type"])
+                throw reader.mismatch("type", expected: "an Ethereum transaction type (0 to 4)")
             }
             self = kind
-        } else if members["authorizationList"] != nil {
+        } else if reader.has("authorizationList") {
             self = .setCode
-        } else if members["blobVersionedHashes"] != nil {
+        } else if reader.has("blobVersionedHashes") {
             self = .blob
-        } else if members["maxFeePerGas"] != nil {
+        } else if reader.has("maxFeePerGas") {
             self = .dynamicFee
         } else {
-            self = members["accessList"]?.array?.isEmpty == false ? .accessList : .legacy
+            self = reader.fields["accessList"]?.array?.isEmpty == false ? .accessList : .legacy
         }
     }
 }
@@ -65,47 +65,47 @@ extension Transaction.Kind {
 extension Transaction.Content {
     /// The parity of the signature. In a legacy transaction `v` says the chain too, whatever `chainId` says: private
     /// ones of GoQuorum have 37 or 38 on any chain.
-    fileprivate mutating func readParity(_ members: AnswerMembers) throws(AnswerFault) -> Bool {
-        let v: UInt64? = try members.optional("v")
+    fileprivate mutating func readParity(_ reader: JSONReader) throws(JSONMismatch) -> Bool {
+        let v: UInt64? = try reader.optional("v")
         guard kind == .legacy else {
             // Where v follows the older rules its lowest bit is the parity's opposite.
             let old = v.map { $0 <= 1 ? $0 : 1 - $0 & 1 }
-            guard let parity = try members.optional("yParity") ?? old, parity <= 1, parity == old ?? parity else {
-                throw AnswerFault("yParity", expected: "0 or 1, consistent with v", found: members["yParity"])
+            guard let parity = try reader.optional("yParity") ?? old, parity <= 1, parity == old ?? parity else {
+                throw reader.mismatch("yParity", expected: "0 or 1, consistent with v")
             }
             return parity == 1
         }
-        guard let v else { throw AnswerFault("v", expected: UInt64.form, found: members["v"]) }
+        guard let v else { throw reader.mismatch("v", expected: UInt64.form) }
         if v <= 1 {
-            chainID = try members.optional("chainId")
+            chainID = try reader.optional("chainId")
             return v == 1
         }
         do throws(TransactionError) {
             return try readV(v)
         } catch {
-            throw AnswerFault("v", expected: "27, 28 or an EIP-155 value", found: members["v"])
+            throw reader.mismatch("v", expected: "27, 28 or an EIP-155 value")
         }
     }
 }
 
 extension AccessListEntry {
-    init(json: JSONValue) throws(AnswerFault) {
-        let members = try AnswerMembers(json)
+    init(json: JSONValue) throws(JSONMismatch) {
+        let reader = try JSONReader(json)
         self.init(
-            address: try members.required("address"),
-            storageKeys: try members.list("storageKeys", Hash32.init(json:)) ?? [])
+            address: try reader.required("address"),
+            storageKeys: try reader.list("storageKeys", JSONFormat.hash.read) ?? [])
     }
 }
 
 extension Authorization {
-    init(json: JSONValue) throws(AnswerFault) {
-        let members = try AnswerMembers(json)
-        guard let parity: UInt64 = try members.optional("yParity", or: "v"),
+    init(json: JSONValue) throws(JSONMismatch) {
+        let reader = try JSONReader(json)
+        guard let parity: UInt64 = try reader.optional("yParity", or: "v"),
             let yParity = UInt8(exactly: parity)
-        else { throw AnswerFault("yParity", expected: "a value that fits in one byte", found: members["yParity"]) }
+        else { throw reader.mismatch("yParity", expected: "a value that fits in one byte") }
         self.init(
-            chainID: try members.required("chainId"), address: try members.required("address"),
-            nonce: try members.required("nonce"), yParity: yParity, r: try members.required("r"),
-            s: try members.required("s"))
+            chainID: try reader.required("chainId"), address: try reader.required("address"),
+            nonce: try reader.required("nonce"), yParity: yParity, r: try reader.required("r"),
+            s: try reader.required("s"))
     }
 }

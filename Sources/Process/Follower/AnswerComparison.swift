@@ -65,7 +65,7 @@ struct AnswerComparison {
         guard !block.transactions.isEmpty else { return nil }
         guard let answers = try await receipts() else { throw RemoteFailure(.absent, "it returns no receipts") }
         var gasBefore: (ours: Gas, theirs: Gas) = (0, 0)
-        let receipts = try Self.reading { () throws(AnswerFault) in try Receipt.all(json: .array(answers)) }
+        let receipts = try Self.reading { () throws(JSONMismatch) in try Receipt.all(json: .array(answers)) }
         for (index, (ours, theirs)) in zip(result.receipts, receipts).enumerated() {
             let hash = block.transactions[index].hash
             func difference(_ subject: String, _ expected: String, _ found: String) -> Difference {
@@ -145,8 +145,8 @@ struct AnswerComparison {
         return receipts
     }
 
-    private static func reading<Value>(_ body: () throws(AnswerFault) -> Value) throws(RemoteFailure) -> Value {
-        do throws(AnswerFault) {
+    private static func reading<Value>(_ body: () throws(JSONMismatch) -> Value) throws(RemoteFailure) -> Value {
+        do throws(JSONMismatch) {
             return try body()
         } catch {
             throw RemoteFailure(.malformed, "a receipt: \(error)")

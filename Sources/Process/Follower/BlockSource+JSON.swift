@@ -29,7 +29,7 @@ extension BlockSource {
         guard !value.isNull else { throw Self.absent(height) }
         let ommers = try await ommers(value["uncles"]?.array?.count ?? 0, at: height)
         let block: EthereumBlock
-        do throws(AnswerFault) {
+        do throws(JSONMismatch) {
             block = try EthereumBlock(json: value, ommers: ommers)
         } catch {
             throw RemoteFailure(.malformed, "\(error)")
@@ -45,7 +45,7 @@ extension BlockSource {
         for index in 0..<Height(count) {
             let answer = try await node.ask(
                 RemoteCall("eth_getUncleByBlockNumberAndIndex", height.quoted, index.quoted))
-            do throws(AnswerFault) {
+            do throws(JSONMismatch) {
                 ommers.append(try EthereumHeader(json: answer))
             } catch {
                 throw RemoteFailure(.malformed, "ommer \(index) of block \(height): \(error)")

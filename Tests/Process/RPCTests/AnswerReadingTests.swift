@@ -155,11 +155,11 @@ import Testing
                 // The price of typed ones is what came of their fees; in legacy ones `v` names the chain.
                 if name == "gasPrice", transaction?["maxFeePerGas"] != nil { continue }
                 if name == "chainId", transaction?["type"] == .string("0x0") { continue }
-                do throws(AnswerFault) {
+                do throws(JSONMismatch) {
                     let read = try EthereumBlock(json: change.value)
                     #expect(read.rlp != block.rlp || read.hash != block.hash, "\(change.path)")
                 } catch {
-                    #expect(!error.field.isEmpty, "\(change.path): \(error)")
+                    #expect(!error.path.isEmpty, "\(change.path): \(error)")
                 }
             }
         }
@@ -175,17 +175,17 @@ import Testing
         ]
         for name in needed {
             for value in [JSONValue.null, .number("5"), .string("0xzz")] {
-                do throws(AnswerFault) {
+                do throws(JSONMismatch) {
                     _ = try EthereumBlock(json: json.with(name, value))
                     Issue.record("\(name) was \(value)")
                 } catch {
-                    #expect(error.field == name)
+                    #expect(error.path == name)
                 }
             }
         }
-        #expect(throws: AnswerFault(expected: "an object", found: "null")) { try EthereumBlock(json: .null) }
+        #expect(throws: JSONMismatch(expected: "an object", found: .null)) { try EthereumBlock(json: .null) }
         let hashes = json.with("transactions", .array([.string(block.hash.hex)]))
-        #expect(throws: AnswerFault("transactions[0]", expected: "an object", found: "\"\(block.hash)\"")) {
+        #expect(throws: JSONMismatch(expected: "an object", found: .string(block.hash.hex), at: "transactions[0]")) {
             try EthereumBlock(json: hashes)
         }
     }
@@ -242,7 +242,7 @@ import Testing
                 ways["with an old v"] = json.with("v", .string(transaction.signature.yParity ? "0x1c" : "0x1b"))
             }
             for (way, json) in ways {
-                do throws(AnswerFault) {
+                do throws(JSONMismatch) {
                     #expect(try Transaction(json: json).envelope == transaction.envelope, "\(transaction.kind) \(way)")
                 } catch {
                     Issue.record("\(transaction.kind) \(way): \(error)")
@@ -286,18 +286,18 @@ import Testing
             (blob.with("input", .string("0x" + String(repeating: "00", count: Transaction.envelopeBytesMax))), ""),
         ]
         for (json, field) in refused {
-            do throws(AnswerFault) {
+            do throws(JSONMismatch) {
                 _ = try Transaction(json: json)
                 Issue.record("taken, though its \(field) is wrong")
             } catch {
-                #expect(error.field == field && !error.expected.isEmpty && !error.found.isEmpty)
+                #expect(error.path == field && error.description.contains("expected "))
             }
         }
     }
 
     @Test func `a fault tells a stranger's text without what a terminal would obey`() {
-        let fault = AnswerFault(
-            "miner", expected: "x", found: .string("\u{1b}[2J" + String(repeating: "a", count: 999)))
+        let fault = JSONMismatch(
+            expected: "x", found: .string("\u{1b}[2J" + String(repeating: "a", count: 999)), at: "miner")
         #expect(!fault.description.contains("\u{1b}") && fault.description.utf8.count < 200)
     }
 
