@@ -20,14 +20,14 @@ package struct HealthFinding: Hashable, Sendable {
         fileprivate var rank: Int { self == .notice ? 0 : self == .warning ? 1 : 2 }
     }
 
-    package let code: Code
-    package let severity: Severity
+    package var code: Code
+    package var severity: Severity
     /// The name of a node, a chain or a task.
-    package let subject: String
+    package var subject: String
     /// A clause in lower case, without a full stop.
-    package let message: String
+    package var message: String
     /// What to do, as a sentence. Nil if there is nothing to do.
-    package let advice: String?
+    package var advice: String?
 
     package init(_ code: Code, _ severity: Severity, subject: String, _ message: String, advice: String? = nil) {
         (self.code, self.severity, self.subject) = (code, severity, subject)

@@ -2,7 +2,7 @@ import Primitives
 
 /// The result of one health check.
 package struct HealthCheck: Hashable, Sendable {
-    package let name: String
+    package var name: String
     package var findings: [HealthFinding]
     /// Why the check has no complete result. Nil if it has one.
     package var inconclusive: String?
@@ -33,7 +33,7 @@ package struct HealthReport: Hashable, Sendable {
     package private(set) var checks: [HealthCheck] = []
     /// The names of the validators that can vote, grouped by who reaches whom, the largest group first. Empty in the
     /// report of a single node.
-    package let validatorGroups: [[String]]
+    package var validatorGroups: [[String]]
 
     /// Checks with the same name, such as those of several nodes, become one. No result hides a worse one.
     package init(_ results: [HealthCheck], validatorGroups: [[String]] = []) {

@@ -17,6 +17,8 @@ public struct RoundSummary: Sendable, Hashable {
     /// Why this validator has rejected the proposal.
     public var rejection: String?
 
+    package static let sealedVerdict: String = "sealed"
+
     public var matchingPrepares: Int { prepares.count - otherPrepares }
     public var matchingCommits: Int { commits.count - otherCommits }
 
@@ -57,7 +59,7 @@ public struct RoundSummary: Sendable, Hashable {
 
     /// One sentence for people.
     public var verdict: String {
-        if isDecided { return "sealed" }
+        if isDecided { return Self.sealedVerdict }
         if proposed == nil { return "no proposal from \(proposer.short) arrived" }
         if let rejection { return "the proposal was rejected: \(rejection)" }
         for (kind, count, others) in [

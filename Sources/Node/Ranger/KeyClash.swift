@@ -4,11 +4,11 @@ public import Primitives
 ///
 /// It accuses nobody by itself. What twins say may contradict each other; that convicts them then.
 public struct KeyClash: Sendable, Hashable {
-    public let address: Address
+    public var address: Address
     /// Where the key was seen first, and where last, as host:port.
-    public let first, second: String
+    public var first, second: String
     /// How often it was noticed.
-    public private(set) var count: Int
+    public var count: Int
     fileprivate var notedAt: Duration
 
     /// - Parameter notedAt: When it was last worth a word, by the node's clock.

@@ -5,7 +5,7 @@ public import Primitives
 ///
 /// Nothing is deleted then. The node serves the blocks below as the last good state and leaves the rest to people.
 public struct Standstill: Sendable, Hashable {
-    public enum Cause: String, Sendable, Hashable {
+    public enum Cause: String, CaseIterable, Sendable, Hashable {
         /// The sealed block breaks a rule of the chain.
         case invalidBlock
         /// Two blocks are sealed at this height: neither is final.

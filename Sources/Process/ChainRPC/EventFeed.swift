@@ -1,10 +1,10 @@
 import Chain
-import Consensus
 import EthRPC
 import EthereumChain
 import JSON
 import NIOCore
 import NIOPosix
+import NodeAPI
 import Primitives
 import RPCServer
 import Synchronization
@@ -70,12 +70,12 @@ final class EventFeed: NotificationSource {
         switch event {
         case .head(let height): heads(to: height, listeners, &piece)
         case .pending(let transactions): pending(transactions, listeners, &piece)
-        case .fault(let record): piece.add(listeners) { writer in writer.fault(record) }
-        case .verdict(let report): piece.add(listeners) { writer in writer.verdict(report) }
+        case .fault(let record): piece.add(listeners) { writer in writer.value(FaultReport(record).json) }
+        case .verdict(let report): piece.add(listeners) { writer in writer.value(VerdictReport.format.write(report)) }
         case .round(let isSealed, let summary):
-            piece.add(listeners) { writer in writer.round(summary, sealed: isSealed) }
+            piece.add(listeners) { writer in writer.value(CouncilAPI.roundEvent.write((summary, isSealed))) }
         case .votes(let votes):
-            for vote in votes { piece.add(listeners) { writer in writer.vote(vote) } }
+            for vote in votes { piece.add(listeners) { writer in writer.value(CouncilAPI.voteEvent.write(vote)) } }
         case .syncing(let report): piece.add(listeners) { writer in writer.syncing(report) }
         }
         piece.handOver()
@@ -177,31 +177,6 @@ final class EventFeed: NotificationSource {
 }
 
 extension JSONWriter {
-    fileprivate mutating func round(_ summary: RoundSummary, sealed: Bool) {
-        object { writer in
-            writer.name("height")
-            writer.quantity(summary.height)
-            writer.name("sealed")
-            writer.bool(sealed)
-            writer.roundMembers(summary)
-        }
-    }
-
-    fileprivate mutating func vote(_ signed: SignedVote) {
-        object { writer in
-            writer.name("height")
-            writer.quantity(signed.vote.height)
-            writer.name("round")
-            writer.quantity(signed.vote.round)
-            writer.name("kind")
-            writer.string("\(signed.vote.kind)")
-            writer.name("validator")
-            writer.hex(signed.validator)
-            writer.name("block")
-            if signed.vote.block == .zero { writer.null() } else { writer.hex(signed.vote.block) }
-        }
-    }
-
     /// As geth tells it: an object at the beginning, false at the end.
     fileprivate mutating func syncing(_ report: SyncReport?) {
         guard let report else { return bool(false) }

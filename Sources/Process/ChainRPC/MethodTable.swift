@@ -19,12 +19,10 @@ private func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) 
     // Nobody of ours seals or watches another chain.
     if case .own = context.profile.rules {
         table += councilMethods(context) + rangerMethods(context) + watchMethods(context)
-        table += badBlockMethods(context) + healthMethods(context) + [balancesMethod(context)]
+        table += healthMethods(context) + [balancesMethod(context)]
         table += klaytnMethods(context, besides: table)
     } else if context.checksOthers {
-        table += rangerMethods(context).filter {
-            ["ranger_findings", "ranger_verdict", "ranger_status"].contains($0.name)
-        }
+        table += verdictMethods(context)
     }
     if case .ethereum(let rules) = context.profile.rules { table += testingMethods(context, under: rules) }
     if let testnet { table += testnetMethods(context, testnet) }

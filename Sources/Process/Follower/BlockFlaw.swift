@@ -1,6 +1,7 @@
 import Chain
 import EthereumChain
 import FaultProofs
+import NodeAPI
 import Seals
 import Validation
 

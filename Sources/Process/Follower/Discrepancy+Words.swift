@@ -1,4 +1,5 @@
 import EthereumChain
+import NodeAPI
 import Primitives
 
 // What does not agree, in sentences for people who run no node.

@@ -3,6 +3,7 @@ import Chain
 import Crypto
 import EVM
 import EthereumChain
+import NodeAPI
 import Primitives
 import Seals
 import Storage

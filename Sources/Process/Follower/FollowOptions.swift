@@ -1,3 +1,4 @@
+public import NodeAPI
 public import Primitives
 
 /// How a chain is followed.

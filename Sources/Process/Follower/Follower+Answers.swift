@@ -1,4 +1,5 @@
 import EthereumChain
+import NodeAPI
 import Primitives
 
 /// A block and what it led to, until nodes are asked about it.

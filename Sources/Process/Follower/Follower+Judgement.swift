@@ -1,5 +1,6 @@
 import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 import Seals
 import Storage

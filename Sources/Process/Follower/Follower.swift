@@ -1,5 +1,6 @@
 import Chain
 import EthereumChain
+import NodeAPI
 public import Primitives
 public import Storage
 

@@ -38,7 +38,7 @@ extension Host {
 
     /// What this node saw of a round that is over; of a sealed one at least that it was.
     private func roundReport(at height: Height, _ round: UInt64, sealed block: Hash32?) -> RoundSummary? {
-        if let known = rounds(at: height)?.rounds.last(where: { $0.round == round }) { return known }
+        if let known = node.roundSummaries(at: height).last(where: { $0.round == round }) { return known }
         guard let block, let committee = node.committee(at: height) else { return nil }
         let seals = node.tail.hash == block ? node.tail.certificate?.seals : nil
         return RoundSummary(

@@ -59,8 +59,9 @@ extension Host {
             (report.silentThrough, report.silentUntilHeard) = (silence.through, silence.waitsFor)
         }
         (report.peers, report.banned) = (node.peers.filter { $0.hello != nil }.map(\.address), node.banned)
-        (report.clock, report.clockOffset, report.eras) = (node.clock, node.sealedClockOffset, node.eras)
-        report.pendingClockOffset = node.pendingClockOffset
+        (report.clock.offset, report.clock.pendingOffset) = (node.sealedClockOffset, node.pendingClockOffset)
+        (report.clock.rhythm, report.eras) = (node.clock.rhythm, node.eras)
+        report.clock.rolledBackAt = report.eras?.latest.map { $0.decidedAt / 1_000 }
         return report
     }
 

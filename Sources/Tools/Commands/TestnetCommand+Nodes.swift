@@ -4,6 +4,7 @@ import Configuration
 import Health
 import JSON
 import Launcher
+import NodeAPI
 
 struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

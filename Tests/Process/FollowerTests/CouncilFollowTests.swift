@@ -6,6 +6,7 @@ import FaultProofs
 import Fixtures
 import JSON
 import Misconduct
+import NodeAPI
 import Primitives
 import SampleChain
 import Storage

@@ -1,6 +1,7 @@
 import Chain
 import EthereumChain
 import Fixtures
+import NodeAPI
 import Primitives
 import SealMaker
 import Seals

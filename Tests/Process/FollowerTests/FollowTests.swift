@@ -5,6 +5,7 @@ import Fixtures
 import JSON
 import NIOCore
 import NIOPosix
+import NodeAPI
 import Primitives
 import SealMaker
 import Seals

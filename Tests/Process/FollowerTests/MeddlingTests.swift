@@ -2,6 +2,7 @@ import Chain
 import EthereumChain
 import Fixtures
 import JSON
+import NodeAPI
 import Primitives
 import SealMaker
 import Synchronization

@@ -3,6 +3,7 @@ import EthereumChain
 import Fixtures
 import Foundation
 import JSON
+import NodeAPI
 import Primitives
 import Testing
 

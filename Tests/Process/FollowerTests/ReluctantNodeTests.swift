@@ -1,6 +1,7 @@
 import Chain
 import Fixtures
 import JSON
+import NodeAPI
 import Primitives
 import Synchronization
 import Testing

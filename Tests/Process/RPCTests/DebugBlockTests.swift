@@ -4,6 +4,7 @@ import EVM
 import EthRPC
 import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 import Testing

@@ -4,6 +4,7 @@ import Crypto
 import EthRPC
 import FaultProofs
 import JSON
+import NodeAPI
 import Primitives
 import SystemContracts
 import Testing

@@ -3,6 +3,7 @@ import Compression
 import Consensus
 import Health
 import NIOCore
+import NodeAPI
 import Primitives
 import Ranger
 import Testing
@@ -64,8 +65,8 @@ import Testing
         try await TestServer.run { configuration in
             configuration.networkHealth = { hasVerdict ? verdict : nil }
         } _: { world in
-            let report: HealthReport? = HealthReport(try await world.result("council_health"))
-            #expect(hasVerdict ? report == verdict : report?.summary == "unknown: could not check nodes")
+            let report: HealthReport = try .init(json: await world.result("council_health"))
+            #expect(hasVerdict ? report == verdict : report.summary == "unknown: could not check nodes")
             #expect(try await world.result("council_nodeHealth")["status"] == "healthy")
         }
     }
@@ -78,7 +79,7 @@ import Testing
         } _: { world in
             let answer = try await world.result("council_health")
             #expect(answer["status"] == .string("degraded"))
-            #expect(try #require(HealthReport(answer)).checks.suffix(2) == checks[...])
+            #expect(try HealthReport(json: answer).checks.suffix(2) == checks[...])
             let found = try samples(try await get("/metrics", world).text)
             #expect(found[#"firetower_health_status{status="degraded"}"#] == 1)
             #expect(found[#"firetower_health_status{status="healthy"}"#] == 0)

@@ -3,6 +3,7 @@ import Consensus
 import Crypto
 import EVM
 import FaultProofs
+import NodeAPI
 import Primitives
 import Synchronization
 import Testing

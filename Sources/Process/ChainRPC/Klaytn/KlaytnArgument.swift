@@ -21,33 +21,33 @@ struct KlaytnArgument {
             do { transaction = try KlaytnTransaction(envelope: envelope) } catch {
                 throw JSONMismatch(error.gethMessage)
             }
-            if let object = value.object, let payer = try member(object, "feePayer", addressArgument) {
+            if value.object != nil, let payer = try JSONReader(value).optional("feePayer", .addressArgument) {
                 transaction.feePayer = payer
             }
             try Self.check(transaction.chainID, is: chainID)
             return
         }
-        let object = try objectArgument(value)
-        guard let type = try KlaytnType(namedIn: object) else { return nil }
+        let object: JSONReader = try .init(value)
+        guard let type = try KlaytnType(namedIn: object.fields) else { return nil }
         try Self.checkNames(in: object, of: type)
-        try Self.check(member(object, "chainId", countArgument).map(UInt64.init) ?? chainID, is: chainID)
-        let (input, data) = (try member(object, "input", dataArgument), try member(object, "data", dataArgument))
+        try Self.check(object.optional("chainId", .countArgument).map(UInt64.init) ?? chainID, is: chainID)
+        let (input, data) = (try object.optional("input", .dataArgument), try object.optional("data", .dataArgument))
         guard input == nil || data == nil || input == data else { throw JSONMismatch("input and data differ") }
-        open = ["nonce", "gasPrice", "gas"].filter { !object.names($0) }
+        open = ["nonce", "gasPrice", "gas"].filter { !object.has($0) }
         transaction = KlaytnTransaction(
-            type, chainID: chainID, nonce: try member(object, "nonce", quantityArgument) ?? 0,
-            gasPrice: try member(object, "gasPrice", wideQuantityArgument) ?? 0,
-            gasLimit: try member(object, "gas", quantityArgument) ?? 0,
-            from: try required(value, "from", addressArgument),
-            to: type.recipient(try member(object, "to", addressArgument)),
-            value: try member(object, "value", wideQuantityArgument) ?? 0,
-            input: input ?? data ?? [], key: try member(object, "key", accountKeyArgument) ?? .unchanged,
-            feeRatio: UInt64(try member(object, "feeRatio", countArgument) ?? 0),
-            feePayer: try member(object, "feePayer", addressArgument))
-        transaction.isHumanReadable = try member(object, "humanReadable", booleanArgument) ?? false
-        transaction.codeFormat = UInt64(try member(object, "codeFormat", countArgument) ?? 0)
-        let senders = try elements(object, "signatures", signatureArgument)
-        let payers = try elements(object, "feePayerSignatures", signatureArgument)
+            type, chainID: chainID, nonce: try object.optional("nonce", .quantityArgument) ?? 0,
+            gasPrice: try object.optional("gasPrice", .quantityArgument) ?? 0,
+            gasLimit: try object.optional("gas", .quantityArgument) ?? 0,
+            from: try object.required("from", .addressArgument),
+            to: type.recipient(try object.optional("to", .addressArgument)),
+            value: try object.optional("value", .quantityArgument) ?? 0,
+            input: input ?? data ?? [], key: try object.optional("key", with: accountKeyArgument) ?? .unchanged,
+            feeRatio: UInt64(try object.optional("feeRatio", .countArgument) ?? 0),
+            feePayer: try object.optional("feePayer", .addressArgument))
+        transaction.isHumanReadable = try object.optional("humanReadable", .flagArgument) ?? false
+        transaction.codeFormat = UInt64(try object.optional("codeFormat", .countArgument) ?? 0)
+        let senders = try object.optional("signatures", with: signaturesArgument) ?? []
+        let payers = try object.optional("feePayerSignatures", with: signaturesArgument) ?? []
         do throws(TransactionError) {
             transaction.signatures = try WrittenSignature.read(senders, for: chainID)
             transaction.feePayerSignatures = try WrittenSignature.read(payers, for: chainID)
@@ -68,22 +68,26 @@ struct KlaytnArgument {
             "authorizationList",
         ]
 
-    private static func checkNames(in object: JSONObject, of type: KlaytnType) throws(JSONMismatch) {
+    private static func checkNames(in object: JSONReader, of type: KlaytnType) throws(JSONMismatch) {
         var own: [String] = type.fields.map(\.rawValue)
         if type.fields.contains(.input) { own.append("data") }
         if type.hasFeePayer { own += ["feePayer", "feePayerSignatures"] }
-        if let foreign = particular.first(where: { object.names($0) && !own.contains($0) }) {
+        if let foreign = particular.first(where: { object.has($0) && !own.contains($0) }) {
             throw JSONMismatch("\(foreign) is not a field of \(type)")
         }
         // These have one value that counts.
         let settled: [KlaytnType.Field] =
             type.purpose == .smartContractDeploy ? [.to, .humanReadable, .codeFormat] : []
         for field in type.fields where !settled.contains(field) {
-            guard object.names(field.rawValue) || (field == .input && object.names("data")) else {
+            guard object.has(field.rawValue) || (field == .input && object.has("data")) else {
                 throw JSONMismatch("\(field.rawValue) is required for \(type)")
             }
         }
     }
+}
+
+private func signaturesArgument(_ value: JSONValue) throws(JSONMismatch) -> [WrittenSignature] {
+    try value.readItems(signatureArgument)
 }
 
 /// {V, R, S}, or the three in a list.

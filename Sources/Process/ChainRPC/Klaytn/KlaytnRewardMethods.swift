@@ -13,8 +13,7 @@ import Validation
 
 /// What Klaytn tells of rewards, stakes and supply.
 func klaytnRewardMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
-    let range: [Parameter] = [.required("first", .block), .required("last", .block)]
-    return [
+    [
         RPCMethod(
             "\(family)_getRewards",
             "Returns the KLAY minted and the fees collected in a block, and their recipients. Defaults to the "
@@ -24,13 +23,9 @@ func klaytnRewardMethods(_ context: RPCContext, of family: String) -> [RPCMethod
                 guard let block = try context.block(arguments.blockOrHash(0)) else { throw .server("unknown block") }
                 writer.rewards(try context.rewards(of: block))
             }),
-        RPCMethod(
-            "\(family)_getRewardsAccumulated",
-            "Returns the rewards summed over a range of up to \(RewardReport.blocksMax.grouped) blocks.", range,
-            result: "object",
-            .reading { arguments, writer throws(RPCError) in
-                try context.accumulated(from: try arguments.block(0), to: try arguments.block(1), &writer)
-            }),
+        .reading(KlaytnAPI.rewardsAccumulated(in: family)) { first, last throws(RPCError) in
+            try context.accumulated(from: first, to: last)
+        },
         RPCMethod(
             "\(family)_getStakingInfo",
             "Returns each validator's stake after a block, in whole KLAY. Defaults to the latest block.",
@@ -54,39 +49,6 @@ func klaytnRewardMethods(_ context: RPCContext, of family: String) -> [RPCMethod
                         try context.totalSupply(at: height, &writer)
                     })
             ])
-}
-
-/// What a block made and took, in peb.
-struct RewardReport {
-    var minted, fees, burnt, proposer, stakers, poc, kir: UInt256
-    /// By account, each once.
-    var payments: [(account: Address, amount: UInt256)]
-
-    /// A day of blocks, one a second.
-    static let blocksMax: Height = 86_400
-
-    static let nothing = RewardReport(
-        minted: 0, fees: 0, burnt: 0, proposer: 0, stakers: 0, poc: 0, kir: 0, payments: [])
-
-    mutating func add(_ amount: UInt256, to account: Address) {
-        guard !amount.isZero else { return }
-        if let place = payments.firstIndex(where: { $0.account == account }) {
-            payments[place].amount = payments[place].amount &+ amount
-        } else {
-            payments.append((account, amount))
-        }
-    }
-
-    mutating func add(_ other: RewardReport) {
-        minted = minted &+ other.minted
-        fees = fees &+ other.fees
-        burnt = burnt &+ other.burnt
-        proposer = proposer &+ other.proposer
-        stakers = stakers &+ other.stakers
-        poc = poc &+ other.poc
-        kir = kir &+ other.kir
-        for payment in other.payments { add(payment.amount, to: payment.account) }
-    }
 }
 
 extension RPCContext {
@@ -133,8 +95,8 @@ extension RPCContext {
     }
 
     fileprivate func accumulated(
-        from first: BlockReference, to last: BlockReference, _ writer: inout JSONWriter
-    ) throws(RPCError) {
+        from first: BlockReference, to last: BlockReference
+    ) throws(RPCError) -> AccumulatedRewards {
         guard let low = try height(of: first), let high = try height(of: last) else { throw .server("unknown block") }
         guard low <= high else {
             throw .server("invalid block range: the first block (\(low)) is after the last (\(high))")
@@ -144,21 +106,14 @@ extension RPCContext {
                 "block range too large: expected at most \(RewardReport.blocksMax.grouped) blocks, found "
                     + "\((high - low + 1).grouped)")
         }
-        var (sum, times) = (RewardReport.nothing, [UInt64]())
+        var total: AccumulatedRewards = .init(of: low...high)
         for height in low...high {
             guard let block = try block(.height(height)) else { throw .server("unknown block") }
-            sum.add(try rewards(of: block))
-            times.append(block.header.timestamp)
+            total.sum.add(try rewards(of: block))
+            if height == low { total.firstBlockTime = block.header.timestamp }
+            total.lastBlockTime = block.header.timestamp
         }
-        writer.object { writer in
-            writer.quantities([
-                ("firstBlock", UInt256(low)), ("lastBlock", UInt256(high)), ("firstBlockTime", UInt256(times[0])),
-                ("lastBlockTime", UInt256(times[times.count - 1])), ("totalMinted", sum.minted),
-                ("totalTxFee", sum.fees), ("totalBurntTxFee", sum.burnt), ("totalProposerRewards", sum.proposer),
-                ("totalStakingRewards", sum.stakers), ("totalKIFRewards", sum.poc), ("totalKEFRewards", sum.kir),
-            ])
-            writer.paid(sum.payments)
-        }
+        return total
     }
 
     fileprivate func stakingInfo(at height: Height, _ writer: inout JSONWriter) throws(RPCError) {
@@ -214,12 +169,8 @@ extension JSONWriter {
             ("proposer", report.proposer), ("stakers", report.stakers), ("kgf", report.poc), ("kir", report.kir),
             ("kif", report.poc), ("kef", report.kir),
         ])
-        paid(report.payments)
-        endObject()
-    }
-
-    fileprivate mutating func paid(_ payments: [(account: Address, amount: UInt256)]) {
         name("rewards")
-        value(.object(JSONObject(payments.map { JSONObject.Member($0.account.hex, .string($0.amount.quantity)) })))
+        value(JSONFormat.dictionary(.address, .quantity).write(report.payments))
+        endObject()
     }
 }

@@ -22,7 +22,8 @@ extension RPCMethod {
             // None of these tells of a block or a transaction.
             case .immediate, .subscribing, .together: body
             }
-        return RPCMethod(name, summary, parameters, result: Self.reworded[result] ?? result, spoken)
+        guard let words = Self.reworded[result] else { return RPCMethod(description, spoken) }
+        return RPCMethod(name, summary, parameters, result: words, spoken)
     }
 
     /// Results that do not have Ethereum's schema then.

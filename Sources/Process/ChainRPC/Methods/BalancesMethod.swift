@@ -13,7 +13,7 @@ func balancesMethod(_ context: RPCContext) -> RPCMethod {
     RPCMethod(
         DebugAPI.balances.description,
         .reading { arguments, writer throws(RPCError) in
-            let height = try context.stateHeight(arguments.blockOrHash(0))
+            let height = try context.stateHeight(arguments.parameters(of: DebugAPI.balances) ?? .latest)
             // The sum must be the supply of that block, which pending cheat codes are not part of yet.
             let chain = context.chain.withoutOverrides
             let addresses = try reading { () throws(ChainReadError) in

@@ -9,6 +9,4 @@ extension Parameter.Kind {
     package static let fault = Self("fault request object")
     static let links = Self("array of link objects")
     static let recovery = Self("object: block, without, keepTransactions")
-    static let rangerSubscription = Self("faults or verdicts")
-    static let councilSubscription = Self("rounds or votes")
 }

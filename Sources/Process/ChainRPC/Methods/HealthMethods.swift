@@ -3,23 +3,14 @@ import Chain
 import EthRPC
 import EthereumChain
 import Health
-import JSON
+import NodeAPI
 import Primitives
 import RPCServer
-import Ranger
 
 func healthMethods(_ context: RPCContext) -> [RPCMethod] {
     [
-        RPCMethod(
-            HealthReport.method,
-            "Returns the health of the network, as `firetower status` reports it: the status (healthy, unknown, "
-                + "degraded or failing), the findings, and the checks that were run.",
-            result: "object", resultSchema: HealthReport.schema,
-            .asking { _, writer in writer.value(await context.healthReport().json) }),
-        RPCMethod(
-            HealthReport.nodeMethod, "Returns only this node's checks. council_health combines those of all nodes.",
-            result: "object", resultSchema: HealthReport.schema,
-            .asking { _, writer in writer.value(HealthReport(await context.nodeChecks()).json) }),
+        .asking(CouncilAPI.health) { await context.healthReport() },
+        .asking(CouncilAPI.nodeHealth) { HealthReport(await context.nodeChecks()) },
     ]
 }
 
@@ -53,7 +44,7 @@ extension RPCContext {
     /// What the node knows without looking at other nodes.
     func observe(_ watch: WatchReport) async -> NodeObservation {
         var observation = NodeObservation(chainID: profile.chainID)
-        observation.fault = watch.stopped.map { ($0.lastGood(head: watch.headHeight), $0.reason) }
+        observation.fault = watch.stopped.map { ($0.lastGoodHeight, $0.reason) }
         (observation.halt, observation.hasLostVotes) = (watch.haltedBecause, watch.silentThrough != nil)
         observation.sync = await node.syncing().map { ($0.currentHeight, $0.highestHeight) }
         guard let rhythm else { return observation }
@@ -64,9 +55,9 @@ extension RPCContext {
                 return observation
             }
             // While a block is being stored, the offset may include a time jump that this header lacks.
-            let offset: Int64 = watch.headHeight > head ? min(0, watch.clockOffset) : watch.clockOffset
+            let offset: Int64 = watch.headHeight > head ? min(0, watch.clock.offset) : watch.clock.offset
             let made = UInt64(clamping: Int64(clamping: header.timestamp) &- offset / 1_000)
-            let (since, now) = (max(made, watch.rolledBackAt ?? 0), rhythm.clock() / 1_000)
+            let (since, now) = (max(made, watch.clock.rolledBackAt ?? 0), rhythm.clock() / 1_000)
             observation.headAge = now - min(now, since)
             if !watch.clock.rhythm.waits {
                 let round = await node.rounds(at: head + 1)?.currentRound

@@ -15,39 +15,27 @@ import Validation
 /// ranger_*: what was found wrong, with the proofs.
 func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
     [
+        .asking(RangerAPI.faults) { page in
+            let (start, limit) = context.listed(page)
+            return await context.node.faults(from: start, limit: limit).map(context.faultReporter())
+        },
+        .asking(RangerAPI.fault) { id in
+            guard let record = await context.node.fault(id) else { return nil }
+            var report: FaultReport = await context.faultReporter()(record)
+            (report.proof, report.evidence) = (record.proof, await context.node.evidence(of: record))
+            return report
+        },
+    ] + verdictMethods(context)
+}
+
+/// The methods that a node also has if it follows the network of another client.
+func verdictMethods(_ context: RPCContext) -> [RPCMethod] {
+    [
+        // The findings are written as they were stored, perhaps by an earlier release.
         RPCMethod(
-            "ranger_getFaults", "Returns the proven faults, oldest first.",
-            [.optional("start", .quantity), .optional("limit", .quantity)], result: "array of faults",
+            RangerAPI.findings.description,
             .asking { arguments, writer throws(RPCError) in
-                let (start, limit) = try context.listed(arguments)
-                let faults = await context.node.faults(from: start, limit: limit)
-                let standing = await context.faultStanding()
-                writer.beginArray()
-                for fault in faults {
-                    writer.fault(fault, isDrill: context.isDrill(fault), standing: standing?(fault.fault))
-                    try writer.checkSize()
-                }
-                writer.endArray()
-            }),
-        RPCMethod(
-            "ranger_getFault",
-            "Returns a fault with its proof. The evidence field is a file that anyone can verify with the genesis "
-                + "file.",
-            [.required("id", .hash)], result: "fault or null",
-            .asking { arguments, writer throws(RPCError) in
-                guard let found = await context.node.fault(try arguments.hash(0)) else { return writer.null() }
-                let standing = await context.faultStanding()?(found.fault)
-                writer.fault(
-                    found, isDrill: context.isDrill(found), standing: standing,
-                    evidence: await context.node.evidence(of: found))
-            }),
-        RPCMethod(
-            "ranger_findings",
-            "Returns the discrepancies found on an external network that this node follows, oldest first. Null on "
-                + "other nodes.",
-            [.optional("start", .quantity), .optional("limit", .quantity)], result: "array of findings or null",
-            .asking { arguments, writer throws(RPCError) in
-                let (start, limit) = try context.listed(arguments)
+                let (start, limit) = context.listed(try arguments.parameters(of: RangerAPI.findings))
                 guard let findings = await context.node.findings(from: start, limit: limit) else {
                     return writer.null()
                 }
@@ -58,28 +46,23 @@ func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
                 }
                 writer.endArray()
             }),
-        RPCMethod(
-            "ranger_verdict", "Returns this node's verdict from re-executing a block.",
-            [.required("block", .blockOrHash)], result: "object or null",
-            .asking { arguments, writer throws(RPCError) in
-                // Also above the head: a ranger follows headers past a block that it refused.
-                let reference = try arguments.blockOrHash(0)
-                var height = try context.height(of: reference)
-                if case .height(let asked) = reference { height = asked }
-                guard let height else { return writer.null() }
-                writer.verdict(await context.node.verdict(at: height))
-            }),
-        RPCMethod(
-            "ranger_status", "Returns how far this node has validated the chain.", result: "object",
-            .asking { _, writer in
-                writer.ranger(
-                    await context.node.rangerStatus(), await context.node.watchReport(), await context.node.scores())
-            }),
+        .asking(RangerAPI.verdict) { block throws(RPCError) in
+            // Also above the head: a ranger follows headers past a block that it refused.
+            var height = try context.height(of: block)
+            if case .height(let asked) = block { height = asked }
+            guard let height else { return nil }
+            return await context.node.verdict(at: height)
+        },
+        .asking(RangerAPI.status) {
+            var report: RangerReport = await context.node.rangerStatus()
+            (report.condition, report.scores) = await (context.node.watchReport().condition, context.node.scores())
+            return report
+        },
     ]
 }
 
 /// A recovery discards the height of a fault, but does not undo the fault: its culprits can still be slashed.
-typealias FaultStanding = (isUndone: Bool, isDiscarded: Bool)
+private typealias FaultStanding = (isUndone: Bool, isDiscarded: Bool)
 
 extension RPCContext {
     /// Whether the block that a fault is about was a drill, as far as its author has said so; nil where there are none.
@@ -94,8 +77,21 @@ extension RPCContext {
         }
     }
 
+    /// Returns a function that reports a fault with what has become of it since it was proven.
+    fileprivate func faultReporter() async -> (FaultRecord) -> FaultReport {
+        let standing = await faultStanding()
+        return { record in
+            var report: FaultReport = .init(record)
+            report.isDrill = self.isDrill(record)
+            if let (isUndone, isDiscarded) = standing?(record.fault) {
+                (report.isUndone, report.isDiscarded, report.isSealed) = (isUndone, isDiscarded, record.fault.isSealed)
+            }
+            return report
+        }
+    }
+
     /// Tests what rollbacks have done to a fault; nil on a chain that others run.
-    fileprivate func faultStanding() async -> ((ProvenFault) -> FaultStanding)? {
+    private func faultStanding() async -> ((ProvenFault) -> FaultStanding)? {
         guard case .own(let chain) = profile.rules, let eras = await node.watchReport().eras else { return nil }
         let sealed = await node.faults(from: 0, limit: limits.faultsListedMax).map(\.fault).filter(\.isSealed)
         let isChild = chain.rules.parent != nil
@@ -114,98 +110,7 @@ extension RPCContext {
     }
 
     /// Which part of a list two arguments mean: where it begins, and how many at most.
-    fileprivate func listed(_ arguments: Arguments) throws(RPCError) -> (start: Int, limit: Int) {
-        let start = try arguments.readOptional(0, quantityArgument) ?? 0
-        let limit = try arguments.readOptional(1, quantityArgument) ?? .max
-        return (Int(clamping: start), Int(min(limit, UInt64(limits.faultsListedMax))))
-    }
-}
-
-extension JSONWriter {
-    /// `isDrill` is nil on a chain without an economy.
-    mutating func fault(
-        _ record: FaultRecord, isDrill: Bool? = nil, standing: FaultStanding? = nil, evidence: Bytes? = nil
-    ) {
-        beginObject()
-        if let isDrill {
-            name("drill")
-            bool(isDrill)
-        }
-        if let standing {
-            name("undone")
-            bool(standing.isUndone)
-            name("discarded")
-            bool(standing.isDiscarded)
-            name("sealed")
-            bool(record.fault.isSealed)
-        }
-        name("id")
-        hex(record.id)
-        name("summary")
-        string(record.fault.headline)
-        name("kind")
-        string(record.fault.kind.name)
-        name("rule")
-        string(record.fault.rule)
-        name("height")
-        quantity(record.fault.height)
-        name("era")
-        quantity(record.fault.era)
-        name("round")
-        if let round = record.fault.round { quantity(round) } else { null() }
-        name("block")
-        hex(record.fault.block)
-        name("guilty")
-        addresses(record.fault.guilty)
-        name("expected")
-        string(record.fault.expected)
-        name("found")
-        string(record.fault.found)
-        name("firstSeen")
-        quantity(record.firstSeenMilliseconds)
-        name("proofSize")
-        quantity(record.proof.count)
-        if let evidence {
-            name("proof")
-            hex(record.proof)
-            name("evidence")
-            hex(evidence)
-        }
-        endObject()
-    }
-
-    mutating func verdict(_ report: VerdictReport) {
-        beginObject()
-        name("height")
-        quantity(report.height)
-        name("verdict")
-        string(report.outcome.rawValue)
-        name("explanation")
-        string(report.explanation)
-        name("fault")
-        if let fault = report.fault { hex(fault) } else { null() }
-        endObject()
-    }
-
-    fileprivate mutating func ranger(_ report: RangerReport, _ watch: WatchReport, _ scores: [ValidatorScore]) {
-        beginObject()
-        name("validatedHeight")
-        quantity(report.validatedHeight)
-        name("followedHeight")
-        quantity(report.followedHeight)
-        name("faults")
-        quantity(report.faultCount)
-        name("rejectedReports")
-        quantity(report.rejectedReports)
-        name("pendingEvidence")
-        quantity(report.pendingEvidence)
-        name("penalisedPeers")
-        quantity(report.penalisedPeers)
-        name("halted")
-        if let reason = watch.haltedBecause { string(reason) } else { null() }
-        watchFields(watch)
-        name("scores")
-        array(scores) { writer, score in writer.value(score.json) }
-        endObject()
+    fileprivate func listed(_ page: (start: UInt64?, limit: UInt64?)) -> (start: Int, limit: Int) {
+        (Int(clamping: page.start ?? 0), Int(min(page.limit ?? .max, UInt64(limits.faultsListedMax))))
     }
 }

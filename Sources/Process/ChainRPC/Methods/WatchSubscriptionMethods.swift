@@ -1,5 +1,6 @@
 import EthRPC
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 
@@ -7,11 +8,10 @@ import RPCServer
 func subscriptionMethods(_ context: RPCContext) -> [RPCMethod] {
     ethSubscriptionMethods(context, of: "eth") + [
         RPCMethod(
-            "ranger_subscribe", "Subscribes to proven faults or to this node's verdicts (WebSocket only).",
-            [.required("subscription", .rangerSubscription)], result: "subscription id",
+            RangerAPI.subscribe.description,
             .subscribing { arguments, caller, writer throws(RPCError) in
                 let topic: Topic =
-                    switch try arguments.read(0, textArgument) {
+                    switch try arguments.parameters(of: RangerAPI.subscribe) {
                     case "faults": .faults
                     case "verdicts": .verdicts
                     case let name: throw .unknownSubscription(name, in: "ranger")
@@ -19,12 +19,10 @@ func subscriptionMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.quantity(try caller.subscribe(to: topic, as: "ranger_subscription", in: context.subscriptions))
             }),
         RPCMethod(
-            "council_subscribe",
-            "Subscribes to the results of consensus rounds or to votes as this node receives them (WebSocket only).",
-            [.required("subscription", .councilSubscription)], result: "subscription id",
+            CouncilAPI.subscribe.description,
             .subscribing { arguments, caller, writer throws(RPCError) in
                 let topic: Topic =
-                    switch try arguments.read(0, textArgument) {
+                    switch try arguments.parameters(of: CouncilAPI.subscribe) {
                     case "rounds": .rounds
                     case "votes": .votes
                     case let name: throw .unknownSubscription(name, in: "council")

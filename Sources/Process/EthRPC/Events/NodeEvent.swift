@@ -1,6 +1,7 @@
 public import Chain
 public import Consensus
 public import FaultProofs
+public import NodeAPI
 public import Primitives
 
 /// Something that happened in the running node and that clients may wait for.

@@ -1,3 +1,4 @@
+import HTTPHeads
 import JSON
 import NIOCore
 import NIOHTTP1
@@ -67,14 +68,7 @@ struct Reporter: Sendable {
 
     private func state(_ status: HTTPResponseStatus, _ word: String, head: UInt64, reasons: [String]) -> HTTPAnswer {
         var writer = JSONWriter()
-        writer.object { writer in
-            writer.name("status")
-            writer.string(word)
-            writer.name("headHeight")
-            writer.quantity(head)
-            writer.name("reasons")
-            writer.array(reasons) { writer, reason in writer.string(reason) }
-        }
+        writer.value(ProbeReport(word, headHeight: head, reasons: reasons).json)
         return .json(status, writer.finish())
     }
 

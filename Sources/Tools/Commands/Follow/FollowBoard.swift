@@ -1,5 +1,6 @@
 import EthRPC
 import Follower
+import NodeAPI
 import Primitives
 import Synchronization
 

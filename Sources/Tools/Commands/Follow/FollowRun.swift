@@ -10,6 +10,7 @@ import Launcher
 import Logging
 import NIOCore
 import NIOPosix
+import NodeAPI
 import NodeHost
 import Platform
 import Primitives
@@ -31,7 +32,7 @@ actor FollowRun {
     /// One JSON object a line.
     private let findings: LineFile
     /// The keys of the findings that were reported before, also by an earlier run.
-    private var told: Set<[JSONValue?]>
+    private var told: Set<Discrepancy>
     /// How many of them are of earlier runs.
     private var earlierCount: Int
     /// The blocks that earlier runs rejected, perhaps under a wrong genesis or profile, until this run has passed them.
@@ -64,10 +65,9 @@ actor FollowRun {
         let earlier = try findings.lines()
         earlierCount = earlier.count
         let name = findings.path
-        let trees = try earlier.map { try JSONValue(parsing: $0, file: name) }
-        told = Set(trees.map(\.findingKey))
-        rejected = zip(earlier, trees).compactMap { line, tree in tree.rejectedBlock.map { (line, $0.height, $0.hash) }
-        }
+        let known = try earlier.map { try Discrepancy(line: $0, of: name) }
+        told = Set(known.map(\.key))
+        rejected = zip(earlier, known).filter { $1.rejectsBlock }.map { ($0, $1.height, $1.block) }
         board = FollowBoard(told: earlier)
         let (events, sink) = AsyncStream.makeStream(of: FollowEvent.self)
         (self.events, self.sink) = (events, sink)
@@ -155,7 +155,7 @@ actor FollowRun {
 
     /// Also leaves for `status` what was not verified.
     func report(_ end: FollowEnd, _ options: FollowOptions) throws -> AuditReport {
-        let sentences = board.told.compactMap { try? JSONValue(parsing: $0, file: findings.path).findingText }
+        let sentences = try board.told.map { try Discrepancy(line: $0, of: findings.path).text }
         let report = AuditReport(
             subject: subject, end: end, last: options.last, compares: options.compares, findings: sentences,
             earlierCount: earlierCount)
@@ -213,9 +213,11 @@ actor FollowRun {
     private func tell(_ finding: Discrepancy) -> Bytes? {
         log.error("\(finding.sentence)")
         let file = finding.bundle.map { _ in bundlePath(at: finding.height) }
-        let tree = JSONValue(finding, shownBy: file, under: subject.network)
-        guard told.insert(tree.findingKey).inserted else { return nil }
-        let line = tree.json()
+        guard told.insert(finding.key).inserted else { return nil }
+        var stored: Discrepancy = finding
+        stored.bundlePath = file
+        if case .ethereum(let network) = subject.network { stored.clientProfile = network.profile }
+        let line = stored.json.json()
         board.tell(line)
         do {
             if let file, let bundle = finding.bundle { try SettingsFile.write(bundle, to: file) }

@@ -2,6 +2,7 @@ import ChainClient
 import Configuration
 import JSON
 import Launcher
+import NodeAPI
 import Platform
 import Primitives
 
@@ -23,75 +24,73 @@ struct FollowedFolder {
             && ["network.json", "config.json"].contains { FileManager.default.fileExists(atPath: "\(path)/\($0)") }
     }
 
-    /// - Parameters:
-    ///   - url: Where JSON-RPC is served; nil for nowhere.
-    ///   - unverified: Why the audit that has just ended is not whole.
+    /// The content of follow.json.
+    struct Record: JSONDocument {
+        /// Where JSON-RPC is served, if anywhere.
+        var url: String?
+        /// Why the last audit is incomplete.
+        var unverified: String?
+
+        static let format: JSONFormat<Self> = .object("FollowRecord", blank: .init()) { fields in
+            fields.nullable("rpcUrl", \.url, .string)
+            fields.nullable("unverified", \.unverified, .string)
+        }
+    }
+
     func write(url: String?, unverified: String? = nil) throws(ConfigurationError) {
-        let settings: JSONValue = [
-            "rpcUrl": url.map { .string($0) } ?? .null, "unverified": unverified.map { .string($0) } ?? .null,
-        ]
-        try SettingsFile.write(settings.json(pretty: true), to: settingsPath)
+        try SettingsFile.write(Record(url: url, unverified: unverified).json.json(pretty: true), to: settingsPath)
     }
 
     // MARK: Status
 
     /// How following gets on.
-    struct Status {
-        let url: String?
-        /// Nil where nobody answers.
-        let reached: (checked: UInt64, head: UInt64)?
-        /// What keeps it waiting.
-        let hindrance: String?
+    struct Status: JSONDocument {
+        let record: Record
         /// What does not agree, oldest first.
-        let findings: [JSONValue]
-        /// Why the last run is not whole.
-        let unverified: String?
+        let findings: [Discrepancy]
+        /// Nil if no running `follow` responds.
+        var report: RangerReport?
+
+        /// What keeps it waiting.
+        private var hindrance: String? { report?.condition.haltedBecause }
+        private var unverified: String? { record.unverified }
 
         /// For `status --check`.
         var exitCode: Int32 { !findings.isEmpty ? 1 : unverified != nil || hindrance != nil ? 2 : 0 }
 
         var lines: [String] {
             let progress =
-                if let (checked, head) = reached, let url {
-                    "checked up to block \(checked) of \(head); served at \(url)"
+                if let report, let url = record.url {
+                    "checked up to block \(report.validatedHeight) of \(report.followedHeight); served at \(url)"
                         + (hindrance.map { "\nwaiting for \($0)" } ?? "")
                 } else {
                     "no running `follow` answers; the same command resumes where it stopped"
                 }
             guard !findings.isEmpty else { return [progress, unverified ?? "no findings"] }
             return [progress, "\(findings.count.counted("finding")):"]
-                + findings.compactMap { $0.findingText.map { "  \($0)" } } + (unverified.map { [$0] } ?? [])
+                + findings.map { "  \($0.text)" } + (unverified.map { [$0] } ?? [])
         }
 
-        var json: JSONValue {
-            [
-                "rpcUrl": url.map { .string($0) } ?? .null, "running": .bool(reached != nil),
-                "waitingFor": hindrance.map { .string($0) } ?? .null,
-                "checked": reached.map { .integer(Int64(clamping: $0.checked)) } ?? .null,
-                "head": reached.map { .integer(Int64(clamping: $0.head)) } ?? .null, "findings": .array(findings),
-                "unverified": unverified.map { .string($0) } ?? .null,
-            ]
+        static let format: JSONFormat<Self> = .output("FollowStatus") { fields in
+            fields.inline(Record.format) { $0.record }
+            fields.derived("running", .bool) { $0.report != nil }
+            fields.derived("waitingFor", .nullable(.string)) { $0.hindrance }
+            fields.derived("checked", .nullable(.integer)) { $0.report?.validatedHeight }
+            fields.derived("head", .nullable(.integer)) { $0.report?.followedHeight }
+            fields.derived("findings", .array(Discrepancy.format)) { $0.findings }
         }
     }
 
     func status() async throws -> Status {
         let settings = try JSONValue(parsing: try SettingsFile.read(settingsPath), file: settingsPath)
+        let record: Record
+        do { record = try Record(json: settings) } catch { throw ConfigurationError(error, file: settingsPath) }
         let findings = try LineFile(Self.findingsName, in: path).lines().map {
-            try JSONValue(parsing: $0, file: Self.findingsName)
+            try Discrepancy(line: $0, of: Self.findingsName)
         }
-        let unverified = settings["unverified"]?.string
-        guard let url = settings["rpcUrl"]?.string else {
-            return Status(url: nil, reached: nil, hindrance: nil, findings: findings, unverified: unverified)
-        }
+        guard let url = record.url else { return Status(record: record, findings: findings) }
         let client = RPCClient(try RPCAddress(parsing: url))
         defer { client.close() }
-        let report = try? await client.call(.rangerStatus)
-        func height(_ name: String) -> UInt64? { report?[name]?.string.flatMap { try? UInt256(hex: $0) }?.asUInt64 }
-        let reached = height("validatedHeight").flatMap { checked in
-            height("followedHeight").map { (checked: checked, head: $0) }
-        }
-        return Status(
-            url: url, reached: reached, hindrance: report?["halted"]?.string, findings: findings, unverified: unverified
-        )
+        return Status(record: record, findings: findings, report: try? await client.call(RangerAPI.status()))
     }
 }

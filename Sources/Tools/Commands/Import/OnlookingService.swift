@@ -1,5 +1,6 @@
 import EthRPC
 import FaultProofs
+import NodeAPI
 import Primitives
 
 /// A node that serves a chain and takes no part in any network: nothing is built on it, nobody is connected.

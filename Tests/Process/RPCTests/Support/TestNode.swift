@@ -145,7 +145,7 @@ final class TestNode: NodeService, TestnetService {
             var report = WatchReport(
                 headHeight: 3, stopped: $0.stopped, haltedBecause: nil, archivedVotes: 12, archivedHeights: 3,
                 keyClashes: $0.keyClashes)
-            report.clockOffset = $0.clockOffset
+            report.clock.offset = $0.clockOffset
             return report
         }
     }

@@ -1,4 +1,5 @@
 public import EthereumChain
+import JSON
 public import Primitives
 
 /// A block that this node found against the rules.
@@ -13,5 +14,13 @@ public struct BadBlockReport: Sendable {
 
     public init(block: EthereumBlock, reason: String, proposer: Address?, round: UInt64?) {
         (self.block, self.reason, self.proposer, self.round) = (block, reason, proposer, round)
+    }
+
+    static let format: JSONFormat<Self> = .output("BadBlock") { fields in
+        fields.derived("hash", .hash) { $0.block.hash }
+        fields.derived("number", .quantity) { $0.block.header.number }
+        fields.derived("reason", .string) { $0.reason }
+        fields.derived("proposer", .nullable(.address)) { $0.proposer }
+        fields.derived("round", .nullable(.quantity)) { $0.round }
     }
 }

@@ -1,0 +1,79 @@
+package import Chain
+package import JSON
+package import Primitives
+package import Ranger
+
+/// Whether a validator or ranger takes part in its network.
+public struct WatchReport: Sendable {
+    package var headHeight: Height = 0
+    package var condition: NodeCondition = .init()
+    package var silentThrough: Height?
+    package var silentUntilHeard: [Address] = []
+    /// The first release does not report its peers.
+    package var peers: [Address]?
+    package var banned: [Address] = []
+    package var clock: ClockReport = .init()
+    /// The chain's recovery records, if it can have any. Only the node itself has them; they are not in the document.
+    package var eras: Eras?
+
+    package var stopped: StopReport? { condition.stopped }
+    package var haltedBecause: String? { condition.haltedBecause }
+
+    package static let format: JSONFormat<Self> = .object("CouncilStatus", blank: .init()) { fields in
+        fields.required("headHeight", \.headHeight, .quantity)
+        fields.inline(\.condition, NodeCondition.format)
+        fields.nullable(
+            "silentThrough", \.silentThrough, .quantity,
+            "If this validator has lost its vote log, the last height at which it does not vote.")
+        fields.defaulted(
+            "silentUntilHeard", \.silentUntilHeard, .array(.address),
+            "It votes again as soon as these validators have reported its earlier votes.")
+        fields.optional("peers", \.peers, .array(.address))
+        fields.defaulted("banned", \.banned, .array(.address))
+        fields.defaulted("clock", \.clock, ClockReport.format)
+    }
+}
+
+extension WatchReport: JSONDocument {
+    package init(
+        headHeight: Height, stopped: Standstill?, haltedBecause: String?, archivedVotes: Int,
+        archivedHeights: Int, keyClashes: [KeyClash]
+    ) {
+        let condition: NodeCondition = .init(
+            haltedBecause: haltedBecause, stopped: stopped.map { StopReport($0, head: headHeight) },
+            archivedVotes: archivedVotes, archivedHeights: archivedHeights, keyClashes: keyClashes)
+        self.init(headHeight: headHeight, condition: condition, peers: [], clock: ClockReport(pendingOffset: 0))
+    }
+}
+
+/// The chain's clock and mining mode, which cheat codes can change.
+package struct ClockReport: JSONDocument {
+    /// The distance from the wall clock at the head. At least one of the two is zero.
+    package var aheadMilliseconds: UInt64 = 0
+    package var behindMilliseconds: UInt64 = 0
+    /// Earlier releases do not report it.
+    package var pendingOffset: Int64?
+    package var rhythm: ChainClock.Rhythm = .configured
+    package var rolledBackAt: UInt64?
+
+    /// The same distance with a sign, which is negative if the chain is behind.
+    package var offset: Int64 {
+        get { Int64(bitPattern: aheadMilliseconds &- behindMilliseconds) }
+        set { (aheadMilliseconds, behindMilliseconds) = (UInt64(clamping: newValue), min(newValue, 0).magnitude) }
+    }
+
+    package static let format: JSONFormat<Self> = .object("ChainClock", blank: .init()) { fields in
+        fields.required("aheadMilliseconds", \.aheadMilliseconds, .quantity)
+        fields.defaulted("behindMilliseconds", \.behindMilliseconds, .quantity)
+        fields.optional("pendingOffsetMilliseconds", \.pendingOffset, .integer, "The offset after pending cheat codes.")
+        fields.required(
+            "blocks", \.rhythm, .text("a mining mode", parse: rhythm(named:)) { $0.name },
+            "configured, onDemand, byHand, or an interval such as \"every 500 ms\".")
+        fields.nullable("wentBackAt", \.rolledBackAt, .quantity, "The Unix time of the latest rollback, in seconds.")
+    }
+
+    private static func rhythm(named name: String) -> ChainClock.Rhythm? {
+        let intervals: [ChainClock.Rhythm] = name.split(separator: " ").compactMap { UInt64($0) }.map { .every($0) }
+        return ([.configured, .onDemand, .byHand] + intervals).first { $0.name == name }
+    }
+}

@@ -1,0 +1,63 @@
+package import FaultProofs
+package import JSON
+package import Primitives
+
+/// A proven fault as a node reports it. Unlike a `ProvenFault`, it has not been verified by its reader.
+package struct FaultReport: JSONDocument, Hashable {
+    /// A chain without an economy has no drills. Events and earlier releases lack all four of these.
+    package var isDrill, isUndone, isDiscarded, isSealed: Bool?
+    package var id: Hash32 = .zero
+    /// The first release reports neither the summary nor the era.
+    package var summary: String?
+    package var kind: FaultProof.Kind = .pair
+    package var rule: String = ""
+    package var height: Height = 0
+    package var era, round: UInt64?
+    package var block: Hash32 = .zero
+    package var guilty: [Address] = []
+    package var expected: String = ""
+    package var found: String = ""
+    package var firstSeenMilliseconds: UInt64 = 0
+    package var proofSize: UInt64 = 0
+    /// Only `ranger_getFault` returns these. In the first release, the proof alone is the evidence.
+    package var proof, evidence: Bytes?
+
+    package static let format: JSONFormat<Self> = format("Fault", numbers: .quantity)
+    /// The form of `faults --json`.
+    package static let listedFormat: JSONFormat<Self> = format("ListedFault", numbers: .integer)
+
+    private static func format(_ title: String, numbers: JSONFormat<UInt64>) -> JSONFormat<Self> {
+        .object(title, blank: .init()) { fields in
+            fields.optional("drill", \.isDrill, .bool, "Whether the author has disclosed the block as a drill.")
+            fields.optional("undone", \.isUndone, .bool, "Whether a rollback has undone it, so nobody is slashed.")
+            fields.optional("discarded", \.isDiscarded, .bool, "Whether its height has been discarded.")
+            fields.optional("sealed", \.isSealed, .bool)
+            fields.required("id", \.id, .hash)
+            fields.optional("summary", \.summary, .string)
+            fields.required("kind", \.kind, .choice)
+            fields.required("rule", \.rule, .string)
+            fields.required("height", \.height, numbers)
+            fields.optional("era", \.era, .quantity)
+            fields.nullable("round", \.round, numbers)
+            fields.required("block", \.block, .hash)
+            fields.required("guilty", \.guilty, .array(.address))
+            fields.required("expected", \.expected, .string)
+            fields.required("found", \.found, .string)
+            fields.required("firstSeen", \.firstSeenMilliseconds, numbers, "Unix time in milliseconds.")
+            fields.required("proofSize", \.proofSize, numbers)
+            fields.optional("proof", \.proof, .data)
+            fields.optional("evidence", \.evidence, .data)
+        }
+    }
+}
+
+extension FaultReport {
+    package init(_ record: FaultRecord) {
+        let fault: ProvenFault = record.fault
+        self.init(
+            id: record.id, summary: fault.headline, kind: fault.kind, rule: fault.rule, height: fault.height,
+            era: fault.era, round: fault.round, block: fault.block, guilty: fault.guilty, expected: fault.expected,
+            found: fault.found, firstSeenMilliseconds: record.firstSeenMilliseconds,
+            proofSize: UInt64(record.proof.count))
+    }
+}

@@ -1,0 +1,43 @@
+import Chain
+import Consensus
+import JSON
+import NodeAPI
+import Primitives
+import Ranger
+import Testing
+
+struct `A node's documents` {
+    @Test(arguments: [ChainClock.Rhythm.configured, .onDemand, .byHand, .every(500)], [Int64.min, -1, 0, .max])
+    func `the status is read as it was written`(rhythm: ChainClock.Rhythm, offset: Int64) throws {
+        var status: WatchReport = .init(
+            headHeight: 9, stopped: Standstill(cause: .fork, height: 7, block: .zero, rule: "fork"), haltedBecause: nil,
+            archivedVotes: 2, archivedHeights: 1, keyClashes: [])
+        (status.clock.rhythm, status.clock.offset) = (rhythm, offset)
+        let read: WatchReport = try .init(json: status.json)
+        #expect(read.clock.rhythm == rhythm)
+        #expect(read.clock.offset == offset)
+        #expect(read.stopped == status.stopped)
+    }
+
+    @Test func `a status of the first release leaves the peers unknown, but needs a height`() throws {
+        let json: JSONValue = ["headHeight": "0x3", "archivedVotes": "0x0", "archivedHeights": "0x0", "keyClashes": []]
+        #expect(try WatchReport(json: json).peers == nil)
+        #expect(throws: JSONMismatch.self) { try WatchReport(json: json.setting(["headHeight": .null])) }
+    }
+
+    @Test(arguments: [false, true])
+    func `a round is rebuilt from its report and the quorum`(isDecided: Bool) throws {
+        var round: RoundSummary = .init(
+            height: 4, round: 1, proposer: .zero, proposed: .zero, prepares: [.zero], quorum: 3, isDecided: isDecided)
+        round.otherPrepares = 1
+        let read: HeightSummary = try .init(json: HeightSummary(height: 4, isSealed: isDecided, rounds: [round]).json)
+        #expect(read.rounds.map { $0.summary(at: 4, quorum: 3) } == [round])
+    }
+
+    @Test func `a stored finding keeps its slot, which is written in full`() throws {
+        var finding: Discrepancy = .init(.answer, at: 5, .zero, rule: "r", "s", expected: "1", found: "2", node: "n")
+        finding.slot = 1
+        #expect(finding.json["slot"]?.string?.count == 66)
+        #expect(try Discrepancy(json: finding.json) == finding)
+    }
+}
