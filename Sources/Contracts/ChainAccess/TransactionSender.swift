@@ -11,7 +11,7 @@ public struct TransactionSender: Sendable {
     /// In ascending order of nonce.
     public private(set) var pending: [PendingTransaction] = []
     /// The era that was seen last. It changes when the chain is rolled back.
-    public private(set) var era: UInt64 = 0
+    public var era: UInt64 { eras.era }
 
     private let key: AccountKey
     private let policy: FeePolicy
@@ -19,7 +19,7 @@ public struct TransactionSender: Sendable {
     private let blockedBlocksMax: Height?
     private var submitted: UInt64 = 0
     private var updates: UInt64 = 0
-    private var staleUpdates = 0
+    private var eras: EraTracker = .init()
     /// The foreign nonce that holds up `pending`, and the height at which that was first seen.
     private var blocked: (nonce: UInt64, since: Height)?
     /// The fees of the last attempt to cancel that nonce.
@@ -38,8 +38,6 @@ public struct TransactionSender: Sendable {
     static let retryPeriod: UInt64 = 8
     /// Blocks that may pass a transaction over before it is offered to other nodes.
     static let rebroadcastBlocks: Height = 4
-    /// Updates after which an earlier era is accepted: the network was then created again, not merely behind.
-    static let staleUpdatesMax = 100
     private static let underestimatedMax: Int = 16
     private static let transferGas: Gas = 21_000
     /// Enough for a typical duty, such as answering the close of a channel.
@@ -108,7 +106,7 @@ public struct TransactionSender: Sendable {
         while true {
             attempts += 1
             let progress = try await chain.progress(of: account, transactions: [])
-            era = pending.isEmpty ? progress.era : max(era, progress.era)
+            if pending.isEmpty || progress.era > era { eras = EraTracker(era: progress.era) }
             var nonce = progress.pendingNonce
             while pending.contains(where: { $0.nonce == nonce }) { nonce += 1 }
             let transaction = sign(call, nonce: nonce, gasLimit: gas, fees: fees, on: chain)
@@ -160,10 +158,7 @@ public struct TransactionSender: Sendable {
         var progress = try await chain.progress(of: account, transactions: [])
         let used = pending.filter { $0.nonce < progress.nonce }
         if !used.isEmpty { progress = try await chain.progress(of: account, transactions: used.flatMap(\.hashes)) }
-        // A node that has not followed a rollback yet may show discarded blocks.
-        staleUpdates = progress.era < era ? staleUpdates + 1 : 0
-        guard staleUpdates == 0 || staleUpdates > Self.staleUpdatesMax else { return [] }
-        era = progress.era
+        guard eras.accept(era: progress.era) else { return [] }
         let fees = used.count < pending.count ? try await chain.fees() : nil
         // The council may have lowered the gas limit below that of a transaction which blocks pass over.
         let isPassedOver: Bool = fees != nil && (pending[0].firstSince ?? progress.head) + 1 < progress.head

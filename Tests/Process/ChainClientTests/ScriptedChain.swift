@@ -1,5 +1,6 @@
 import Chain
 import ChainAccess
+import Crypto
 import FaultProofs
 import Node
 import Primitives
@@ -10,6 +11,8 @@ final class ScriptedChain: ChainView {
     struct State {
         var era: UInt64 = 0
         var head: Height = 1
+        /// Blocks from this height on have other hashes.
+        var forkHeight: Height = .max
         var baseFee: UInt256 = 100
         var balance: UInt256 = UInt64(1).klay
         var included: [Transaction] = []
@@ -93,9 +96,29 @@ final class ScriptedChain: ChainView {
 
     func summary(of block: BlockID) -> BlockSummary? {
         state.withLock {
-            BlockSummary(height: $0.head, hash: .zero, timestamp: 0, gasLimit: $0.gasLimit, baseFee: $0.baseFee)
+            let height = if case .height(let height) = block { height } else { $0.head }
+            guard height <= $0.head else { return nil }
+            return BlockSummary(
+                height: height, hash: height < $0.forkHeight ? .zero : UInt256(1).hash, timestamp: 0,
+                gasLimit: $0.gasLimit, baseFee: $0.baseFee)
         }
     }
+
+    func recoveryRecord(at block: BlockID) throws(ChainError) -> Decision? {
+        let era = state.withLock(\.era)
+        guard era > 0 else { return nil }
+        do {
+            let council = try Council([
+                CouncilMember(publicKey: NodeKey(UInt256(1).hash).publicKey, rewardAddress: .zero)
+            ])
+            let record = RecoveryRecord(
+                era: era, height: 0, block: .zero, council: council, decidedAt: 0, keepsTransactions: false,
+                previous: .zero)
+            return Decision(record, seals: [])
+        } catch { throw .malformed("\(error)") }
+    }
+
+    func haltProof() -> FaultProof? { nil }
 
     // A sender needs none of the rest.
     private var unused: ChainError { .failed("the scripted chain", reason: "a sender must not ask this") }
@@ -103,8 +126,6 @@ final class ScriptedChain: ChainView {
     func sealedBlock(at height: Height) throws(ChainError) -> CertifiedBlock { throw unused }
     func genesis() throws(ChainError) -> Genesis { throw unused }
     func council(sealing block: BlockID) throws(ChainError) -> Council { throw unused }
-    func recoveryRecord(at block: BlockID) throws(ChainError) -> Decision? { throw unused }
-    func haltProof() throws(ChainError) -> FaultProof? { throw unused }
     func nonce(of account: Address, at block: BlockID) throws(ChainError) -> UInt64 { throw unused }
     func code(of account: Address, at block: BlockID) throws(ChainError) -> Bytes { throw unused }
     func storage(of contract: Address, _ slots: [UInt256], at block: BlockID) throws(ChainError) -> [UInt256] {

@@ -159,7 +159,7 @@ struct TransactionSenderTests {
         var sender = TransactionSender(key: key)
         try await sender.submit(call, on: chain)
         chain.state.withLock { ($0.era, $0.pool) = (0, [:]) }
-        for _ in 0..<TransactionSender.staleUpdatesMax { #expect(try await result(&sender) == nil) }
+        for _ in 0..<EraTracker.defaultLaggingReadsMax { #expect(try await result(&sender) == nil) }
         #expect(try await result(&sender) == .rolledBack)
     }
 

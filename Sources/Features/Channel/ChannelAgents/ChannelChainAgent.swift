@@ -13,8 +13,8 @@ package struct ChannelChainAgent: Sendable {
     private let contracts: ChannelContracts
     private var scheduler: CallScheduler<ChannelPurpose>
     private var facts = ChainFacts()
-    /// The block that `facts` are from.
-    private var head: BlockSummary?
+    /// Its head is the block that `facts` are from.
+    private var cursor: ChainCursor = .init()
 
     package init(_ settings: ChannelSettings) {
         (account, contracts) = (settings.account, settings.contracts)
@@ -38,24 +38,26 @@ package struct ChannelChainAgent: Sendable {
     /// - Parameter locks: The node's `heldLocks`.
     package mutating func read(on chain: some ChainView, locks: [HashLock]) async throws(ChainError) -> ChainFacts {
         try await scheduler.update(on: chain)
-        var (new, latest) = (facts, head)
-        if let unread = try await UnreadBlocks(after: head, on: chain) {
-            if unread.isFromStart {
+        let update: ChainUpdate? = try await cursor.next(on: chain)
+        let latest: BlockSummary? = update?.head ?? cursor.head
+        var new: ChainFacts = facts
+        if let update {
+            if update.isFromStart {
                 new = ChainFacts()
                 scheduler.noteRollback()
             }
-            try await readBlocks(from: unread.heights.lowerBound, through: unread.head, into: &new, on: chain)
-            latest = unread.head
+            try await readBlocks(from: update.committed.lowerBound, through: update.head, into: &new, on: chain)
         }
         if let latest { new.balance = try await scheduler.readBalance(after: latest, on: chain) }
         new.canPayGas = scheduler.shortage == nil
         guard
-            latest != head
+            update != nil
                 || locks.contains(where: { facts.secrets[$0.secrethash] == nil && facts.now.hasReached($0.expiration) })
         else { return new }
         try await readSecrets(of: locks, into: &new, on: chain)
         if let latest { try await chain.confirm(latest) }
-        (facts, head) = (new, latest)
+        facts = new
+        if let update { cursor.advance(by: update) }
         return new
     }
 

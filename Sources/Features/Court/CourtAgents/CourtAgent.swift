@@ -26,19 +26,12 @@ package struct CourtAgent: Sendable {
     private var solver: TaskSolver?
     private var docket = OpenDocket()
     private var programs = ProgramCache()
-    /// The era in which the state was first read.
-    private var era: UInt64?
-    /// The latest block that was seen.
-    private var head: BlockSummary?
-    /// Whether everything was read at `head`. A failed request can leave a part behind.
+    private var cursor: ChainCursor = .init()
+    /// Whether everything was read at the cursor's head. A failed request can leave a part behind.
     private var isUpToDate = false
-    private var laggingSteps = 0
     /// With `onlyTask`: that task, and every claim that was seen for it.
     private var task: MarketTask?
     private var claims: Set<UInt64> = []
-
-    /// Steps to wait for a node that is behind the one used before. After that, the network was probably created again.
-    private static let laggingStepsMax = 50
 
     package init(_ settings: CourtAgentSettings, market: TaskMarket, jobs: any JobRunner) {
         (self.settings, self.market, self.jobs) = (settings, market, jobs)
@@ -60,7 +53,7 @@ package struct CourtAgent: Sendable {
 
     /// Whether a challenger has nothing to do until the court gets a new move or the chain is rolled back.
     package var isIdle: Bool {
-        solver == nil && isUpToDate && laggingSteps == 0 && actions.isIdle
+        solver == nil && isUpToDate && !cursor.isNodeBehind && actions.isIdle
             && !moves.contains { $0.verdict == .open || $0.move.owner == settings.account }
     }
 
@@ -114,25 +107,18 @@ package struct CourtAgent: Sendable {
     private mutating func followHead(
         on chain: some ChainView, _ events: inout [CourtAgentEvent]
     ) async throws(ChainError) -> BlockSummary? {
-        guard let unread = try await UnreadBlocks(after: head, on: chain) else {
-            laggingSteps = 0
-            return head
-        }
-        if let discarded = unread.discarded {
-            if unread.head.height < discarded.height, laggingSteps < Self.laggingStepsMax,
-                try await chain.latestRecovery()?.era ?? 0 <= era ?? 0
-            {
-                laggingSteps += 1
-                return nil
-            }
+        guard let update = try await cursor.poll(chain) else { return cursor.isNodeBehind ? nil : cursor.head }
+        if let discarded = update.rolledBack {
             events.append(.reloaded(discarded: discarded.height))
             disputes.cancelJobs()
             solver?.cancelJobs()
-            self = CourtAgent(settings, market: market, jobs: jobs)
+            var fresh: CourtAgent = .init(settings, market: market, jobs: jobs)
+            fresh.cursor = cursor
+            self = fresh
         }
-        if era == nil { era = try await chain.latestRecovery()?.era ?? 0 }
-        (isUpToDate, head, laggingSteps) = (false, unread.head, 0)
-        return unread.head
+        cursor.advance(by: update)
+        isUpToDate = false
+        return update.head
     }
 
     private mutating func read(on chain: some ChainView, at height: Height) async throws(ChainError) {

@@ -95,8 +95,8 @@ struct MarketClient: Sendable {
         return try await task(id)
     }
 
-    private func wasRolledBack(_ task: MarketTask, since era: UInt64?) async throws(ChainError) -> Bool {
-        guard try await chain.latestRecovery()?.era != era else { return false }
+    private func wasRolledBack(_ task: MarketTask, since cursor: inout ChainCursor) async throws(ChainError) -> Bool {
+        guard try await cursor.poll(chain)?.rolledBack != nil else { return false }
         return try await market.count(on: chain, at: chain.height()) < task.id
     }
 
@@ -119,7 +119,9 @@ struct MarketClient: Sendable {
         _ posted: MarketTask, timeout: Duration, report: (MarketTask) -> Void
     ) async throws(ChainError) -> MarketTask {
         var (last, since, notice) = (posted, ContinuousClock.now, WaitNotice(chain))
-        let (end, era) = (since + timeout, try await chain.latestRecovery()?.era)
+        let end: ContinuousClock.Instant = since + timeout
+        var cursor: ChainCursor = .init()
+        if let update = try await cursor.poll(chain) { cursor.advance(by: update) }
         var failure: ChainError?
         while !last.isClosed, ContinuousClock.now < end, !Task.isCancelled {
             await notice.waitForChange(failure?.description)
@@ -133,7 +135,7 @@ struct MarketClient: Sendable {
             } catch {
                 // A node may be restarting, or the solver closed the task first. The error counts only if it persists.
                 failure = error
-                if !error.isUnavailable, try await wasRolledBack(posted, since: era) {
+                if !error.isUnavailable, try await wasRolledBack(posted, since: &cursor) {
                     throw .failed("task \(posted.id) no longer exists", reason: "the chain was rolled back")
                 }
             }

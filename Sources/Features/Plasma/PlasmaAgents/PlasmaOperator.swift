@@ -44,7 +44,8 @@ package struct PlasmaOperator: Sendable {
 
     private let store: PlasmaBlockStore
     private var scheduler: CallScheduler<Bool>
-    private var head: BlockSummary?
+    private var cursor: ChainCursor = .init()
+    private var head: BlockSummary? { cursor.head }
     /// The coins that the contract holds.
     private var deposits: [CoinID: Deposit] = [:]
     /// Of the coins that have been transferred.
@@ -153,29 +154,30 @@ package struct PlasmaOperator: Sendable {
 
     /// - Returns: The block that it has reached.
     private mutating func follow(_ chain: some ChainView) async throws -> Height {
-        guard let unread = try await UnreadBlocks(after: head, on: chain) else { return head?.height ?? 0 }
-        if unread.isFromStart {
-            (head, isDeployed, deposits, exits, submittedCount, hasLostStore) = (nil, false, [:], [:], 0, false)
+        guard let update = try await cursor.next(on: chain) else { return head?.height ?? 0 }
+        if update.isFromStart {
+            cursor.rewind()
+            (isDeployed, deposits, exits, submittedCount, hasLostStore) = (false, [:], [:], 0, false)
             scheduler.noteRollback()
         }
         if !isDeployed {
-            isDeployed = try await !chain.code(of: contract.address, at: .height(unread.head.height)).isEmpty
+            isDeployed = try await !chain.code(of: contract.address, at: .height(update.head.height)).isEmpty
         }
         // The logs are not kept. If reading fails after some have been applied, it must start over.
         var damage: RecordFailure?
-        try await chain.readLogs(matching: LogQuery(contract: contract.address, topics: []), in: unread.heights) {
+        try await chain.readLogs(matching: LogQuery(contract: contract.address, topics: []), in: update.committed) {
             logs throws(ChainError) in
             for log in logs {
-                head = nil
+                cursor.rewind()
                 let event = try PlasmaLog(log)
                 do throws(RecordFailure) { try apply(event) } catch { damage = error }
             }
             return true
         }
         if let damage { throw damage }
-        try await chain.confirm(unread.head)
-        head = unread.head
-        return unread.head.height
+        try await chain.confirm(update.head)
+        cursor.advance(by: update)
+        return update.head.height
     }
 
     private mutating func apply(_ log: PlasmaLog) throws(RecordFailure) {

@@ -19,6 +19,7 @@ package struct PlasmaWallet: Sendable {
     package let hasLostStore: Bool
 
     private let key: AccountKey
+    private var cursor: ChainCursor = .init()
     private var scheduler: CallScheduler<WalletPurpose>
     private var steps: UInt64 = 0
     /// Whether the next step should ask the operator for everything that is missing.
@@ -223,10 +224,11 @@ package struct PlasmaWallet: Sendable {
 
     /// - Returns: Whether there was a new block.
     private mutating func follow(_ chain: some ChainView) async throws -> Bool {
-        guard let unread = try await UnreadBlocks(after: book.ledger.head, on: chain) else { return false }
+        guard let update = try await cursor.next(on: chain) else { return false }
         let (watched, contract) = (Set(book.coins.keys).union(book.deposits.keys), book.contract)
-        let logs = try await book.ledger.read(unread, watching: watched, contract, on: chain)
-        if unread.isFromStart {
+        let logs = try await book.ledger.read(update, watching: watched, contract, on: chain)
+        cursor.advance(by: update)
+        if update.isFromStart {
             scheduler.noteRollback()
             book.forgetHistories()
             isRetryDue = true
@@ -236,7 +238,7 @@ package struct PlasmaWallet: Sendable {
             try book.store([], with: [write])
             try book.updateHistory(of: coin, afresh: true)
         }
-        for log in logs where !unread.isFromStart { try report(log) }
+        for log in logs where !update.isFromStart { try report(log) }
         for coin in book.sortedCoins where book.histories[coin.id] == nil { try book.updateHistory(of: coin.id) }
         return true
     }

@@ -31,15 +31,15 @@ package struct WalletLedger: Sendable {
     ///
     /// - Returns: The events of the watched coins.
     mutating func read(
-        _ unread: UnreadBlocks, watching coins: Set<CoinID>, _ contract: PlasmaContract,
+        _ update: ChainUpdate, watching coins: Set<CoinID>, _ contract: PlasmaContract,
         on chain: some ChainView
     ) async throws(ChainError) -> [PlasmaLog] {
-        let (block, isFromStart) = (BlockID.height(unread.head.height), unread.isFromStart)
+        let (block, isFromStart) = (BlockID.height(update.head.height), update.isFromStart)
         var isDeployed: Bool = isDeployed && !isFromStart
         if !isDeployed { isDeployed = try await !chain.code(of: contract.address, at: block).isEmpty }
         var (newRoots, events): ([Hash32], [PlasmaLog]) = ([], [])
         try await chain.readLogs(
-            matching: LogQuery(contract: contract.address, topics: [Self.topics]), in: unread.heights
+            matching: LogQuery(contract: contract.address, topics: [Self.topics]), in: update.committed
         ) {
             logs throws(ChainError) in
             for log in logs {
@@ -54,11 +54,11 @@ package struct WalletLedger: Sendable {
             .sorted()
         let fresh: [CoinState] = try await contract.states(of: stale, at: block, on: chain)
 
-        try await chain.confirm(unread.head)
+        try await chain.confirm(update.head)
 
         if isFromStart { self = WalletLedger() }
-        (head, self.isDeployed) = (unread.head, isDeployed)
-        now = ChainInstant(block: unread.head.height, second: unread.head.timestamp)
+        (head, self.isDeployed) = (update.head, isDeployed)
+        now = ChainInstant(block: update.head.height, second: update.head.timestamp)
         roots += newRoots
         for (coin, state) in zip(stale, fresh) where !state.amount.isZero { states[coin] = state }
         for case .paid(let coin, let claimant, _) in events { payees[coin] = claimant }

@@ -24,11 +24,13 @@ extension ShardRouter {
 
     func followChains() async {
         var rebuild: Rebuild?
+        // The router stops with its network, so a node that is behind never means a new chain.
+        var cursor: ChainCursor = .init(laggingReadsMax: .max)
         follower.follow([root])
         await follower.run { _ in
             defer { indexChanges.notify() }
             var problem: String?
-            do { try await catchUp(&rebuild) } catch { problem = error.readableDescription }
+            do { try await catchUp(&cursor, &rebuild) } catch { problem = error.readableDescription }
             let isNew: Bool = state.withLock { state in
                 defer { state.problems.index = problem }
                 return state.problems.index != problem
@@ -39,29 +41,27 @@ extension ShardRouter {
         }
     }
 
-    private func catchUp(_ rebuild: inout Rebuild?) async throws {
+    private func catchUp(_ cursor: inout ChainCursor, _ rebuild: inout Rebuild?) async throws {
         if state.withLock(\.hasIsolatedMessages) == nil {
             let isAmended: Bool = try await root.genesis().rules.hasIsolatedMessages
             state.withLock { $0.hasIsolatedMessages = isAmended }
         }
-        let recovery: RecoveryRecord? = try await root.latestRecovery()
-        let (era, head) = (recovery?.era ?? 0, try await root.height())
-        let (indexedEra, hasIndex) = state.withLock { state in
-            state.rootHead = head
-            return (state.era, state.index != nil)
-        }
-        // A node that has not followed the latest rollback says nothing about it.
-        guard era >= max(indexedEra, rebuild?.era ?? 0) else { return }
-        if hasIndex ? era > indexedEra : era != rebuild?.era {
+        let update: ChainUpdate? = try await cursor.poll(root)
+        if let update { cursor.advance(by: update) }
+        guard let tip = cursor.head, !cursor.isNodeBehind else { return }
+        let (era, head): (UInt64, Height) = (cursor.era, tip.height)
+        state.withLock { $0.rootHead = head }
+        // A new era rolls the shards back even if the root keeps all its blocks.
+        if update?.isFromStart == true || era != rebuild?.era ?? state.withLock(\.era) {
             let earlier: [RouterBlock]? = state.withLock { $0.index.take()?.blocks }
             rebuild = Rebuild(index: RouterIndex(rules), era: era, earlier: earlier ?? rebuild?.earlier ?? [])
-            try pool.enter(era: era, keepsTransactions: recovery?.keepsTransactions ?? true)
+            try pool.enter(era: era, keepsTransactions: cursor.recovery?.keepsTransactions ?? true)
         }
         while case let known = rebuild.map({ Self.next(of: $0.index) }) ?? peek(Self.next), let known,
             known.height <= head
         {
             let (summary, final) = try await read(block: known.height, after: known.heights)
-            guard try await root.latestRecovery()?.era ?? 0 == era else { return }
+            guard try await root.contains(tip) else { return }
             // Older blocks do not matter to the balancer, and recovering their senders would slow a rebuild down.
             let isRecent: Bool = summary.height + 2 * ShardStatistics.epochBlocks > head
             let hashes: [Hash32] = final.joined().flatMap(\.hashes)
