@@ -1,6 +1,7 @@
 import Chain
 import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 import Seals
 import Synchronization
@@ -132,9 +133,10 @@ final class BlockSource: Sendable {
 
     /// Blocks of this project's own, each with its extension and its certificate.
     private func sealed(_ heights: Range<Height>) async throws(RemoteFailure) -> [PreparedBlock] {
-        let answers = try await node.ask(heights.map { RemoteCall("council_sealedBlock", $0.quoted) })
+        let requests: [RPCRequest<CertifiedBlock?>] = heights.map { CouncilAPI.sealedBlock(.height($0)) }
+        let answers = try await node.ask(requests.map(\.remoteCall))
         var blocks: [PreparedBlock] = []
-        for (height, answer) in zip(heights, answers) {
+        for (height, (request, answer)) in zip(heights, zip(requests, answers)) {
             let value: JSONValue
             do throws(RemoteFailure) {
                 value = try answer.get()
@@ -143,7 +145,7 @@ final class BlockSource: Sendable {
                 throw RemoteFailure(
                     .unknownMethod, "it does not serve sealed blocks: it is not a Firetower node, or an older version")
             }
-            let certified: CertifiedBlock = try Self.decoded(value, at: height)
+            guard let certified = try request.value(of: value, at: height) else { throw Self.absent(height) }
             try Self.check(certified.block.number, isFor: height)
             guard certified.block.lastHeight == height else {
                 if !blocks.isEmpty { break }
@@ -165,15 +167,16 @@ final class BlockSource: Sendable {
     }
 
     private func decision(behind height: Height) async throws(RemoteFailure) -> Decision? {
+        let request: RPCRequest<Decision?> = CouncilAPI.decision(.height(height))
         let answer: JSONValue
         do throws(RemoteFailure) {
-            answer = try await node.ask(RemoteCall("council_decision", height.quoted))
+            answer = try await node.ask(request.remoteCall)
         } catch {
             // Older nodes never go back.
             guard error.kind == .unknownMethod else { throw error }
             return nil
         }
-        return answer.isNull ? nil : try Self.decoded(answer, at: height) as Decision
+        return try request.value(of: answer, at: height)
     }
 
     private static func decoded<Value: RLPDecodable>(
@@ -205,5 +208,17 @@ final class BlockSource: Sendable {
 
     static func absent(_ height: Height) -> RemoteFailure {
         RemoteFailure(.absent, "it does not have block \(height)")
+    }
+}
+
+extension RPCRequest {
+    fileprivate var remoteCall: RemoteCall {
+        RemoteCall(raw.method, raw.parameters.map { String(decoding: $0.json(), as: UTF8.self) }.joined(separator: ","))
+    }
+
+    fileprivate func value(of answer: JSONValue, at height: Height) throws(RemoteFailure) -> Value {
+        do { return try value(of: answer) } catch {
+            throw RemoteFailure(.malformed, "block \(height) cannot be decoded: \(error)")
+        }
     }
 }
