@@ -26,8 +26,8 @@ package struct Participant: Hashable, Sendable {
 
 /// A participant that has not confirmed an operation.
 package struct Absence: Hashable, Sendable, CustomStringConvertible {
-    package let name: String
-    package let reason: String
+    package var name: String
+    package var reason: String
 
     package init(_ name: String, reason: String) { (self.name, self.reason) = (name, reason) }
 

@@ -3,10 +3,10 @@ package import Primitives
 
 /// How far a node has come on its chain.
 package struct Position: Hashable, Sendable {
-    package let chainID: UInt64
-    package let era: UInt64
+    package var chainID: UInt64
+    package var era: UInt64
     /// What the era's votes are signed for. It decides between two rollbacks that have the same number.
-    package let eraID: Hash32
+    package var eraID: Hash32
     package var height: Height
     /// The id of the latest pending override from each node.
     package var overrides: [UInt64]
@@ -82,10 +82,10 @@ package struct PositionReport: Hashable, Sendable {
 
 /// What a coordinator must know about a node besides its position.
 package struct NodeFacts: Hashable, Sendable {
-    package let address: Address
-    package let headHash: Hash32
+    package var address: Address
+    package var headHash: Hash32
     /// Of its next block.
-    package let council: VotingSet
+    package var council: VotingSet
     package var hasProvenFault: Bool = false
     /// Whether it has voted to commit the next block, which another node may therefore have sealed.
     package var hasCommittedNext: Bool = false
@@ -103,8 +103,8 @@ package struct NodeFacts: Hashable, Sendable {
 
 /// The validators of a council, and how many of them seal a block.
 package struct VotingSet: Hashable, Sendable {
-    package let members: [Address]
-    package let quorum: Int
+    package var members: [Address]
+    package var quorum: Int
 
     package init(members: [Address], quorum: Int) { (self.members, self.quorum) = (members, quorum) }
 

@@ -3,7 +3,7 @@ public import Primitives
 
 /// What happened at one height, by node name, from the views of all nodes. The raw values are part of the JSON output.
 public struct HeightExplanation: Sendable {
-    public enum Ending: String, Sendable {
+    public enum Ending: String, Sendable, CaseIterable {
         case sealed
         /// A quorum has sealed an invalid block.
         case invalid

@@ -1,7 +1,7 @@
 public import Primitives
 
 /// The answer to "what came of this injection?". The raw values are part of the JSON output.
-public enum InjectionVerdict: String, Sendable, Hashable {
+public enum InjectionVerdict: String, Sendable, CaseIterable {
     case armed, cancelled, missed
     /// It has occurred, and nobody has a proof so far.
     case occurred

@@ -10,7 +10,7 @@ public struct InjectionRecord: Sendable, Hashable {
         case missed(String, MissCause)
     }
 
-    public enum MissCause: String, Sendable, Hashable {
+    public enum MissCause: String, Sendable, CaseIterable {
         /// Consensus went past the turn, so another attempt may succeed.
         case timing
         case impossible
@@ -18,15 +18,15 @@ public struct InjectionRecord: Sendable, Hashable {
         case cancelled
     }
 
-    public let node: Address
+    public var node: Address
     /// The same at every node. Zero if the client has not chosen one.
     public var id: UInt64 = 0
-    public let fault: String
+    public var fault: String
     /// "P", "S", "F", "G" or "C".
     public var level: String = ""
     /// Nil if the node runs a release that does not report it.
     public var era: UInt64?
-    public let height: Height
+    public var height: Height
     public var round: UInt64 = 0
     /// The node that the user has named.
     public var actor: Address?

@@ -4,6 +4,7 @@ package import Coordination
 import Crypto
 public import FaultProofs
 public import JSON
+import NodeAPI
 public import Primitives
 
 // Each requirement of `ChainView` as JSON-RPC.
@@ -183,11 +184,8 @@ extension ChainClient {
     package func rollBack(to height: Height, without removed: [Address], keepsTransactions: Bool)
         async throws(ChainError) -> [Absence]
     {
-        let request: JSONValue = [
-            "block": .quantity(height), "keepTransactions": .bool(keepsTransactions),
-            "without": .array(removed.map { .string($0.hex) }),
-        ]
-        return try [Absence](absentIn: await requestOnce(RawRequest("testnet_goOn", request)))
+        let order: RollbackOrder = .init(to: .height(height), without: removed, keepsTransactions: keepsTransactions)
+        return try await requestOnce(RollbackAPI.rollBack(order)).absent
     }
 
     /// The balances of many accounts, in few requests.

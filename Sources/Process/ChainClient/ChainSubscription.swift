@@ -1,17 +1,9 @@
 import ChainAccess
+package import Coordination
 import JSON
+import NodeAPI
 import Primitives
 import Waiting
-
-/// What ends a wait on a chain.
-package enum ChainChange: String, CaseIterable, Sendable {
-    /// A block with transactions, a cheat code, a rollback or a proven fault.
-    case state
-    /// Those, and any other block.
-    case block
-
-    package static let method: String = "council_waitForChange"
-}
 
 /// Receives a chain's changes through a request that the node holds until the next one. Other servers are polled.
 package struct ChainSubscription: Sendable {
@@ -20,7 +12,7 @@ package struct ChainSubscription: Sendable {
     private let hold: Duration
     /// It has a connection of its own, which a cancellation closes.
     private var client: RPCClient?
-    private var cursor: JSONValue = .null
+    private var cursor: UInt64?
     private var isPolling: Bool = false
 
     private static let pollInterval: Duration = .milliseconds(50)
@@ -38,18 +30,16 @@ package struct ChainSubscription: Sendable {
     package mutating func next() async -> Bool {
         if client?.address != chain.address {
             (client, cursor, isPolling) = (
-                NodeSelector.client(chain.address, timeout: hold + Self.responseTimeout), .null, false
+                NodeSelector.client(chain.address, timeout: hold + Self.responseTimeout), nil, false
             )
         }
         if let client, !isPolling {
-            let request: RawRequest = RawRequest(
-                ChainChange.method, .string(change.rawValue), cursor, .integer(hold.milliseconds))
             do {
-                let seen: JSONValue = cursor
-                cursor = try await client.cancellableResult(of: request)
+                let seen: UInt64? = cursor
+                cursor = try await client.cancellableResult(of: CoordinationAPI.waitForChange(change, cursor, hold))
                 return cursor != seen
             } catch {
-                (cursor, isPolling) = (.null, error.rejection == .unknownMethod)
+                (cursor, isPolling) = (nil, error.rejection == .unknownMethod)
             }
         }
         await pause(isPolling ? Self.pollInterval : Self.retryInterval)

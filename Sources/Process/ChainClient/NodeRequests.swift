@@ -15,7 +15,6 @@ extension RawRequest {
     package static var parentChain: RawRequest { RawRequest("council_parent") }
     package static var childChains: RawRequest { RawRequest("council_children") }
     package static var poolStatus: RawRequest { RawRequest("txpool_status") }
-    package static var injections: RawRequest { RawRequest("testnet_injections") }
     package static var cancelInjections: RawRequest { RawRequest("testnet_callOff") }
     package static var forkStatus: RawRequest { RawRequest("fork_status") }
     package static var mine: RawRequest { RawRequest("evm_mine") }
@@ -116,17 +115,5 @@ extension RawRequest {
 
     package static func setLinks(_ rules: [JSONValue], seed: UInt64) -> RawRequest {
         RawRequest("testnet_setLinks", .array(rules), .quantity(seed))
-    }
-
-    package static func dropTransactions(_ filter: [String: JSONValue]) -> RawRequest {
-        RawRequest("testnet_dropTransactions", .object(filter))
-    }
-
-    package static func snapshotContent(_ key: UInt64) -> RawRequest {
-        RawRequest("testnet_snapshotContent", .quantity(key))
-    }
-
-    package static func barrier(timeout: Duration, includingServices: Bool) -> RawRequest {
-        RawRequest("testnet_wait", .integer(timeout.milliseconds), .bool(!includingServices))
     }
 }

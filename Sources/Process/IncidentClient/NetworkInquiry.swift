@@ -1,9 +1,12 @@
+import Chain
 package import ChainAccess
 import ChainClient
-import Consensus
+import FaultProofs
 package import Incidents
 import JSON
+import NodeAPI
 package import Primitives
+import Ranger
 
 /// Asks all nodes of a network what happened. Commands and JSON-RPC methods share it, so that they give one answer.
 package struct NetworkInquiry: Sendable {
@@ -68,10 +71,7 @@ package struct NetworkInquiry: Sendable {
     package func skews() async throws(ChainError) -> [(node: String, skew: Duration)] {
         try await ask { client, answer throws(ChainError) in
             do throws(ChainError) {
-                guard let skew = try await client.result(of: .clockSkew).int64 else {
-                    throw .malformed("the clock skew is no number")
-                }
-                answer.skew = .milliseconds(skew)
+                answer.skew = try await client.result(of: TestnetAPI.clockSkew())
             } catch {
                 guard error.rejection == .unknownMethod else { throw error }
             }
@@ -122,50 +122,37 @@ package struct NetworkInquiry: Sendable {
 extension HeightView {
     fileprivate mutating func readStatus(_ client: RPCClient) async throws(ChainError) {
         // This block is on disk, so its certificate can be read.
-        head = try await client.result(of: .blockNumber).uint64()
-        let status: JSONValue = try await client.result(of: .liveness)
-        peers = try status.addresses("peers")
-        guard let stop = status["stopped"]?.nonNull else { return }
-        halt = try (stop.field("lastGoodHeight").uint64(), stop["cause"] == "fork", stop.field("reason").string())
+        head = try await client.result(of: EthAPI.blockNumber())
+        let status: WatchReport = try await client.result(of: CouncilAPI.status())
+        peers = status.peers ?? []
+        halt = status.stopped.map { ($0.lastGoodHeight, $0.cause == .fork, $0.reason) }
     }
 
     fileprivate mutating func readConsensus(at height: Height, _ client: RPCClient) async throws(ChainError) {
-        if height <= head, let sealed = try await client.result(of: .certificate(of: .height(height))).nonNull,
-            try sealed.field("height").uint64() == height
+        let block: BlockReference = .height(height)
+        if height <= head, let sealed = try await client.result(of: CouncilAPI.certificate(block))?.certificate,
+            sealed.height == height
         {
-            certificate = try Certificate(
-                round: sealed.field("round").uint64(), block: sealed.field("block").hash32(),
-                signers: sealed.list("seals") { seal throws(ChainError) in try seal.field("validator").accountAddress()
-                })
+            certificate = Certificate(round: sealed.round, block: sealed.block, signers: sealed.signers)
         }
-        guard let members = try await client.result(of: .members(at: height)).nonNull else { return }
-        let quorum: Int = Int(clamping: try members.field("quorum").uint64())
-        committee = (try members.addresses("committee"), quorum)
-        for item in try await client.result(of: .rounds(height))["rounds"]?.array ?? [] {
-            var round: RoundSummary = try RoundSummary(
-                height: height, round: item.field("round").uint64(), proposer: item.field("proposer").accountAddress(),
-                proposed: item["proposal"]?.nonNull?.hash32(), prepares: item.addresses("preparesFrom"),
-                commits: item.addresses("commitsFrom"), quorum: quorum, isDecided: item["verdict"] == "sealed")
-            round.otherPrepares = Int(clamping: try item.countOrZero("otherPrepares"))
-            round.otherCommits = Int(clamping: try item.countOrZero("otherCommits"))
-            round.rejection = item["rejection"]?.string
-            rounds.append(round)
-        }
+        guard let council = try await client.result(of: CouncilAPI.members(block)) else { return }
+        committee = (council.committee, council.quorum)
+        let reports: [RoundReport] = try await client.result(of: CouncilAPI.roundSummary(block))?.rounds ?? []
+        rounds = reports.map { $0.summary(at: height, quorum: council.quorum) }
     }
 
     fileprivate mutating func readProofs(_ client: RPCClient) async throws(ChainError) {
-        let faults: [JSONValue]
+        let faults: [FaultReport]
         do throws(RPCClientError) { faults = try await client.provenFaults() } catch {
             throw .unavailable(reason: error.description)
         }
-        for fault in faults where fault["drill"] != true {
-            var proof: ProofSummary = try ProofSummary(
-                id: fault.field("id").hash32(), rule: fault.field("rule").string(), era: fault.countOrZero("era"),
-                height: fault.field("height").uint64(), block: fault.field("block").hash32(),
-                guilty: fault.addresses("guilty"))
-            (proof.expected, proof.found) = try (fault.field("expected").string(), fault.field("found").string())
-            (proof.headline, proof.isDiscarded) = (fault["summary"]?.string ?? proof.rule, fault["discarded"] == true)
-            proof.refutesBlock = !["PAIR", "FORK"].contains(try fault.field("kind").string())
+        for fault in faults where fault.isDrill != true {
+            var proof: ProofSummary = .init(
+                id: fault.id, rule: fault.rule, era: fault.era ?? 0, height: fault.height, block: fault.block,
+                guilty: fault.guilty)
+            (proof.expected, proof.found) = (fault.expected, fault.found)
+            (proof.headline, proof.isDiscarded) = (fault.summary ?? fault.rule, fault.isDiscarded == true)
+            proof.refutesBlock = fault.kind != .pair && fault.kind != .fork
             proofs.append(proof)
         }
     }

@@ -1,6 +1,4 @@
 import Chain
-import ChainClient
-import ChainRPC
 import Configuration
 import Coordination
 import EthRPC
@@ -9,6 +7,7 @@ import Incidents
 import JSON
 import Misconduct
 import Node
+import NodeAPI
 import Primitives
 import RPCServer
 import Storage
@@ -19,46 +18,22 @@ extension Coordinator {
     /// For blocks that a client edits (custom-faults.md).
     func customFaultMethods(_ context: RPCContext) -> [RPCMethod] {
         [
-            RPCMethod(
-                "testnet_dryRun",
-                "Returns what nodes would make of a fault's block: its verdict (valid, provable or unprovable), rule and reason.",
-                [.required("fault", .fault)], result: "object",
-                .asking { arguments, writer throws(RPCError) in
-                    writer.value(
-                        try await self.host.preview(of: context.faultRequest(arguments).request).json)
-                }),
-            RPCMethod(
-                "testnet_buildBlock", "Returns the next block unsigned, as a fault file for testnet_proposeBlock.",
-                result: "object",
-                .asking { _, writer throws(RPCError) in
-                    try await self.waitForNodes()
-                    try await self.waitForTransactions()
-                    writer.value(JSONValue(valuesByPath: try await self.host.preview(of: nil).settings))
-                }),
-            RPCMethod(
-                "testnet_proposeBlock",
-                "Has the validators sign and send the block of a fault file, and returns as testnet_dryRun does once they have.",
-                [
-                    .required("block", .fault), .optional("level", .text),
-                    .optional("recipients", Parameter.Kind("array of node names")),
-                ], result: "object",
-                .asking { arguments, writer throws(RPCError) in
-                    var request: FaultRequest = try context.faultRequest(arguments).request
-                    if let name = try arguments.readOptional(1, textArgument) {
-                        guard let level = FaultLevel(named: name) else {
-                            throw .invalidArgument(1, "expected sealed or proposal")
-                        }
-                        request.level = level
-                    }
-                    request.edits.merge(
-                        JSONValue.object(["recipients": arguments[2] ?? .null]).valuesByPath
-                    ) { $1 }
-                    writer.value(try await self.propose(request).json)
-                }),
+            .asking(TestnetAPI.dryRun) { request throws(RPCError) in try await self.host.preview(of: request).result },
+            .asking(TestnetAPI.buildBlock) { _ throws(RPCError) in
+                try await self.waitForNodes()
+                try await self.waitForTransactions()
+                return try await self.host.preview(of: nil).settings
+            },
+            .asking(TestnetAPI.proposeBlock) { block, level, recipients throws(RPCError) in
+                var request: FaultRequest = block
+                request.level = level ?? block.level
+                request.edits.merge(JSONValue.object(["recipients": recipients ?? .null]).valuesByPath) { $1 }
+                return try await self.propose(request, at: block.height.resolved(head: context.chain.headHeight)).result
+            },
         ]
     }
 
-    private func propose(_ request: FaultRequest) async throws(RPCError) -> FaultPreview {
+    private func propose(_ request: FaultRequest, at height: Height) async throws(RPCError) -> FaultPreview {
         guard let network else {
             throw .server("this node has no launcher: send the block to each node with testnet_inject")
         }
@@ -68,7 +43,7 @@ extension Coordinator {
         }
         let preview: FaultPreview = try await host.preview(of: request)
         let (next, waits): (Height, Bool) = await host.moment { ($0.tail.height + 1, $0.clock.rhythm.waits) }.answer
-        guard request.height == next, request.actor == nil else {
+        guard height == next, request.actor == nil else {
             throw .server("expected the next block, \(next), by its own proposer")
         }
         var words: [String] = [
@@ -79,7 +54,7 @@ extension Coordinator {
             (request.level.map { ["--level", $0.rawValue] } ?? []) + request.edits.flatMap { ["--set", "\($0)=\($1)"] }
         let outcome: NetworkOutcome = try await network.run(words).orRPCError()
         guard outcome.exitCode == 0 else { throw .server(outcome.text) }
-        guard let id = (try? JSONValue(parsing: Bytes(outcome.text.utf8), file: "inject"))?["id"]?.unsigned else {
+        guard let id = try? InjectionReceipt(json: JSONParser.parse(Bytes(outcome.text.utf8))).id else {
             throw .server("cannot tell whether the fault is scheduled: \(outcome.text)")
         }
         if waits { _ = try await host.submit([.mine(step: nil, run: 0)]).orRPCError() }
@@ -103,8 +78,10 @@ extension Coordinator {
 extension Host {
     /// - Parameter request: Nil for the honest block.
     fileprivate func preview(of request: FaultRequest?) async throws(RPCError) -> FaultPreview {
-        let injection: Injection?
-        do throws(FaultRefusal) { injection = try request.map(Injection.init) } catch { throw .server(error.message) }
+        var injection: Injection?
+        do throws(FaultRefusal) {
+            if let request { injection = try Injection(request, at: node.tail.height + 1) }
+        } catch { throw .server(error.message) }
         guard injection == nil || injection?.definition?.editsBlock == true else {
             throw .server("this fault does not edit a block")
         }
@@ -130,10 +107,5 @@ extension Host {
 }
 
 extension FaultPreview {
-    fileprivate var json: JSONValue {
-        [
-            "verdict": .string(verdict.rawValue), "rule": rule.map { .string($0.rawValue) } ?? .null,
-            "reason": reason.map { .string($0) } ?? .null,
-        ]
-    }
+    fileprivate var result: DryRunResult { DryRunResult(verdict, rule: rule?.rawValue, reason: reason) }
 }

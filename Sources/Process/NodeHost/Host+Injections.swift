@@ -5,16 +5,17 @@ import Incidents
 import Logging
 import Misconduct
 import Node
+import NodeAPI
 import Primitives
 import Waiting
 
 // Arms, cancels and records injections.
 extension Host {
     /// Arms the injection at its effective height, or says why it cannot take effect.
-    func inject(_ injection: Injection, onlyChecking: Bool) -> Result<FaultRequest, FaultRefusal> {
+    func inject(_ injection: Injection, onlyChecking: Bool) -> Result<ScheduledFault, FaultRefusal> {
         let effective: Injection = injection.moved(to: byzantine.effectiveHeight(of: injection))
         if let reason = byzantine.refusal(of: effective) { return .failure(FaultRefusal(reason)) }
-        var response: FaultRequest = FaultRequest(effective)
+        var response: ScheduledFault = .init(effective)
         response.initiator = byzantine.initiator(of: effective)
         response.isTooLate = byzantine.isTooLateToInitiate(effective)
         response.mayMove = effective.slack > 0 && byzantine.drawsCommittees

@@ -5,6 +5,7 @@ import JSON
 import Logging
 import NIOCore
 import Node
+import NodeAPI
 import Primitives
 import Waiting
 
@@ -19,10 +20,23 @@ struct PositionExchange {
 
     /// A node responds only once it serves clients, as it does by JSON-RPC.
     var isOpen: Bool = false
-    fileprivate var held: [(peer: PeerNumber, id: JSONValue, request: PositionRequest, expiry: Duration)] = []
+    fileprivate var held: [(peer: PeerNumber, id: Int64, request: PositionRequest, expiry: Duration)] = []
     fileprivate var lastID: Int64 = 0
     /// This node's requests, each with its response once that has come.
     fileprivate var asked: [Int64: (peer: PeerNumber, report: PositionReport?)] = [:]
+}
+
+/// A request, or the report that responds to it.
+private struct PositionMessage: JSONDocument {
+    var id: Int64
+    var request: PositionRequest?
+    var report: PositionReport?
+
+    static let format: JSONFormat<Self> = .object("PositionMessage", blank: Self(id: 0)) { fields in
+        fields.required("id", \.id, .integer)
+        fields.optional("request", \.request, PositionRequest.format)
+        fields.optional("report", \.report, PositionReport.format)
+    }
 }
 
 extension Host {
@@ -35,7 +49,7 @@ extension Host {
         positionExchange.lastID += 1
         let id: Int64 = positionExchange.lastID
         positionExchange.asked[id] = (peer.number, nil)
-        send(["id": .integer(id), "request": request.json], as: MessageTag.positionRequest, to: peer.number)
+        send(PositionMessage(id: id, request: request), as: MessageTag.positionRequest, to: peer.number)
         _ = await changes.wait(atMost: PositionExchange.timeout) { positionExchange.asked[id]?.report != nil }
         return positionExchange.asked.removeValue(forKey: id)?.report
     }
@@ -47,17 +61,18 @@ extension Host {
         else { return false }
         guard bytes.count <= PositionExchange.bytesMax, positionExchange.isOpen, !hasStopped else { return true }
         do {
-            let json: JSONValue = try JSONParser.parse(bytes)
-            let id: JSONValue = try json.field("id")
+            let received: PositionMessage = try .init(json: JSONParser.parse(bytes))
+            let id: Int64 = received.id
             if tag == MessageTag.positionRequest {
-                let request: PositionRequest = try PositionRequest(json.field("request"))
+                guard let request = received.request else { throw JSONMismatch("the request is missing") }
                 if positionExchange.held.count == PositionExchange.heldRequestsMax {
                     positionExchange.held.removeFirst()
                 }
                 positionExchange.held.append((peer, id, request, uptime + PositionExchange.timeout))
                 answerPositionRequests()
-            } else if let id = id.int64, positionExchange.asked[id]?.peer == peer {
-                positionExchange.asked[id]?.report = try PositionReport(json.field("report"))
+            } else if positionExchange.asked[id]?.peer == peer {
+                guard let report = received.report else { throw JSONMismatch("the report is missing") }
+                positionExchange.asked[id]?.report = report
                 changes.notify()
             }
         } catch {
@@ -76,7 +91,7 @@ extension Host {
                 positionExchange.held.append(entry)
                 continue
             }
-            let response: JSONValue = ["id": entry.id, "report": currentReport(on: entry.request).json]
+            let response: PositionMessage = .init(id: entry.id, report: currentReport(on: entry.request))
             let respond: @Sendable (isolated Host) -> Void = { [peer = entry.peer] in
                 $0.send(response, as: MessageTag.positionResponse, to: peer)
             }
@@ -84,9 +99,9 @@ extension Host {
         }
     }
 
-    private func send(_ json: JSONValue, as tag: Hash32, to peer: PeerNumber) {
+    private func send(_ message: PositionMessage, as tag: Hash32, to peer: PeerNumber) {
         var writer: JSONWriter = JSONWriter()
-        writer.value(json)
+        writer.value(message.json)
         send(Message.accessList(block: tag, list: Bytes(writer.finish().readableBytesView)).encoded, to: [peer])
     }
 

@@ -6,6 +6,7 @@ import EthRPC
 import JSON
 import Misconduct
 import Node
+import NodeAPI
 import Primitives
 import RPCServer
 
@@ -80,8 +81,7 @@ struct HostOverrides: OverrideService {
         var failure: (any Error)?
         for node in await coordinator.network?.running(besides: host.publicKey.address) ?? [] {
             do {
-                let answer = try await node.call(.snapshotContent(key))
-                if let text = answer.string { return try Bytes(hex: text) }
+                if let bytes = try await node.call(RollbackAPI.snapshotContent(key)) { return bytes }
             } catch {
                 failure = error
             }

@@ -28,7 +28,7 @@ struct HostPool: PoolService {
             do { count = try await dropHere(selection) } catch { return .failure(FaultRefusal(error.message)) }
             for node in others where failures[node.name] == nil {
                 do {
-                    count += try await drop(selection, at: node)
+                    count += try await node.call(CheatCodeAPI.dropTransactions(selection))
                 } catch {
                     failures[node.name] = "\(node.name): \(error.readableDescription)"
                 }
@@ -41,20 +41,5 @@ struct HostPool: PoolService {
             return .failure(FaultRefusal("some nodes may still have the transactions: \(reasons)"))
         }
         return .success(wasPending)
-    }
-
-    private func drop(_ selection: PoolSelection, at node: NetworkNode) async throws -> Int {
-        let filter: [String: JSONValue] =
-            switch selection {
-            case .all: [:]
-            case .transaction(let hash): ["hash": .string(hash.hex)]
-            case .sender(let sender): ["from": .string(sender.hex)]
-            }
-        let answer = try await node.call(.dropTransactions(filter))
-        guard let count = answer.unsigned else {
-            throw RPCClientError.malformed(
-                try RPCAddress(parsing: node.url).endpoint, reason: "expected a number, found \(answer.summary)")
-        }
-        return Int(clamping: count)
     }
 }

@@ -7,6 +7,7 @@ import Logging
 import Misconduct
 import Network
 import Node
+import NodeAPI
 import Primitives
 
 /// Faults on purpose, as JSON-RPC asks for them.
@@ -27,15 +28,15 @@ struct HostTestnet: TestnetService {
         }
     }
 
-    func inject(_ request: FaultRequest, onlyChecking: Bool) async -> Result<FaultRequest, FaultRefusal> {
+    func inject(_ request: FaultRequest, at height: Height) async -> Result<ScheduledFault, FaultRefusal> {
         let injection: Injection
-        do { injection = try Injection(request) } catch { return .failure(error) }
+        do { injection = try Injection(request, at: height) } catch { return .failure(error) }
         if injection.definition?.replaysTransaction == true, await host.byzantine.lastIncluded == nil {
             do { await host.recall(lastIncluded: try latestTransaction()) } catch {
                 return .failure(FaultRefusal("cannot find a transaction to replay: \(error)"))
             }
         }
-        return await host.inject(injection, onlyChecking: onlyChecking)
+        return await host.inject(injection, onlyChecking: request.isOnlyChecking)
     }
 
     /// A node forgets it at a restart or a rollback.
@@ -62,7 +63,7 @@ struct HostTestnet: TestnetService {
                 case .missed(let why): .missed(why)
                 }
             var status: FaultStatus = FaultStatus(
-                FaultRequest(report.injection), outcome, hasProposed: report.hasProposed)
+                ScheduledFault(report.injection), outcome, hasProposed: report.hasProposed)
             status.matches = report.matches
             return status
         }
@@ -88,7 +89,7 @@ struct HostTestnet: TestnetService {
 }
 
 extension Injection {
-    init(_ request: FaultRequest) throws(FaultRefusal) {
+    init(_ request: FaultRequest, at height: Height) throws(FaultRefusal) {
         guard let fault = Fault(rawValue: request.fault) else {
             throw FaultRefusal("unknown fault \(request.fault): see `firetower inject --list` or testnet_listFaults")
         }
@@ -103,7 +104,7 @@ extension Injection {
         }
         self.init(
             fault: fault, level: request.level.map(Level.init) ?? custom?.level ?? fault.levels[0],
-            height: request.height, round: request.round, actor: request.actor, seed: request.seed, custom: custom)
+            height: height, round: request.round, actor: request.actor, seed: request.seed, custom: custom)
         (id, absent) = (request.id, request.absent)
         setTiming(isFlexible: request.isFlexible, repeats: request.repeats)
     }
@@ -133,7 +134,7 @@ extension FaultLevel {
     }
 }
 
-extension FaultRequest {
+extension ScheduledFault {
     init(_ injection: Injection) {
         self.init(
             fault: injection.fault.rawValue, level: FaultLevel(injection.level), height: injection.height,

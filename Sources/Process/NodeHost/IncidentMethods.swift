@@ -1,81 +1,45 @@
 import ChainAccess
 import ChainClient
+import Coordination
 import EthRPC
 import IncidentClient
 import Incidents
-import JSON
 import Misconduct
+import NodeAPI
 import Primitives
 import RPCServer
 import Waiting
 
 extension Coordinator {
     var explainMethod: RPCMethod {
-        RPCMethod(
-            "testnet_explain",
-            "Returns what happened at a height according to all nodes, as `explain --json` does. Defaults to the present "
-                + "halt or stall, or else the latest block.", [.optional("height", .quantity)], result: "object",
-            .asking { arguments, writer throws(RPCError) in
-                let height: Height? = try arguments.readOptional(0, quantityArgument)
-                writer.value(try await self.inquire { try await $0.explanation(of: height).json })
-            })
+        .asking(IncidentAPI.explain) { height throws(RPCError) in
+            try await self.inquire { try await $0.explanation(of: height) }
+        }
     }
 
     var injectionMethods: [RPCMethod] {
         [
-            RPCMethod(
-                "testnet_injectionStatus",
-                "Returns the verdict on each injection according to all nodes, as `inject --status --json` does.",
-                result: "array of objects",
-                .asking { _, writer throws(RPCError) in
-                    writer.value(
-                        try await self.inquire { JSONValue.array(try await $0.injections().map(\.json)) })
-                }),
-            RPCMethod(
-                "testnet_injectionRecords",
-                "Returns this node's part in each injection, with the culprits and the blocks that it has signed. The records "
-                    + "survive restarts and rollbacks.", [.optional("fromHeight", .quantity)],
-                result: "array of objects",
-                .asking { arguments, writer throws(RPCError) in
-                    let first: Height = try arguments.readOptional(0, quantityArgument) ?? 0
-                    let records: [InjectionRecord] = await self.host.injectionRecords.filter { $0.height >= first }
-                    writer.value(JSONValue.array(records.map(\.json)))
-                }),
-            RPCMethod(
-                "testnet_waitForEvent",
-                "Returns a new cursor as soon as this node has seen a proposal, a timeout, a block or a proof since the given "
-                    + "one, or the same after the timeout. The field injections changes with its injection records.",
-                [.optional("cursor", .quantity), .optional("timeout", .milliseconds)], result: "object",
-                .asking { arguments, writer throws(RPCError) in
-                    let signal: ChangeSignal = self.host.consensusEvents
-                    if let cursor = try arguments.readOptional(0, quantityArgument) {
-                        await signal.wait(beyond: cursor, atMost: try arguments.timeout(1))
-                    }
-                    let cursor: UInt64 = signal.count
-                    await self.host.writeSealed()
-                    let result: JSONValue = [
-                        "cursor": .quantity(cursor), "injections": .quantity(await self.host.injections.version),
-                    ]
-                    writer.value(result)
-                }),
-            RPCMethod(
-                "testnet_clockSkew", "Returns by how many milliseconds this node's clock is skewed.", result: "number",
-                .asking { _, writer throws(RPCError) in
-                    writer.value(JSONValue.integer(await self.host.clockSkew.milliseconds))
-                }),
-            RPCMethod(
-                "testnet_setClockSkew",
-                "Sets this node's clock ahead, or behind if the number is negative. Zero corrects it.",
-                [.required("skew", .milliseconds)], result: "null",
-                .asking { arguments, writer throws(RPCError) in
+            .asking(IncidentAPI.injectionStatus) { _ throws(RPCError) in
+                try await self.inquire { try await $0.injections() }
+            },
+            .asking(IncidentAPI.injectionRecords) { first in
+                await self.host.injectionRecords.filter { $0.height >= first ?? 0 }
+            },
+            .asking(IncidentAPI.waitForEvent) { seen, timeout in
+                let signal: ChangeSignal = self.host.consensusEvents
+                if let seen { await signal.wait(beyond: seen, atMost: timeout ?? NetworkOperation.timeout) }
+                let cursor: UInt64 = signal.count
+                await self.host.writeSealed()
+                return EventCursor(cursor, injections: await self.host.injections.version)
+            },
+            .asking(TestnetAPI.clockSkew) { await self.host.clockSkew },
+            .asking(TestnetAPI.setClockSkew) { skew throws(RPCError) in
+                guard max(skew, .zero - skew) <= Injection.clockSkewMax else {
                     let limit: Int64 = Injection.clockSkewMax.milliseconds
-                    guard let skew = arguments[0]?.int64, (-limit...limit).contains(skew)
-                    else {
-                        throw .invalidArgument(0, "expected a whole number of milliseconds from -\(limit) to \(limit)")
-                    }
-                    await self.host.setClockSkew(.milliseconds(skew))
-                    writer.null()
-                }),
+                    throw .invalidArgument(0, "expected a whole number of milliseconds from -\(limit) to \(limit)")
+                }
+                await self.host.setClockSkew(skew)
+            },
         ]
     }
 

@@ -1,9 +1,8 @@
-import ChainClient
 import Configuration
-import IncidentClient
 import Incidents
 import JSON
 import Misconduct
+import NodeAPI
 import Platform
 import Primitives
 
@@ -27,9 +26,7 @@ struct InjectionJournal: Sendable {
     /// - Parameter resumed: The injections that the new process takes up again.
     mutating func load(for node: Address, resuming resumed: [Injection]) throws {
         guard FileManager.default.fileExists(atPath: recordsPath) else { return }
-        let records: [InjectionRecord] = try JSONValue(file: recordsPath).elements().map {
-            try InjectionRecord($0, of: node)
-        }
+        let records: [InjectionRecord] = try InjectionRecord.list(of: node).read(JSONValue(file: recordsPath))
         retire(
             records.filter { record in record.status != .waiting || !resumed.contains { $0.id == record.id } },
             because: "the node was restarted")
@@ -50,6 +47,7 @@ struct InjectionJournal: Sendable {
     }
 
     func store(_ records: [InjectionRecord]) throws(ConfigurationError) {
-        try SettingsFile.write(JSONValue.array((past + records).map(\.json)).json(), to: recordsPath)
+        try SettingsFile.write(
+            JSONValue.array((past + records).map(InjectionRecord.format.write)).json(), to: recordsPath)
     }
 }

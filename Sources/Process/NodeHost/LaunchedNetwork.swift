@@ -3,6 +3,7 @@ package import ChainClient
 package import EthRPC
 package import Health
 import JSON
+package import NodeAPI
 package import Primitives
 
 /// The network that a launcher started this node in. The program supplies it, so that a node does not import the launcher.
@@ -35,7 +36,7 @@ extension LaunchedNetwork {
 
 extension NetworkNode {
     /// Calls a JSON-RPC method of the node.
-    func call(_ request: RawRequest) async throws -> JSONValue {
+    func call<Value>(_ request: RPCRequest<Value>) async throws -> Value {
         let client = RPCClient(try RPCAddress(parsing: url).endpoint)
         defer { client.close() }
         return try await client.call(request)

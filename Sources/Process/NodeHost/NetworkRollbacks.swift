@@ -1,11 +1,10 @@
 import Chain
-import ChainClient
 import Coordination
 import Crypto
 import EthRPC
-import JSON
 import Logging
 import Node
+import NodeAPI
 import Primitives
 import RPCServer
 import Ranger
@@ -33,7 +32,7 @@ struct NetworkRollbacks: RollbackService {
     func holdState(at height: Height) async { await host.holdStateForSnapshot(at: height) }
 
     func rollBack(_ choose: @escaping @Sendable () async throws(RPCError) -> RollbackRequest?) async throws(RPCError)
-        -> (record: RecoveryRecord, absent: JSONValue)?
+        -> RollbackReceipt?
     {
         let chosen: Mutex<Result<RecoveryRecord?, RPCError>?> = Mutex(nil)
         let result: OperationResult = await coordinator.run(.rollback, with: try coordinator.dependents(for: .rollback))
@@ -49,7 +48,7 @@ struct NetworkRollbacks: RollbackService {
         let record: RecoveryRecord?? = try chosen.withLock { $0 }.map { outcome throws(RPCError) in try outcome.get() }
         if case .some(nil) = record { return nil }
         let done: OperationReceipt = try result.confirmed("the rollback has begun, and will spread")
-        return record?.map { ($0, done.absent.json) }
+        return record?.map { RollbackReceipt(era: $0.era, height: $0.height, hash: $0.block, absent: done.absent) }
     }
 
     private func plan(_ request: RollbackRequest, isRecovery: Bool) async throws(RPCError) -> RollbackPlan {

@@ -3,6 +3,7 @@ import ChainClient
 import Configuration
 import Coordination
 package import JSON
+import NodeAPI
 import Primitives
 
 /// Asks one service through its HTTP API.
@@ -34,7 +35,9 @@ package struct ServiceClient: Sendable {
     }
 
     func report(on wanted: PositionRequest) async -> PositionReport {
-        do throws(ChainError) { return try PositionReport(await request("/v1/position", wanted.json)) } catch {
+        do throws(ChainError) {
+            return try CoordinationAPI.position(wanted).result(from: await request("/v1/position", wanted.json))
+        } catch {
             if case .failed = error { return PositionReport(PositionReport.outdated) }
             return PositionReport(failure: error)
         }

@@ -4,6 +4,7 @@ import Coordination
 package import JSON
 package import NIOCore
 package import NIOHTTP1
+import NodeAPI
 package import Primitives
 package import RPCServer
 
@@ -46,7 +47,7 @@ extension RPCServer {
                 body: client.body, lastEvent: head.headers.first(name: "Last-Event-ID").flatMap { UInt64($0) })
             guard request.method == "POST", request.path == ["v1", "position"] else { return serve(request, responder) }
             do {
-                let wanted: PositionRequest = try PositionRequest(JSONValue(parsing: request.body, file: "the request"))
+                let wanted: PositionRequest = try .init(json: JSONValue(parsing: request.body, file: "the request"))
                 Task { responder.respond(.ok, await follower.report(on: wanted).json) }
             } catch { responder.respond(.badRequest, .refusal("invalidRequest", error.readableDescription)) }
         }

@@ -3,6 +3,7 @@ import IncidentClient
 import Incidents
 import JSON
 import Launcher
+import NodeAPI
 
 struct ExplainCommand: ResultCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(

@@ -4,6 +4,7 @@ import Configuration
 import EthRPC
 import Health
 import Launcher
+import NodeAPI
 import NodeHost
 import Primitives
 import Synchronization

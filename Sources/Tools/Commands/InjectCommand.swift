@@ -8,6 +8,7 @@ import Lab
 import LabRunner
 import Launcher
 import Misconduct
+import NodeAPI
 import Primitives
 import Scenarios
 
@@ -171,10 +172,9 @@ struct InjectCommand: AsyncParsableCommand {
         let isIdle = try await network.waitsForTransactions()
         let scheduled = try await FaultLab(network).inject(order)
         guard !json else {
-            return sayJSON([
-                "fault": .string(name), "level": .string(scheduled.level), "height": .integer(scheduled.height),
-                "round": .integer(scheduled.round), "id": .integer(scheduled.id),
-            ])
+            let receipt: InjectionReceipt = .init(
+                fault: name, level: scheduled.level, height: scheduled.height, round: scheduled.round, id: scheduled.id)
+            return sayJSON(receipt.json)
         }
         say(Self.announcement(fault, order.custom, scheduled))
         if repeats { say("it repeats at every turn until \(network.command("inject --cancel"))") }

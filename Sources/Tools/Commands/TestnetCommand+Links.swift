@@ -3,6 +3,7 @@ import ChainClient
 import Coordination
 import JSON
 import Launcher
+import NodeAPI
 
 struct PartitionCommand: ResultCommand {
     static let configuration = CommandConfiguration(

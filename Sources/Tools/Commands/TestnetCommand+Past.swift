@@ -5,6 +5,7 @@ import Configuration
 import Coordination
 import JSON
 import Launcher
+import NodeAPI
 import Primitives
 
 struct RecoverCommand: ResultCommand {

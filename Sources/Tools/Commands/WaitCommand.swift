@@ -3,6 +3,7 @@ import ChainClient
 import Coordination
 import JSON
 import Launcher
+import NodeAPI
 
 struct WaitCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
@@ -33,7 +34,7 @@ struct WaitCommand: AsyncParsableCommand {
         guard let (position, absent) = result else {
             throw TestnetError.operation("cannot wait", reason: "the nodes run an older version; restart them")
         }
-        guard !json else { return sayJSON(["position": position.json, "absent": absent.json]) }
+        guard !json else { return sayJSON(BarrierReceipt(position, absent: absent).json) }
         say(
             "every node and service has reached block \(position.height)"
                 + (absent.isEmpty ? "" : ", except \(absent.text)"))

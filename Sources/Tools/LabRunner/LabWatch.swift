@@ -8,6 +8,7 @@ internal import Incidents
 internal import JSON
 internal import Lab
 internal import Launcher
+internal import NodeAPI
 internal import Platform
 internal import Primitives
 internal import Waiting
@@ -124,11 +125,11 @@ struct LabWatch: Sendable {
     /// - Returns: The version of the node's injection records. Nil if it is down, busy or too old, and must be polled.
     private func nextEvent(_ client: RPCClient, _ known: inout Known) async -> UInt64? {
         do throws(ChainError) {
-            let event: JSONValue = try await client.cancellableResult(
-                of: .nextEvent(after: known.eventCursor, timeout: readsCounts ? Self.countsInterval : Self.idleInterval)
+            let event: EventCursor = try await client.cancellableResult(
+                of: IncidentAPI.waitForEvent(known.eventCursor, readsCounts ? Self.countsInterval : Self.idleInterval)
             )
-            known.eventCursor = try event.field("cursor").uint64()
-            return try event.field("injections").uint64()
+            known.eventCursor = event.cursor
+            return event.injections
         } catch {
             known.eventCursor = nil
             return nil

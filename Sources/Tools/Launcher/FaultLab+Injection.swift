@@ -3,6 +3,7 @@ internal import Configuration
 internal import IncidentClient
 package import JSON
 package import Misconduct
+internal import NodeAPI
 internal import Primitives
 
 // Scheduling a fault on all nodes while the chain advances.
@@ -48,7 +49,7 @@ extension FaultLab {
 
     /// Nodes of earlier releases do not, and refuse the fields that came with the records.
     private func keepRecords(_ nodes: [NodeRecord]) async throws(TestnetError) -> Bool {
-        try await refusals(of: .injectionRecords(from: .max), at: nodes).isEmpty
+        try await refusals(of: IncidentAPI.injectionRecords(Height.max).raw, at: nodes).isEmpty
     }
 
     /// Leaves out the nodes that are cut off, unless the fault needs them. It then occurs if the partition ends in time.

@@ -3,6 +3,7 @@ internal import Configuration
 package import IncidentClient
 public import JSON
 package import Misconduct
+internal import NodeAPI
 public import Primitives
 
 /// A fault to be committed on purpose.
@@ -98,7 +99,7 @@ public struct FaultLab: Sendable {
     public func skewClock(of name: String, by skew: Duration) async throws(TestnetError) {
         let node: NodeRecord = try network.record.node(name)
         guard network.isRunning(node) else { throw .notRunning(node: node.name) }
-        _ = try await call(.setClockSkew(skew), on: [node])
+        _ = try await call(TestnetAPI.setClockSkew(skew).raw, on: [node])
     }
 
     package func inquiry() throws(TestnetError) -> NetworkInquiry {
@@ -245,7 +246,7 @@ public struct FaultLab: Sendable {
 
     private func flags(of node: NodeRecord) async throws(TestnetError) -> [Flag] {
         try await ask(node) { client throws(RPCClientError) in try await client.provenFaults() }.map {
-            Flag(ranger: node.name, fault: $0)
+            Flag(ranger: node.name, fault: $0.json)
         }
     }
 

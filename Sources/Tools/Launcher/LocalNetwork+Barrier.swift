@@ -2,6 +2,7 @@ import ChainAccess
 import ChainClient
 package import Coordination
 import JSON
+import NodeAPI
 import Primitives
 
 extension LocalNetwork {
@@ -25,11 +26,11 @@ extension LocalNetwork {
             let slice: Duration = max(
                 .milliseconds(1),
                 min(NetworkOperation.timeout, timeout.map { start + $0 - .now } ?? NetworkOperation.timeout))
-            let request: RawRequest = RawRequest.barrier(timeout: slice, includingServices: includingServices)
+            let request: RPCRequest<BarrierReceipt> = CoordinationAPI.wait(slice, !includingServices)
             do throws(ChainError) {
-                let result: JSONValue = try await client(coordinator, timeout: slice + Self.responseMargin)
+                let result: BarrierReceipt = try await client(coordinator, timeout: slice + Self.responseMargin)
                     .cancellableResult(of: request)
-                return try (Position(result.field("position")), [Absence](absentIn: result))
+                return (result.position, result.absent)
             } catch {
                 guard !Task.isCancelled else { throw .waitGivenUp }
                 if case .rejected(let rejection) = error, rejection.data == "incomplete" {

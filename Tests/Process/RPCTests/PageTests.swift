@@ -1,6 +1,7 @@
 import Chain
 import Consensus
 import Crypto
+import NodeAPI
 import Primitives
 import Testing
 

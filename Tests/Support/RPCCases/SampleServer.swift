@@ -173,7 +173,7 @@ final class SampleNode: NodeService, TestnetService {
 
     func faultCatalogue() async -> [FaultDescription] { [] }
 
-    func inject(_ request: FaultRequest, onlyChecking: Bool) async -> Result<FaultRequest, FaultRefusal> {
+    func inject(_ request: FaultRequest, at height: Height) async -> Result<ScheduledFault, FaultRefusal> {
         .failure(FaultRefusal("there is no fault \(request.fault)"))
     }
 

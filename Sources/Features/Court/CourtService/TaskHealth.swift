@@ -7,6 +7,7 @@ import Crypto
 import EVM
 package import EthRPC
 package import Health
+import NodeAPI
 package import NodeHost
 import Primitives
 import RPCServer

@@ -3,6 +3,7 @@ import ChainClient
 package import Configuration
 import EthRPC
 import JSON
+import NodeAPI
 import NodeHost
 import Platform
 import Primitives

@@ -3,6 +3,7 @@ import Configuration
 import Coordination
 import GatewayAgents
 import JSON
+import NodeAPI
 import NodeHost
 import Primitives
 import RPCServer
@@ -53,7 +54,8 @@ extension Gateway {
         case nil: throw .methodNotFound(call.method)
         case .status: return status
         case .position:
-            let report: PositionReport = try await upstreams.report(on: arguments.positionRequest())
+            let report: PositionReport = try await upstreams.report(
+                on: arguments.parameters(of: CoordinationAPI.position) ?? PositionRequest())
             // Its own reorganization waits for this response, and updates the feed afterwards.
             if report.progress == .reached, !chain.isReorganizing { try await feed.update() }
             return report.json

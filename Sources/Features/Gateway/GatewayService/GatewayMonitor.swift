@@ -2,6 +2,7 @@ package import ChainClient
 package import Configuration
 import Coordination
 package import JSON
+import NodeAPI
 package import NodeHost
 import Platform
 import Primitives
@@ -71,7 +72,7 @@ package func gatewayExtension(in node: NodeContext) -> NodeExtension {
                     return PositionReport(.blocked(ProcessAbsence.stopped.rawValue))
                 }
                 return await RPCClient(address.endpoint, timeout: Contact.timeout).reportOrFailure(
-                    on: request, method: GatewayMethod.position.rawValue)
+                    on: request, method: CoordinationAPI.position(named: GatewayMethod.position.rawValue))
             }
         ]
     }

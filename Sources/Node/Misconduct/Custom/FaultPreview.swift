@@ -1,18 +1,15 @@
 public import Chain
 import Crypto
 import FaultProofs
+public import Incidents
 public import Node
 import Primitives
 public import Validation
 
 /// What honest nodes would make of an injection's block, if it were the next one.
 public struct FaultPreview: Sendable {
-    public enum Verdict: String, Sendable {
-        case valid, provable, unprovable
-    }
-
     public let block: Block
-    public let verdict: Verdict
+    public let verdict: DryRunVerdict
     public let rule: BlockRule?
     public let reason: String?
 

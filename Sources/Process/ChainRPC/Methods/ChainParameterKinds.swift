@@ -1,4 +1,4 @@
-package import JSON
+import JSON
 import RPCServer
 
 extension Parameter.Kind {
@@ -6,7 +6,4 @@ extension Parameter.Kind {
     static let klaytnTransaction = Self(
         "transaction object with typeInt and the fields of that type, or the sender-signed transaction in hex")
     static let accountKey = Self("object: keyType, key")
-    package static let fault = Self("fault request object")
-    static let links = Self("array of link objects")
-    static let recovery = Self("object: block, without, keepTransactions")
 }

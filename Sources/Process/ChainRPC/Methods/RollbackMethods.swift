@@ -2,7 +2,6 @@ import Calls
 import Chain
 import EthRPC
 import EthereumChain
-import JSON
 import NodeAPI
 import Primitives
 import RPCServer
@@ -10,59 +9,27 @@ import RPCServer
 /// debug_setHead and testnet_goOn: back to a block of the past, with the whole network.
 func eraMethods(_ context: RPCContext, _ eras: any RollbackService) -> [RPCMethod] {
     [
-        RPCMethod(
-            "debug_setHead", "Rolls the whole network back to the given block.",
-            [.required("block", .block)], result: "null",
-            .asking { arguments, writer throws(RPCError) in
-                let block: BlockReference = try arguments.block(0)
-                _ = try await eras.rollBack { () throws(RPCError) in try context.request((block, [], false)) }
-                writer.null()
-            }),
-        RPCMethod(
-            "testnet_goOn",
-            "Rolls the whole network back to a block and resumes from there: {block, without?, keepTransactions?}. "
-                + "Validators listed in without are removed from the council. keepTransactions returns the "
-                + "transactions of the discarded blocks to the pool.",
-            [.required("order", .recovery)], result: "object: era, height, hash, absent",
-            .asking { arguments, writer throws(RPCError) in
-                let fields = try arguments.read(0, rollbackRequest)
-                guard
-                    let (record, absent) = try await eras.rollBack({ () throws(RPCError) in try context.request(fields)
-                    })
-                else { throw context.noBlock }
-                writer.object { writer in
-                    writer.name("era")
-                    writer.quantity(record.era)
-                    writer.name("height")
-                    writer.quantity(record.height)
-                    writer.name("hash")
-                    writer.hex(record.block)
-                    writer.name("absent")
-                    writer.value(absent)
-                }
-            }),
+        .asking(RollbackAPI.setHead) { block throws(RPCError) in
+            _ = try await context.rollBack(RollbackOrder(to: block), by: eras)
+        },
+        .asking(RollbackAPI.rollBack) { order throws(RPCError) in
+            guard let receipt = try await context.rollBack(order, by: eras) else { throw context.noBlock }
+            return receipt
+        },
     ]
 }
 
 extension RPCContext {
     fileprivate var noBlock: RPCError { .server("block not found: the latest block is \(chain.headHeight)") }
 
-    fileprivate func request(_ fields: (block: BlockReference, without: [Address], keepsTransactions: Bool))
-        throws(RPCError) -> RollbackRequest
+    fileprivate func rollBack(_ order: RollbackOrder, by eras: any RollbackService) async throws(RPCError)
+        -> RollbackReceipt?
     {
-        let (reference, without, keepsTransactions) = fields
-        guard let found = try block(reference) else { throw noBlock }
-        return RollbackRequest(
-            height: found.header.number, block: found.hash, without: without, keepsTransactions: keepsTransactions)
+        try await eras.rollBack { () throws(RPCError) in
+            guard let found = try self.block(order.block) else { throw self.noBlock }
+            return RollbackRequest(
+                height: found.header.number, block: found.hash, without: order.without,
+                keepsTransactions: order.keepsTransactions)
+        }
     }
-}
-
-private func rollbackRequest(
-    _ value: JSONValue
-) throws(JSONMismatch) -> (block: BlockReference, without: [Address], keepsTransactions: Bool) {
-    let object = try objectArgument(value)
-    return (
-        try required(value, "block", blockReferenceArgument), try elements(object, "without", addressArgument),
-        try member(object, "keepTransactions", booleanArgument) ?? false
-    )
 }

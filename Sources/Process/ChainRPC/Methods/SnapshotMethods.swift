@@ -4,7 +4,7 @@ import Crypto
 import DebugRPC
 import EthRPC
 import EthereumChain
-import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 import Synchronization
@@ -13,39 +13,24 @@ import Synchronization
 func snapshotMethods(_ context: RPCContext, _ eras: any RollbackService) -> [RPCMethod] {
     let serial = Serial()
     // Another node may have confirmed a transaction in a block that this one is about to get.
-    let snapshot = RPCMethod.Body.asking { _, writer throws(RPCError) in
+    let snapshot: @Sendable (()) async throws(RPCError) -> UInt256 = { _ throws(RPCError) in
         try await eras.prepareSnapshot()
         let moment: ChainMoment = try await context.takeSnapshot(serial: serial.next())
         await eras.holdState(at: moment.height)
-        writer.quantity(moment.id)
+        return moment.id
     }
-    let revert = RPCMethod.Body.asking { arguments, writer throws(RPCError) in
-        guard let snapshot = try ChainMoment(id: arguments.read(0, looseWideQuantity)) else {
-            return writer.bool(false)
-        }
-        writer.bool(try await context.revert(to: snapshot, by: eras))
+    let revert: @Sendable (UInt256) async throws(RPCError) -> Bool = { id throws(RPCError) in
+        guard let snapshot = ChainMoment(id: id) else { return false }
+        return try await context.revert(to: snapshot, by: eras)
     }
-    let (taking, going) = (
-        "Takes a snapshot of the whole network and returns its id for evm_revert.",
-        "Rolls the whole network back to a snapshot, with the cheat codes and transactions that were pending then. A "
-            + "snapshot can be reused. Returns false if its block is no longer in the chain."
-    )
-    let id: [Parameter] = [.required("snapshot", .wideQuantity)]
-    let table = [
-        RPCMethod("evm_snapshot", taking, result: "snapshot id", snapshot),
-        RPCMethod("anvil_snapshot", taking, result: "snapshot id", snapshot),
-        RPCMethod("evm_revert", going, id, result: "true or false", revert),
-        RPCMethod("anvil_revert", going, id, result: "true or false", revert),
+    let table: [RPCMethod] = [
+        .asking(RollbackAPI.snapshot, snapshot), .asking(RollbackAPI.anvilSnapshot, snapshot),
+        .asking(RollbackAPI.revert, revert), .asking(RollbackAPI.anvilRevert, revert),
     ]
     guard let service = context.cheatCodes.overrides else { return table }
-    let content = RPCMethod(
-        "testnet_snapshotContent",
-        "Returns the RLP of what was pending at a snapshot that this node has taken. Nodes call it on each other.",
-        [.required("key", .quantity)], result: "data or null",
-        .asking { arguments, writer throws(RPCError) in
-            let work = try await service.savedWork(arguments.quantity(0), askingOthers: false).orRPCError()
-            if let work { writer.hex(work.rlp) } else { writer.null() }
-        })
+    let content: RPCMethod = .asking(RollbackAPI.snapshotContent) { key throws(RPCError) in
+        try await service.savedWork(key, askingOthers: false).orRPCError()?.rlp
+    }
     return table + [content]
 }
 

@@ -50,7 +50,7 @@ func rollbackCheatCodes(_ context: RPCContext, _ eras: any RollbackService) -> [
         }
         guard
             let height = try await eras.rollBack({ () throws(RPCError) in try context.request(discarding: depth) })?
-                .record.height
+                .height
         else { throw .headerNotFound }
         // The rest of an earlier mining call is mined again by itself.
         let due = min(depth, try context.clockWord(DevelopmentOrder.blocksDueSlot, at: height))

@@ -1,5 +1,5 @@
 public import Chain
-package import JSON
+package import NodeAPI
 public import Primitives
 package import RPCServer
 
@@ -14,9 +14,8 @@ package protocol RollbackService: Sendable {
     /// Returns once a quorum and every reachable participant have rolled back.
     ///
     /// - Parameter plan: Runs when this node has the network's head. If it returns nil, so does this, and nothing changes.
-    func rollBack(_ plan: @escaping @Sendable () async throws(RPCError) -> RollbackRequest?) async throws(RPCError) -> (
-        record: RecoveryRecord, absent: JSONValue
-    )?
+    func rollBack(_ plan: @escaping @Sendable () async throws(RPCError) -> RollbackRequest?) async throws(RPCError)
+        -> RollbackReceipt?
 }
 
 /// What cheat codes wait for.

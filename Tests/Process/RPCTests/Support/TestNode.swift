@@ -34,7 +34,7 @@ final class TestNode: NodeService, TestnetService {
         var pendingNonceQuestions = 0
         /// Whether questions about the pool are never answered.
         var hangs = false
-        var armed: [FaultRequest] = []
+        var armed: [ScheduledFault] = []
         var stopped: Standstill?
         var scores: [ValidatorScore] = []
         var explanations: [Hash32: FaultExplanation] = [:]
@@ -175,15 +175,15 @@ final class TestNode: NodeService, TestnetService {
         return .success(orders.count)
     }
 
-    func inject(_ request: FaultRequest, onlyChecking: Bool) async -> Result<FaultRequest, FaultRefusal> {
+    func inject(_ request: FaultRequest, at height: Height) async -> Result<ScheduledFault, FaultRefusal> {
         guard request.fault == "wrong-state-root" else {
             return .failure(FaultRefusal("there is no fault \(request.fault)"))
         }
-        if !onlyChecking { contents.withLock { $0.armed.append(request) } }
-        return .success(
-            FaultRequest(
-                fault: request.fault, level: request.level ?? .proposal, height: request.height, round: request.round,
-                seed: request.seed))
+        let scheduled: ScheduledFault = .init(
+            fault: request.fault, level: request.level ?? .proposal, height: height, round: request.round,
+            seed: request.seed)
+        if !request.isOnlyChecking { contents.withLock { $0.armed.append(scheduled) } }
+        return .success(scheduled)
     }
 
     func holdDrill() async -> FaultRefusal? { FaultRefusal("there is no council") }

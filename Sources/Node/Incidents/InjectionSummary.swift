@@ -1,5 +1,3 @@
-package import Incidents
-package import JSON
 import Primitives
 
 /// The present state of one injection, by node name.
@@ -9,12 +7,12 @@ package struct InjectionSummary: Sendable {
     package let culprits: [String]
     /// Why it has not occurred.
     package let reason: String?
-    private let proofs: [ProofSummary]
-    private let holders: [String]
+    package let proofs: [ProofSummary]
+    package let holders: [String]
     /// The turns in which it has occurred, as far as nodes keep them.
-    private let occurrences: [InjectionOutcome]
+    package let occurrences: [InjectionOutcome]
 
-    init(_ outcome: InjectionOutcome, _ views: [HeightView]) {
+    package init(_ outcome: InjectionOutcome, _ views: [HeightView]) {
         occurrences = outcome.injection.repeats ? outcome.turns.filter(\.hasOccurred) : [outcome].filter(\.hasOccurred)
         let covers: (ProofSummary) -> Bool = { [occurrences] proof in
             outcome.covers(proof) || occurrences.contains { $0.covers(proof) }
@@ -44,21 +42,5 @@ package struct InjectionSummary: Sendable {
         let later: [String] = occurrences.dropFirst().map { "\($0.injection.height)" }
         return state + (later.isEmpty ? "" : "; again at \(later.enumeration)")
             + (outcome.injection.repeats && outcome.isArmed ? "; repeats" : "")
-    }
-
-    package var json: JSONValue {
-        let injection: InjectionRecord = outcome.injection
-        return [
-            "id": .integer(injection.id), "fault": .string(injection.fault), "level": .string(injection.level),
-            "era": injection.era.map { .integer($0) } ?? .null, "height": .integer(injection.height),
-            "round": .integer(injection.round),
-            "verdict": .string(verdict.rawValue), "armed": .bool(outcome.isArmed),
-            "discarded": .bool(outcome.isDiscarded),
-            "culprits": .texts(culprits),
-            "blocks": .texts((outcome.blocks + occurrences.flatMap(\.blocks)).distinct.map(\.hex)),
-            "occurrences": .array(occurrences.map { .integer($0.injection.height) }),
-            "proofs": .texts(proofs.map(\.id.hex).distinct), "knownTo": .texts(holders),
-            "reason": reason.map { .string($0) } ?? .null, "text": .string(text),
-        ]
     }
 }

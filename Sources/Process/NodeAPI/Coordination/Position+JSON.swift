@@ -1,0 +1,83 @@
+package import Coordination
+package import JSON
+import Primitives
+
+// The messages of coordination.md as JSON.
+extension Position: JSONDocument {
+    static let blank: Position = .init(chainID: 0, era: 0, eraID: .zero, height: 0)
+
+    package static let format: JSONFormat<Self> = .object("Position", blank: blank) { fields in
+        fields.required("chainId", \.chainID, .quantity)
+        fields.required("era", \.era, .quantity)
+        fields.required("eraId", \.eraID, .hash)
+        fields.required("height", \.height, .quantity)
+        fields.defaulted("overrides", \.overrides, .array(.quantity))
+        fields.check { position, _ in position.overridesHeight = position.height }
+        fields.defaulted("overridesHeight", \.overridesHeight, .quantity, "Defaults to the height.")
+    }
+}
+
+extension PositionRequest: JSONDocument {
+    package static let format: JSONFormat<Self> = .object("PositionRequest", blank: Self()) { fields in
+        fields.sparse("targets", \.targets, .array(Position.format))
+        fields.sparse("links", \.links, .array(.string))
+        fields.sparse("replay", \.awaitsReplay, .bool)
+        fields.sparse("agents", \.isForAgents, .bool)
+        fields.optional("pause", \.pause, .quantity)
+        fields.optional("resume", \.resume, .quantity)
+    }
+}
+
+extension PositionReport: JSONDocument {
+    package static let format: JSONFormat<Self> = .object("PositionReport", blank: Self(.reached)) { fields in
+        fields.required(
+            "progress", \.progress, .choice(among: [.reached, .behind(""), .blocked("")]) { $0.parts.name })
+        fields.computed("reason", .string) {
+            $0.progress.parts.reason
+        } set: { report, reason in
+            if case .behind = report.progress { report.progress = .behind(reason) }
+            if case .blocked = report.progress { report.progress = .blocked(reason) }
+        }
+        fields.optional("position", \.position, Position.format)
+        fields.optional("node", \.node, NodeFacts.format)
+        fields.optional("blocksAllowed", \.blocksAllowed, .quantity)
+        fields.sparse("isSending", \.isSending, .bool)
+    }
+}
+
+extension PositionReport.Progress {
+    fileprivate var parts: (name: String, reason: String?) {
+        switch self {
+        case .reached: ("reached", nil)
+        case .behind(let reason): ("behind", reason)
+        case .blocked(let reason): ("blocked", reason)
+        }
+    }
+}
+
+extension NodeFacts {
+    fileprivate static let format: JSONFormat<Self> = .object(
+        "NodeFacts", blank: Self(.zero, headHash: .zero, council: VotingSet(members: [], quorum: 0))
+    ) { fields in
+        fields.required("address", \.address, .address)
+        fields.required("hash", \.headHash, .hash)
+        fields.defaulted("council", \.council.members, .array(.address))
+        fields.required("quorum", \.council.quorum, .quantity)
+        fields.defaulted("peers", \.peers, .array(.address))
+        fields.defaulted("cut", \.cut, .array(.address))
+        fields.defaulted("hasProvenFault", \.hasProvenFault, .bool)
+        fields.defaulted("hasCommittedNext", \.hasCommittedNext, .bool)
+        fields.defaulted("hasPendingTransactions", \.hasPendingTransactions, .bool)
+        fields.defaulted("oldestState", \.oldestState, .quantity)
+    }
+}
+
+extension [Absence] {
+    package static let format: JSONFormat<[Absence]> = .array(
+        .object("Absence", blank: Absence("", reason: "")) { fields in
+            fields.required("name", \.name, .string)
+            fields.required("reason", \.reason, .string)
+        })
+
+    package var json: JSONValue { Self.format.write(self) }
+}

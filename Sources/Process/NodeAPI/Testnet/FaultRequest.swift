@@ -1,0 +1,110 @@
+package import JSON
+public import Primitives
+
+/// Where an injected fault strikes.
+public enum FaultLevel: String, Sendable, CaseIterable {
+    /// A bad proposal: honest peers refuse it.
+    case proposal = "P"
+    /// Sealed by a lax council.
+    case sealed = "S"
+    /// Two sealed blocks at one height.
+    case fork = "F"
+    /// Pushed to a ranger without valid seals.
+    case gossip = "G"
+    /// In what somebody says or does not say, not in a block.
+    case conduct = "C"
+
+    /// By name or by code.
+    package init?(named text: String) {
+        guard let level = Self.allCases.first(where: { $0.rawValue == text || "\($0)" == text }) else { return nil }
+        self = level
+    }
+}
+
+/// The height at which a fault is requested.
+public enum FaultHeight: Sendable, Hashable {
+    case absolute(Height)
+    case aboveHead(UInt64)
+
+    package func resolved(head: Height) -> Height {
+        switch self {
+        case .absolute(let height): height
+        case .aboveHead(let distance): head + distance
+        }
+    }
+}
+
+/// A fault to inject at a height and round.
+public struct FaultRequest: Sendable, Hashable {
+    /// The fault's name in the catalogue, such as "wrong-state-root".
+    public var fault: String
+    public var level: FaultLevel?
+    public var height: FaultHeight = .aboveHead(1)
+    public var round: UInt64?
+    public var seed: UInt64 = 0
+    public var actor: Address?
+    public var isOnlyChecking: Bool = false
+    /// The other fields of a custom fault, by key path.
+    public var edits: [String: String] = [:]
+    // These are described in `Injection`.
+    public var id: UInt64 = 0
+    public var absent: [Address] = []
+    public var isFlexible: Bool = false
+    public var repeats: Bool = false
+
+    public init(fault: String) { self.fault = fault }
+}
+
+extension FaultRequest: JSONDocument {
+    private static let custom: String = "custom"
+
+    /// Defaults are not written, because nodes of earlier releases reject the fields that they do not know.
+    package static let format: JSONFormat<Self> = .object("FaultRequest", blank: Self(fault: custom)) { fields in
+        let (faultKey, absentKey): (String, String) = ("fault", "absent")
+        fields.computed(
+            faultKey, .textArgument, "A custom fault has the fields of a fault file, and needs no name.",
+            get: { $0.fault }, set: { $0.fault = $1 })
+        fields.optional("level", \.level, FaultLevel.format, "Defaults to the fault's first level.")
+        fields.sparse("height", \.height, FaultHeight.format, "Defaults to the next height.")
+        fields.optional("round", \.round, .quantityArgument, "Defaults to the fault's first round.")
+        fields.sparse("seed", \.seed, .quantityArgument)
+        fields.optional("node", \.actor, .addressArgument, "The faulty node. Defaults to the one whose turn it is.")
+        fields.sparse("check", \.isOnlyChecking, .flagArgument, "Only reports what would be scheduled.")
+        fields.sparse("id", \.id, .quantityArgument)
+        fields.sparse(absentKey, \.absent, .array(.addressArgument, max: LinkOrder.ordersMax))
+        fields.sparse("flexible", \.isFlexible, .flagArgument)
+        fields.sparse("repeat", \.repeats, .flagArgument)
+        fields.inline(.dictionary(.string, .string)) { $0.edits }
+        fields.check { [keys = fields.keys] request, reader throws(JSONMismatch) in
+            request.edits = JSONValue.object(reader.fields).valuesByPath.filter {
+                !keys.contains($0.key) && !$0.key.hasPrefix(absentKey + ".")
+            }
+            if request.fault != custom { try reader.rejectKeys(otherThan: keys) }
+            guard reader.has(faultKey) || !request.edits.isEmpty else {
+                throw reader.mismatch(faultKey, expected: "the name of a fault")
+            }
+            guard request.id != 0 || !(request.isFlexible || request.repeats) else {
+                throw JSONMismatch("flexible and repeat need an id other than 0")
+            }
+        }
+    }
+}
+
+extension FaultLevel {
+    static let format: JSONFormat<Self> = .text(
+        JSONFormat<Self>.choice.expected, parse: { Self(named: $0) }, write: { $0.rawValue })
+}
+
+extension FaultHeight {
+    fileprivate static let format: JSONFormat<Self> = .text("a quantity or +N") { text in
+        guard text.hasPrefix("+") else {
+            return (Height(text) ?? (try? quantityArgument(.string(text)))).map(Self.absolute)
+        }
+        return UInt64(text.dropFirst()).flatMap { $0 <= 1 << 32 ? .aboveHead($0) : nil }
+    } write: {
+        switch $0 {
+        case .absolute(let height): height.quantity
+        case .aboveHead(let distance): "+\(distance)"
+        }
+    }
+}

@@ -1,0 +1,53 @@
+import JSON
+public import Primitives
+
+/// How the link to one node shall be disturbed.
+public struct LinkOrder: Sendable, Hashable {
+    /// The address of the node at the other end.
+    public var node: Address
+    public var isCut: Bool
+    public var delayMilliseconds: UInt64
+    public var jitterMilliseconds: UInt64
+    public var lossPercent: UInt64
+
+    public init(
+        node: Address, isCut: Bool, delayMilliseconds: UInt64, jitterMilliseconds: UInt64, lossPercent: UInt64
+    ) {
+        (self.node, self.isCut, self.lossPercent) = (node, isCut, lossPercent)
+        (self.delayMilliseconds, self.jitterMilliseconds) = (delayMilliseconds, jitterMilliseconds)
+    }
+
+    /// Larger delays, jitter included, are refused.
+    public static let delayMillisecondsMax: UInt64 = 60_000
+    /// Longer lists are refused.
+    public static let ordersMax = 1_024
+}
+
+extension LinkOrder {
+    private static let format: JSONFormat<Self> = .object(
+        "LinkOrder", blank: Self(node: .zero, isCut: false, delayMilliseconds: 0, jitterMilliseconds: 0, lossPercent: 0)
+    ) { fields in
+        fields.rejectsUnknownKeys = true
+        fields.required("node", \.node, .addressArgument)
+        fields.sparse("cut", \.isCut, .flagArgument)
+        fields.sparse("delay", \.delayMilliseconds, .quantityArgument)
+        fields.sparse("jitter", \.jitterMilliseconds, .quantityArgument)
+        fields.sparse("loss", \.lossPercent, .quantityArgument)
+        fields.check { order, _ throws(JSONMismatch) in
+            let limit: UInt64 = delayMillisecondsMax
+            guard order.delayMilliseconds <= limit, order.jitterMilliseconds <= limit - order.delayMilliseconds else {
+                throw JSONMismatch("delay and jitter: expected at most \(limit.grouped) ms in total")
+            }
+            guard order.lossPercent <= 100 else { throw JSONMismatch("loss: expected at most 100 percent") }
+        }
+    }
+
+    static let list: JSONFormat<[Self]> = JSONFormat.array(format, max: ordersMax).map { orders throws(JSONMismatch) in
+        guard Set(orders.map(\.node)).count == orders.count else {
+            throw JSONMismatch("a node is listed more than once")
+        }
+        return orders
+    } back: {
+        $0
+    }
+}
