@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Writes the command reference and the JSON-RPC reference from the program's own declarations.
+"""Writes the references of commands, JSON-RPC and settings from the program's own declarations.
 
-Each page keeps its text above the marker. The methods come from a temporary network on free ports.
+Markers in each page say which parts are written. The methods come from a temporary network on free ports.
 """
 
 import argparse
@@ -23,6 +23,7 @@ Declaration = dict[str, Any]
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[1]
 MARKER = "<!-- scripts/references.py writes the rest of this page. -->\n"
+TABLE_MARKER = "<!-- scripts/references.py writes the next table. -->\n\n"
 TIMEOUT_SECONDS = 120
 # The long forms of other commands, and a command that only the program itself runs. Other hidden commands are listed.
 OMITTED_COMMANDS = ("testnet", "remove-after")
@@ -164,6 +165,30 @@ def method_reference(program: pathlib.Path) -> Iterator[str]:
         yield table(["Method", "Parameters", "Description"], [[", ".join(names), *key] for key, names in rows.items()])
 
 
+def setting_tables(program: pathlib.Path) -> Iterator[str]:
+    settings = json.loads(run(program, "prepare", "--describe-settings", "--json"))
+    yield table(["Key", "Default", "Changeable", "Description"], [
+        [" or ".join(f"`{key}`" for key in one["keys"]), one["default"], "yes" if one["canChange"] else "no", one["description"]]
+        for one in settings["manifest"]
+    ])
+    # Keys with the same description share a row.
+    rows: dict[str, list[str]] = defaultdict(list)
+    for one in settings["node"]:
+        rows[one["description"]].append(f"`{one['key']}`")
+    yield table(["Key of `config.json`", "Description"], [[", ".join(keys), text] for text, keys in rows.items()])
+
+
+def rewritten(name: str, old: str, blocks: list[str]) -> str:
+    """The blocks replace either the rest of the page or one marked table each."""
+    introduction, marker, _ = old.partition(MARKER)
+    if marker:
+        return introduction + marker + "".join(f"\n{block}\n" for block in blocks)
+    first, *others = re.split(re.escape(TABLE_MARKER) + r"(?:\|.*\n)*", old)
+    if len(others) != len(blocks):
+        sys.exit(f"{name} lacks one of these lines:\n{MARKER}{TABLE_MARKER}")
+    return first + "".join(f"{TABLE_MARKER}{block}\n{others[index]}" for index, block in enumerate(blocks))
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument(
@@ -174,13 +199,11 @@ def main() -> None:
     if not options.program.is_file():
         parser.error(f"{options.program} does not exist; `scripts/testnet --version` builds the program")
     differences: list[str] = []
-    for name, generate in (("commands.md", command_reference), ("json-rpc.md", method_reference)):
+    pages = {"commands.md": command_reference, "json-rpc.md": method_reference, "configuration.md": setting_tables}
+    for name, generate in pages.items():
         page = REPOSITORY / "docs/reference" / name
         old = page.read_text(encoding="utf-8")
-        introduction, marker, _ = old.partition(MARKER)
-        if not marker:
-            sys.exit(f"{page} lacks the line {MARKER}")
-        new = introduction + marker + "".join(f"\n{block}\n" for block in generate(options.program.resolve()))
+        new = rewritten(name, old, list(generate(options.program.resolve())))
         if options.check:
             differences += difflib.unified_diff(old.splitlines(True), new.splitlines(True), name, "the program", n=0)
         else:

@@ -7,20 +7,15 @@ public enum ChallengePolicy: Sendable, CaseIterable {
     case fallback
     case immediately
 
-    var json: JSONValue {
+    private var json: JSONValue {
         switch self {
         case .never: false
         case .fallback: "fallback"
         case .immediately: true
         }
     }
-}
 
-extension JSONField {
-    func challengePolicy() throws(ConfigurationError) -> ChallengePolicy {
-        guard let policy = ChallengePolicy.allCases.first(where: { $0.json == value }) else {
-            throw fault("true, false or \"fallback\"")
-        }
-        return policy
-    }
+    static let format: JSONFormat<ChallengePolicy> = .scalar(
+        "true, false or \"fallback\"", schema: ["enum": .array(allCases.map(\.json))],
+        parse: { json in allCases.first { $0.json == json } }, write: { $0.json })
 }

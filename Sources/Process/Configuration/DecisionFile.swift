@@ -12,29 +12,31 @@ public struct DecisionFile: Sendable {
 
     /// - Throws: Where it is no decision, or its readable part says something else than its encoding.
     public func read() throws(ConfigurationError) -> Decision {
-        try JSONValue.reading(path) { (document) throws(ConfigurationError) in
-            let field = JSONField(document, file: path)["decision"]
-            guard let bytes = try? Bytes(hex: try field.string()), let decision = try? Decision(rlp: bytes) else {
-                throw field.fault("a recovery record written by `apply-recovery --from`")
-            }
-            guard json(of: decision) == document else {
-                throw field.fault("a record that matches the other fields of the file (the file has been edited)")
-            }
-            return decision
-        }
+        try Self.format.load(file: path)
     }
 
     public func write(_ decision: Decision) throws(ConfigurationError) {
-        try SettingsFile.write(json(of: decision).json(pretty: true), to: path)
+        try SettingsFile.write(Self.format.write(decision).json(pretty: true), to: path)
     }
 
-    private func json(of decision: Decision) -> JSONValue {
-        let recovery = decision.recovery
-        return [
-            "from": .integer(Int64(clamping: recovery.height)), "block": .string(recovery.block.hex),
-            "council": .array(recovery.council.members.map { .string($0.address.hex) }),
-            "signed": .array(decision.seals.map { .string($0.validator.hex) }),
-            "decision": .string(decision.rlp.hex),
-        ]
+    private static let encodingKey: String = "decision"
+    private static let encoding: JSONFormat<Decision> = .text(
+        "a recovery record written by `apply-recovery --from`", parse: { try? Decision(rlp: Bytes(hex: $0)) },
+        write: { $0.rlp.hex })
+
+    private static let format: JSONFormat<Decision> = .output("RecoveryFile") { fields in
+        fields.derived("from", .unsigned) { $0.recovery.height }
+        fields.derived("block", .hash) { $0.recovery.block }
+        fields.derived("council", .array(.address)) { $0.recovery.council.members.map(\.address) }
+        fields.derived("signed", .array(.address)) { $0.seals.map(\.validator) }
+        fields.derived(encodingKey, encoding) { $0 }
+    }.reading { json, output throws(JSONMismatch) in
+        let reader: JSONReader = try .init(json)
+        let decision: Decision = try reader.required(encodingKey, encoding)
+        guard output.write(decision) == json else {
+            throw reader.mismatch(
+                encodingKey, expected: "a record that matches the other fields of the file (the file has been edited)")
+        }
+        return decision
     }
 }

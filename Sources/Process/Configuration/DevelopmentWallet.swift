@@ -22,16 +22,10 @@ public struct DevelopmentWallet: Hashable, Sendable {
         self.accounts = accounts
     }
 
-    var json: JSONValue {
-        .object(["mnemonic": .string(mnemonic), "accounts": .integer(Int64(accounts))])
-    }
-}
-
-extension JSONField {
-    func developmentWallet() throws(ConfigurationError) -> DevelopmentWallet {
-        try object(["mnemonic", "accounts"])
-        return DevelopmentWallet(
-            mnemonic: try self["mnemonic"].string(),
-            accounts: try self["accounts"].integer(1...DevelopmentWallet.accountsMax))
+    static let format: JSONFormat<DevelopmentWallet> = .settings(
+        "DevelopmentWallet", blank: .init(mnemonic: "", accounts: 0)
+    ) { fields in
+        fields.required("mnemonic", \.mnemonic, .string)
+        fields.required("accounts", \.accounts, .integer(in: 1...accountsMax))
     }
 }

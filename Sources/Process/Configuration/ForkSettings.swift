@@ -36,42 +36,39 @@ public struct ForkSettings: Hashable, Sendable {
     public init() {}
 
     /// A URL alone, or an object.
-    package init(_ field: JSONField) throws(ConfigurationError) {
-        self.init()
-        if case .string(let text) = field.value {
-            setURL(text)
-            return
+    static let format: JSONFormat<ForkSettings> = table.reading { json, object throws(JSONMismatch) in
+        var settings: ForkSettings = json.string == nil ? try object.read(json) : .init()
+        if let text = json.string ?? settings.url { settings.setURL(text) }
+        return settings
+    }
+
+    private static let table: JSONFormat<ForkSettings> = .settings("ForkSettings", blank: .init()) { fields in
+        let milliseconds: JSONFormat<Duration> = .duration.written { .string("\($0.wholeMilliseconds)ms") }
+        let number: JSONFormat<Int64> = .integer(in: 0...Int64(Origin.numberMax)).reading {
+            json, unsigned throws(JSONMismatch) in
+            if let signed = json.int64 { signed } else { try unsigned.read(json) }
         }
-        try field.object([
-            "url", "headers", "blockNumber", "offline", "prefersCache", "stateByNumber", "cache", "cacheDirectory",
-            "timeout", "retries", "retryBackoff", "keepsHardfork",
-        ])
-        if let number = field["blockNumber"].value?.int64 {
-            blockNumber = number
-        } else if let number = try field["blockNumber"].present?.unsigned(0...Origin.numberMax) {
-            blockNumber = Int64(number)
-        }
-        if let text = try field["url"].present?.string() { setURL(text) }
-        for header in try field["headers"].present?.array(max: Self.headersMax) ?? [] {
-            headers.append(try header.string())
-        }
-        isOffline = try field["offline"].present?.bool() ?? false
-        prefersCache = try field["prefersCache"].present?.bool() ?? false
-        readsByNumber = try field["stateByNumber"].present?.bool() ?? false
-        cacheFile = try field["cache"].present.map { file throws(ConfigurationError) in
-            SettingsPath.resolve(try file.string(), besides: field.file)
-        }
-        cacheDirectory = try field["cacheDirectory"].present?.string()
-        timeout = try field["timeout"].present?.duration() ?? timeout
-        retries = try field["retries"].present?.integer(0...Self.retriesMax) ?? retries
-        retryBackoff = try field["retryBackoff"].present?.duration() ?? retryBackoff
-        keepsHardfork = try field["keepsHardfork"].present?.bool() ?? false
+        fields.optional("url", \.url, .string)
+        fields.defaulted("headers", \.headers, .array(.string, max: headersMax))
+        fields.optional("blockNumber", \.blockNumber, number)
+        fields.defaulted("offline", \.isOffline, .bool)
+        fields.defaulted("prefersCache", \.prefersCache, .bool)
+        fields.defaulted("stateByNumber", \.readsByNumber, .bool)
+        fields.optional("cache", \.cacheFile, .string)
+        fields.optional("cacheDirectory", \.cacheDirectory, .string)
+        fields.defaulted("timeout", \.timeout, milliseconds)
+        fields.defaulted("retries", \.retries, .integer(in: 0...retriesMax))
+        fields.defaulted("retryBackoff", \.retryBackoff, milliseconds)
+        fields.defaulted("keepsHardfork", \.keepsHardfork, .bool)
     }
 
     package init(file: String) throws(ConfigurationError) {
-        self = try JSONValue.reading(file) { document throws(ConfigurationError) in
-            try ForkSettings(JSONField(document, file: file))
-        }
+        self = try Self.format.load(file: file)
+        resolvePaths(besides: file)
+    }
+
+    mutating func resolvePaths(besides file: String) {
+        cacheFile = cacheFile.map { SettingsPath.resolve($0, besides: file) }
     }
 
     /// Takes a URL, or anvil's `URL@NUMBER`.
@@ -83,16 +80,7 @@ public struct ForkSettings: Hashable, Sendable {
     }
 
     package func write(to file: String) throws(ConfigurationError) {
-        var fields: [String: JSONValue] = [
-            "headers": .texts(headers), "offline": .bool(isOffline), "prefersCache": .bool(prefersCache),
-            "stateByNumber": .bool(readsByNumber), "timeout": .string("\(timeout.wholeMilliseconds)ms"),
-            "retries": .integer(retries), "retryBackoff": .string("\(retryBackoff.wholeMilliseconds)ms"),
-            "keepsHardfork": .bool(keepsHardfork),
-        ]
-        (fields["url"], fields["blockNumber"]) = (url.map(JSONValue.string), blockNumber.map(JSONValue.integer))
-        fields["cache"] = cacheFile.map(JSONValue.string)
-        fields["cacheDirectory"] = cacheDirectory.map(JSONValue.string)
-        try SettingsFile.write(JSONValue.object(fields).json(pretty: true), to: file, mode: 0o600)
+        try SettingsFile.write(Self.format.write(self).json(pretty: true), to: file, mode: 0o600)
     }
 }
 

@@ -33,26 +33,17 @@ public struct GenesisFile: Sendable {
 
     /// Reads a parsed document; `file` names it in errors.
     public init(document: JSONValue, file: String) throws(ConfigurationError) {
-        let root = JSONField(document, file: file)
-        try root.object([
-            "chainId", "timestampMilliseconds", "gasLimit", "baseFeePerGas", "rules", "council", "alloc",
-        ])
-        let members = try root["council"].councilMembers()
-        let rules = try root["rules"].chainRules(chainID: try root["chainId"].unsigned(1...Transaction.chainIDMax))
-        let accounts = try root["alloc"].allocation()
-        let timestamp = try root["timestampMilliseconds"].unsigned()
-        let gasLimit = try root["gasLimit"].present?.unsigned() ?? 60_000_000
-        let baseFee = try root["baseFeePerGas"].present?.amount() ?? 1_000_000_000
+        let fields: UncheckedGenesis = try UncheckedGenesis.format.load(document, file: file)
         let council: Council
         do throws(CouncilError) {
-            council = try Council(members)
+            council = try Council(fields.council)
         } catch {
             throw .wrong(file: file, keyPath: "council", expected: "a valid council", found: "\(error)")
         }
         do throws(GenesisError) {
             genesis = try Genesis(
-                rules: rules, council: council, timestampMilliseconds: timestamp, gasLimit: gasLimit,
-                baseFeePerGas: baseFee, accounts: accounts)
+                rules: fields.rules, council: council, timestampMilliseconds: fields.timestampMilliseconds,
+                gasLimit: fields.gasLimit, baseFeePerGas: fields.baseFeePerGas, accounts: fields.alloc)
         } catch {
             throw .wrong(file: file, keyPath: "", expected: "a valid genesis", found: "\(error)")
         }
@@ -64,24 +55,11 @@ public struct GenesisFile: Sendable {
 
     /// The document that `init(document:file:)` reads.
     public var json: JSONValue {
-        [
-            "chainId": .integer(Int64(clamping: genesis.rules.chainID)),
-            "timestampMilliseconds": .integer(Int64(clamping: genesis.timestampMilliseconds)),
-            "gasLimit": .integer(Int64(clamping: genesis.gasLimit)),
-            "baseFeePerGas": .string(genesis.baseFeePerGas.description),
-            "rules": genesis.rules.json,
-            "council": .array(
-                genesis.council.members.map { member in
-                    [
-                        "publicKey": .string(member.publicKey.bytes.hex),
-                        "rewardAddress": .string(member.rewardAddress.hex),
-                    ]
-                }),
-            "alloc": .object(
-                [String: JSONValue](
-                    genesis.writtenAccounts.map { ($0.address.hex, $0.json) },
-                    uniquingKeysWith: { first, _ in first })),
-        ]
+        UncheckedGenesis(
+            chainID: genesis.rules.chainID, timestampMilliseconds: genesis.timestampMilliseconds,
+            gasLimit: genesis.gasLimit, baseFeePerGas: genesis.baseFeePerGas, rules: genesis.rules,
+            council: genesis.council.members, alloc: genesis.writtenAccounts
+        ).json
     }
 }
 
@@ -93,94 +71,41 @@ extension Genesis {
     }
 }
 
-extension JSONField {
-    /// The longest code of a contract, in bytes.
-    func codeBytes() throws(ConfigurationError) -> Int {
-        try integer(ChainRules.codeBytesUsual...ChainRules.codeBytesLimit)
-    }
-}
+/// The content of the file before it is validated. A `Genesis` is always valid, so it cannot be read field by field.
+private struct UncheckedGenesis: JSONDocument {
+    var chainID: UInt64 = 0
+    var timestampMilliseconds: UInt64 = 0
+    var gasLimit: Gas = 60_000_000
+    var baseFeePerGas: UInt256 = TestnetManifest.defaultBaseFee
+    var rules: ChainRules = .defaults
+    var council: [CouncilMember] = []
+    var alloc: [GenesisAccount] = []
 
-extension ChainRules {
-    fileprivate var json: JSONValue {
-        var members: [String: JSONValue] = [
-            "transactionGasMax": .integer(Int64(clamping: transactionGasMax)),
-            "blockReward": .string(blockReward.description),
-            "rewardSplit": [
-                "proposer": .integer(Int64(clamping: rewardSplit.proposer)),
-                "pocFund": .integer(Int64(clamping: rewardSplit.poc)),
-                "kirFund": .integer(Int64(clamping: rewardSplit.kir)),
-            ],
-            "pocFund": .string(pocFund.hex),
-            "kirFund": .string(kirFund.hex),
-            "committeeSizeMax": .integer(Int64(committeeSizeMax)),
-            "timestampDriftMilliseconds": .integer(Int64(clamping: timestampDriftMilliseconds)),
-            "elasticity": .integer(Int64(clamping: elasticity)),
-            "baseFeeChangeDenominator": .integer(Int64(clamping: baseFeeChangeDenominator)),
-            "gasLimitBoundDivisor": .integer(Int64(clamping: gasLimitBoundDivisor)),
-            "gasLimitMin": .integer(Int64(clamping: gasLimitMin)),
-        ]
-        // Programs that do not know the rule can go on reading the files of chains without it.
-        if hasFixedBaseFee { members["fixedBaseFee"] = true }
-        if hasCouncilVotes { members["councilVotes"] = true }
-        if hasParameterVotes { members["parameterVotes"] = true }
-        if let economy { members["economy"] = economy.json }
-        if hasKlaytnTransactions { members["klaytnTransactions"] = true }
-        if hasCourt { members["court"] = true }
-        if !features.isEmpty { members["features"] = features.json }
-        if canHaveChildren { members["children"] = true }
-        if let parent { members["parent"] = parent.json }
-        if isForDevelopment { members["development"] = true }
-        if codeBytesMax != Self.codeBytesUsual { members["codeBytesMax"] = .integer(Int64(codeBytesMax)) }
-        return .object(members)
-    }
-}
-
-extension JSONField {
-    fileprivate func councilMembers() throws(ConfigurationError) -> [CouncilMember] {
-        var members: [CouncilMember] = []
-        for field in try array(max: Council.memberMax) {
-            try field.object(["publicKey", "rewardAddress"])
-            members.append(
-                CouncilMember(
-                    publicKey: try field["publicKey"].nodePublicKey(),
-                    rewardAddress: try field["rewardAddress"].address()))
-        }
-        return members
+    static let format: JSONFormat<UncheckedGenesis> = .settings("GenesisFile", blank: .init()) { fields in
+        fields.required("council", \.council, .array(member, max: Council.memberMax))
+        fields.required("chainId", \.chainID, .integer(in: 1...Transaction.chainIDMax))
+        fields.required("rules", \.rules, .chainRules)
+        fields.required("alloc", \.alloc, .allocation())
+        fields.required("timestampMilliseconds", \.timestampMilliseconds, .unsigned)
+        fields.defaulted("gasLimit", \.gasLimit, .unsigned)
+        fields.defaulted("baseFeePerGas", \.baseFeePerGas, .amount)
+        fields.check { file, _ in file.rules.chainID = file.chainID }
     }
 
-    fileprivate func chainRules(chainID: UInt64) throws(ConfigurationError) -> ChainRules {
-        try object([
-            "transactionGasMax", "blockReward", "rewardSplit", "pocFund", "kirFund", "committeeSizeMax",
-            "timestampDriftMilliseconds", "elasticity", "baseFeeChangeDenominator", "gasLimitBoundDivisor",
-            "gasLimitMin", "fixedBaseFee", "councilVotes", "parameterVotes", "development", "codeBytesMax",
-            "economy", "children", "parent", "klaytnTransactions", "court", "features",
-        ])
-        var rules = ChainRules(
-            chainID: chainID, pocFund: try self["pocFund"].address(), kirFund: try self["kirFund"].address())
-        func read(_ key: String, _ current: UInt64) throws(ConfigurationError) -> UInt64 {
-            try self[key].present?.unsigned() ?? current
-        }
-        rules.transactionGasMax = try read("transactionGasMax", rules.transactionGasMax)
-        rules.blockReward = try self["blockReward"].present?.amount() ?? rules.blockReward
-        rules.rewardSplit = try self["rewardSplit"].present?.rewardSplit() ?? rules.rewardSplit
-        rules.committeeSizeMax =
-            try self["committeeSizeMax"].present?.integer(1...Council.memberMax) ?? rules.committeeSizeMax
-        rules.timestampDriftMilliseconds = try read("timestampDriftMilliseconds", rules.timestampDriftMilliseconds)
-        rules.elasticity = try read("elasticity", rules.elasticity)
-        rules.baseFeeChangeDenominator = try read("baseFeeChangeDenominator", rules.baseFeeChangeDenominator)
-        rules.gasLimitBoundDivisor = try read("gasLimitBoundDivisor", rules.gasLimitBoundDivisor)
-        rules.gasLimitMin = try read("gasLimitMin", rules.gasLimitMin)
-        rules.hasFixedBaseFee = try self["fixedBaseFee"].present?.bool() ?? false
-        rules.hasCouncilVotes = try self["councilVotes"].present?.bool() ?? false
-        rules.hasParameterVotes = try self["parameterVotes"].present?.bool() ?? false
-        rules.economy = try self["economy"].present?.economy()
-        rules.hasKlaytnTransactions = try self["klaytnTransactions"].present?.bool() ?? false
-        rules.hasCourt = try self["court"].present?.bool() ?? false
-        rules.features = try self["features"].present?.features() ?? []
-        rules.canHaveChildren = try self["children"].present?.bool() ?? false
-        rules.parent = try self["parent"].present?.parentTerms()
-        rules.isForDevelopment = try self["development"].present?.bool() ?? false
-        rules.codeBytesMax = try self["codeBytesMax"].present?.codeBytes() ?? rules.codeBytesMax
-        return rules
+    private struct MemberFields {
+        var publicKey: NodePublicKey?
+        var rewardAddress: Address = .zero
+    }
+
+    private static let member: JSONFormat<CouncilMember> = JSONFormat<MemberFields>.settings(
+        "GenesisValidator", blank: .init()
+    ) { fields in
+        fields.required("publicKey", \.publicKey, .optional(.nodePublicKey))
+        fields.required("rewardAddress", \.rewardAddress, .lowercaseAddress)
+    }.map { member in
+        guard let key = member.publicKey else { preconditionFailure("the public key is a required field") }
+        return CouncilMember(publicKey: key, rewardAddress: member.rewardAddress)
+    } back: {
+        MemberFields(publicKey: $0.publicKey, rewardAddress: $0.rewardAddress)
     }
 }

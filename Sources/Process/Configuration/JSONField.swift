@@ -1,5 +1,4 @@
 internal import Chain
-internal import Crypto
 package import JSON
 package import Primitives
 
@@ -118,13 +117,6 @@ package struct JSONField {
         return bytes
     }
 
-    func nodePublicKey() throws(ConfigurationError) -> NodePublicKey {
-        guard let bytes = try? data(), bytes.count == 64, let key = try? NodePublicKey(checking: bytes) else {
-            throw fault("a P-256 public key: 0x and 128 hex digits, x then y, on the curve")
-        }
-        return key
-    }
-
     package func duration() throws(ConfigurationError) -> Duration {
         guard let word, let duration = Duration(text: word.lowercased()) else {
             throw fault("a duration such as \"1s\", \"250ms\" or \"0\"")
@@ -132,11 +124,21 @@ package struct JSONField {
         return duration
     }
 
-    func endpoint() throws(ConfigurationError) -> Endpoint {
-        guard let word, let endpoint = try? Endpoint(parsing: word) else {
-            throw fault("host:port, for example 127.0.0.1:8545")
+    /// A value of an enumeration, by its name in the file.
+    package func choice<Choice: RawRepresentable & CaseIterable>(
+        _: Choice.Type
+    ) throws(ConfigurationError) -> Choice where Choice.RawValue == String {
+        try choice(among: Choice.allCases, by: \.rawValue)
+    }
+
+    /// One of these, by its name in whichever letter case.
+    package func choice<Choice>(
+        among known: some Collection<Choice>, by name: (Choice) -> String
+    ) throws(ConfigurationError) -> Choice {
+        guard let word, let choice = known.first(where: { name($0).lowercased() == word.lowercased() }) else {
+            throw fault("one of \(known.map(name).joined(separator: ", "))")
         }
-        return endpoint
+        return choice
     }
 
     /// This field, or nil where its key is absent: `try field["gasLimit"].present?.unsigned() ?? 60_000_000`.

@@ -1,4 +1,4 @@
-public import Chain
+import Chain
 public import Crypto
 public import JSON
 public import Primitives
@@ -17,7 +17,11 @@ public enum LogLevel: String, Sendable, CaseIterable {
 }
 
 /// Everything `node run --config FILE` needs to know.
+///
+/// The stored properties belong to one node. Each `NodeSetting` of the `SettingTable` is a property as well.
+@dynamicMemberLookup
 public struct NodeConfiguration: Hashable, Sendable {
+    package var values: SettingValues = .nodeDefaults
     /// The name in logs and tables: "cn1", "rn2".
     public var name: String
     public var role: NodeRole
@@ -43,54 +47,25 @@ public struct NodeConfiguration: Hashable, Sendable {
     /// Further addresses of JSON-RPC, and its Unix socket.
     public var otherRPC: [Endpoint] = []
     public var ipcPath: String?
-    /// Host names that a request of JSON-RPC may name, beyond localhost and IP addresses; "*" for any.
-    public var rpcHostNames: [String] = []
-    /// Web origins whose pages may call JSON-RPC, beyond those on loopback; "*" for any.
-    public var rpcOrigins: [String] = []
     /// Nodes to connect to at start; others are learned from them.
     public var peers: [Endpoint]
-    /// The least time between two blocks, in milliseconds; 0 is as fast as the council can agree.
-    public var blockTimeMilliseconds: UInt64
-    /// How long an empty transaction pool delays the next, then empty, block, in milliseconds.
-    /// Never less than the block time.
-    public var idlePeriodMilliseconds: UInt64
-    public var logLevel: LogLevel
-    /// Whether `testnet_*` exists and the node may be told to misbehave. Never true outside a test network.
-    public var allowFaultInjection: Bool
-    /// Whether transactions without replay protection (before EIP-155) are taken, from clients and peers. Those that
-    /// deploy well-known contracts at the same address on every chain are such.
-    public var allowUnprotected = false
     /// Accounts that JSON-RPC signs for; nil where it signs for nobody. Never set outside a test network.
     public var developmentAccounts: DevelopmentWallet?
-    /// The change of the chain's rules that this validator agrees to; nil: none.
-    public var rulesChange: RulesChange?
     /// The key by which this node may take its whole network back to a block of the past; nil where it may not. Only for
     /// test networks, whose nodes all have it.
     public var decisionKey: Hash32?
     /// Whose decisions about that this node follows besides; a quorum of the council always can.
     public var deciders: [NodePublicKey] = []
-    /// Whether a node with a decision key goes on from the last good block by itself, once a bad one is sealed.
-    public var recoverByItself = false
-    /// The number of blocks before the head whose state is kept. Nil keeps all history.
-    public var pruneHistory: UInt64?
     /// The secret of the account by which this node has a part in its chain's economy: a ranger's, or the one that is paid
     /// for a member's blocks; nil where somebody else takes care of that.
     public var account: Hash32?
-    /// JSON-RPC of a node of the chain above: how that judges this one, so this node goes on. nil: nobody is asked.
-    public var parentNode: String?
     /// The secret of the account by which this node carries letters and commitments between the two; nil: others do.
     public var relayKey: Hash32?
-    /// When this node, if it is a ranger, challenges false claims in the court.
-    public var rangersChallenge = ChallengePolicy.never
-    /// Limits that differ from what is usual; a time in milliseconds.
-    public var limits: [NodeLimit: UInt64]
-    public var emulation = ToolEmulation()
+    public var clockOffset: Int64 = 0
 
     public init(
         name: String, role: NodeRole, keyPath: String, genesisPath: String, dataDirectory: String, listen: Endpoint,
-        rpc: Endpoint, webSocket: Endpoint? = nil, peers: [Endpoint] = [], blockTimeMilliseconds: UInt64 = 1000,
-        idlePeriodMilliseconds: UInt64 = 1000, logLevel: LogLevel = .info, allowFaultInjection: Bool = false,
-        developmentAccounts: DevelopmentWallet? = nil, limits: [NodeLimit: UInt64] = [:]
+        rpc: Endpoint, webSocket: Endpoint? = nil, peers: [Endpoint] = []
     ) {
         self.name = name
         self.role = role
@@ -101,14 +76,15 @@ public struct NodeConfiguration: Hashable, Sendable {
         self.rpc = rpc
         self.webSocket = webSocket
         self.peers = peers
-        self.blockTimeMilliseconds = blockTimeMilliseconds
-        self.idlePeriodMilliseconds = idlePeriodMilliseconds
-        self.logLevel = logLevel
-        self.allowFaultInjection = allowFaultInjection
-        self.developmentAccounts = developmentAccounts
-        self.limits = limits
-        (rpcHostNames, rpcOrigins) = ([], [])
     }
+
+    public subscript<Value>(dynamicMember property: KeyPath<SettingTable, NodeSetting<Value>>) -> Value {
+        get { values[SettingTable.shared[keyPath: property]] }
+        set { values[SettingTable.shared[keyPath: property]] = newValue }
+    }
+
+    public var blockTimeMilliseconds: UInt64 { self.blockTime.wholeMilliseconds }
+    public var idlePeriodMilliseconds: UInt64 { values.effectiveIdlePeriod.wholeMilliseconds }
 
     /// The longest endpoint that nodes tell each other, in bytes.
     public static let announceBytesMax = 64
@@ -116,80 +92,15 @@ public struct NodeConfiguration: Hashable, Sendable {
     public static let peersMax = 256
     /// So many host names and so many origins are allowed beyond the usual.
     public static let rpcNamesMax = 64
-
-    private static let keys = [
-        "name", "role", "key", "genesis", "data", "listen", "announce", "rpc", "webSocket", "rpcHostNames",
-        "rpcOrigins", "peers",
-        "blockTime", "idlePeriod", "logLevel", "allowFaultInjection", "allowUnprotected",
-        "developmentAccounts", "limits", "rulesChange", "decisionKey", "deciders", "recoverByItself",
-        "account", "parentNode", "relayKey", "rangersChallenge", "otherRpc", "ipc", "clockOffset", "pruneHistory",
-    ]
     /// So many deciders are followed.
     public static let decidersMax = 64
 
     /// Reads `file`; paths in it are relative to its folder and come out resolved.
-    ///
-    /// Optional keys: announce (where it listens), webSocket, rpcHostNames, rpcOrigins, peers (none), blockTime ("1s"), idlePeriod ("1s"),
-    /// logLevel ("info"), allowFaultInjection (false), allowUnprotected (false), developmentAccounts (none),
-    /// limits (none), rulesChange (none), decisionKey (none), deciders (none), pruneHistory (none),
-    /// recoverByItself (false), account (none), parentNode (none), relayKey (none), rangersChallenge (false).
     public init(file: String) throws(ConfigurationError) {
-        self = try JSONValue.reading(file) { (document) throws(ConfigurationError) in
-            try Self(document: document, file: file)
-        }
-    }
-
-    private init(document: JSONValue, file: String) throws(ConfigurationError) {
-        let root = JSONField(document, file: file)
-        try root.object(Self.keys + ToolEmulation.keys)
-        func path(_ key: String) throws(ConfigurationError) -> String {
-            SettingsPath.resolve(try root[key].string(), besides: file)
-        }
-        let blockTime = try root["blockTime"].present?.duration() ?? .seconds(1)
-        let idlePeriod = try root["idlePeriod"].present?.duration() ?? max(blockTime, .seconds(1))
-        guard idlePeriod >= blockTime, idlePeriod > .zero else {
-            throw root["idlePeriod"].fault("a duration above 0 and no shorter than the block time (\(blockTime.text))")
-        }
-        self.init(
-            name: try root["name"].nodeName(),
-            role: try root["role"].choice(NodeRole.self),
-            keyPath: try path("key"),
-            genesisPath: try path("genesis"),
-            dataDirectory: try path("data"),
-            listen: try root["listen"].endpoint(),
-            rpc: try root["rpc"].endpoint(),
-            webSocket: try root["webSocket"].present?.endpoint(),
-            peers: try root["peers"].present?.endpoints(max: Self.peersMax) ?? [],
-            blockTimeMilliseconds: blockTime.wholeMilliseconds,
-            idlePeriodMilliseconds: idlePeriod.wholeMilliseconds,
-            logLevel: try root["logLevel"].present?.choice(LogLevel.self) ?? .info,
-            allowFaultInjection: try root["allowFaultInjection"].present?.bool() ?? false,
-            developmentAccounts: try root["developmentAccounts"].present?.developmentWallet(),
-            limits: try root["limits"].present?.nodeLimits() ?? [:])
-        emulation = try ToolEmulation(root)
-        otherRPC = try root["otherRpc"].present?.endpoints(max: Self.rpcNamesMax) ?? []
-        if root["ipc"].present != nil { ipcPath = try path("ipc") }
-        announce = try root["announce"].present?.endpoint()
-        if let announced, announced.description.utf8.count > Self.announceBytesMax {
-            throw root[announce == nil ? "listen" : "announce"].fault("at most \(Self.announceBytesMax) bytes")
-        }
-        rpcHostNames = try root["rpcHostNames"].present?.accessNames() ?? []
-        rpcOrigins = try root["rpcOrigins"].present?.accessNames() ?? []
-        allowUnprotected = try root["allowUnprotected"].present?.bool() ?? false
-        rulesChange = try root["rulesChange"].present?.rulesChange()
-        decisionKey = try root["decisionKey"].present?.secret("a P-256 private key") { (try? NodeKey($0)) != nil }
-        account = try root["account"].present?.secret("a secp256k1 private key") { (try? AccountKey($0)) != nil }
-        recoverByItself = try root["recoverByItself"].present?.bool() ?? false
-        pruneHistory = try root["pruneHistory"].present?.unsigned(HistoryLimit.range)
-        rangersChallenge = try root["rangersChallenge"].present?.challengePolicy() ?? .never
-        parentNode = try root["parentNode"].present?.string()
-        relayKey = try root["relayKey"].present?.secret("a secp256k1 private key") { (try? AccountKey($0)) != nil }
-        guard relayKey == nil || parentNode != nil else {
-            throw root["relayKey"].fault("no relayer key unless \"parentNode\" names a node of the parent chain")
-        }
-        for field in try root["deciders"].present?.array(max: Self.decidersMax) ?? [] {
-            deciders.append(try field.nodePublicKey())
-        }
+        self = try Self.format.load(file: file)
+        func resolve(_ path: String) -> String { SettingsPath.resolve(path, besides: file) }
+        (keyPath, genesisPath) = (resolve(keyPath), resolve(genesisPath))
+        (dataDirectory, ipcPath) = (resolve(dataDirectory), ipcPath.map(resolve))
     }
 
     /// Where others are told to connect; nil where they would find nobody, as at 0.0.0.0.
@@ -198,102 +109,121 @@ public struct NodeConfiguration: Hashable, Sendable {
     }
 
     /// The document that `init(file:)` reads. Paths are written as they stand.
-    public var json: JSONValue {
-        var members: [String: JSONValue] = [
-            "name": .string(name),
-            "role": .string(role.rawValue),
-            "key": .string(keyPath),
-            "genesis": .string(genesisPath),
-            "data": .string(dataDirectory),
-            "listen": .string(listen.description),
-            "rpc": .string(rpc.description),
-            "peers": .array(peers.map { .string($0.description) }),
-            "blockTime": .string(Duration.milliseconds(blockTimeMilliseconds).text),
-            "idlePeriod": .string(Duration.milliseconds(idlePeriodMilliseconds).text),
-            "logLevel": .string(logLevel.rawValue),
-            "allowFaultInjection": .bool(allowFaultInjection),
-            "allowUnprotected": .bool(allowUnprotected),
-        ]
-        if let rulesChange { members["rulesChange"] = rulesChange.json }
-        if let decisionKey { members["decisionKey"] = .string(decisionKey.hex) }
-        if let account { members["account"] = .string(account.hex) }
-        if let pruneHistory { members["pruneHistory"] = .integer(Int64(clamping: pruneHistory)) }
-        if recoverByItself { members["recoverByItself"] = true }
-        if rangersChallenge != .never { members["rangersChallenge"] = rangersChallenge.json }
-        if let parentNode { members["parentNode"] = .string(parentNode) }
-        if let relayKey { members["relayKey"] = .string(relayKey.hex) }
-        if !deciders.isEmpty { members["deciders"] = .array(deciders.map { .string($0.bytes.hex) }) }
-        if !rpcHostNames.isEmpty { members["rpcHostNames"] = .array(rpcHostNames.map { .string($0) }) }
-        if !rpcOrigins.isEmpty { members["rpcOrigins"] = .array(rpcOrigins.map { .string($0) }) }
-        if !otherRPC.isEmpty { members["otherRpc"] = .array(otherRPC.map { .string($0.description) }) }
-        if let ipcPath { members["ipc"] = .string(ipcPath) }
-        if let announce { members["announce"] = .string(announce.description) }
-        if let webSocket { members["webSocket"] = .string(webSocket.description) }
-        if let developmentAccounts { members["developmentAccounts"] = developmentAccounts.json }
-        if !limits.isEmpty { members["limits"] = limits.json }
-        return .object(members.merging(emulation.fields) { $1 })
-    }
+    public var json: JSONValue { Self.format.write(self) }
 
     /// The file is for its owner alone: the words of development accounts are the keys to them.
     public func write(to file: String) throws(ConfigurationError) {
         try SettingsFile.write(json.json(pretty: true), to: file, mode: 0o600)
     }
+
+    /// Changes some settings in `file`. The others stay as the user wrote them.
+    package static func edit(file: String, _ change: (inout NodeConfiguration) -> Void) throws(ConfigurationError) {
+        let old: NodeConfiguration = try format.load(file: file)
+        var new: NodeConfiguration = old
+        change(&new)
+        try new.write(changesSince: old, to: file)
+    }
+
+    /// Replaces in `file` only the keys whose values differ from those of `old`.
+    package func write(changesSince old: NodeConfiguration, to file: String) throws(ConfigurationError) {
+        guard var fields = try JSONValue(file: file).object else {
+            throw .senseless(file: file, reason: "expected an object")
+        }
+        let (before, after): (JSONValue, JSONValue) = (old.json, json)
+        for key in JSONSchema.properties(of: Self.format.schema).map(\.name) where before[key] != after[key] {
+            fields[key] = after[key]
+        }
+        try SettingsFile.write(JSONValue.object(fields).json(pretty: true), to: file, mode: 0o600)
+    }
 }
 
-extension JSONField {
-    /// A secret of a key. What was found is not shown: it may be one that is only slightly wrong.
-    fileprivate func secret(_ kind: String, _ isSecret: (Hash32) -> Bool) throws(ConfigurationError) -> Hash32 {
-        guard case .string(let text) = value, let secret = try? Hash32(hex: text), isSecret(secret) else {
-            throw .wrong(
-                file: file, keyPath: keyPath, expected: "0x and 64 hex digits, \(kind)",
-                found: "an invalid value (not shown)")
+extension NodeConfiguration {
+    private static let blank: NodeConfiguration = .init(
+        name: "", role: .ranger, keyPath: "", genesisPath: "", dataDirectory: "", listen: .placeholder,
+        rpc: .placeholder)
+
+    static let format: JSONFormat<NodeConfiguration> = .settings("NodeConfiguration", blank: blank) { fields in
+        let accountKey: JSONFormat<Hash32> = privateKey("secp256k1") { (try? AccountKey($0)) != nil }
+        fields.required("name", \.name, nodeName, "The node's name")
+        fields.required(
+            "role", \.role, .keyword, #"`"council"` runs the node as a validator, and `"ranger"` as a ranger"#)
+        fields.required("key", \.keyPath, .string, "Path of the node's key, as written by `prepare`")
+        fields.required("genesis", \.genesisPath, .string, "Path of the genesis file")
+        fields.required("data", \.dataDirectory, .string, "Path of the data directory")
+        fields.required(
+            "listen", \.listen, .endpoint, #"Address for incoming peer connections, such as `"0.0.0.0:10545"`"#)
+        fields.optional(
+            "announce", \.announce, .endpoint,
+            "Host name or IP address, with port, at which peers reach the node, if it differs from `listen`")
+        fields.defaulted(
+            "peers", \.peers, .array(.endpoint, max: peersMax),
+            "Initial peers; the node discovers the others through them")
+        fields.required(
+            "rpc", \.rpc, .endpoint, "JSON-RPC address. Keep it on loopback unless clients run on other machines")
+        fields.optional("webSocket", \.webSocket, .endpoint, "The same for JSON-RPC over WebSocket")
+        fields.sparse("otherRpc", \.otherRPC, .array(.endpoint, max: rpcNamesMax), "Further JSON-RPC addresses")
+        fields.optional("ipc", \.ipcPath, .string, "Path of a Unix socket for JSON-RPC")
+        fields.sparse(
+            "clockOffset", \.clockOffset, offset,
+            "Milliseconds by which the chain's clock starts ahead of the machine's")
+        fields.optional(
+            "developmentAccounts", \.developmentAccounts, DevelopmentWallet.format,
+            "Off unless set. Remove it and `allowFaultInjection` if untrusted clients can reach the node")
+        fields.optional(
+            "account", \.account, accountKey,
+            "Private key of the account with which the node takes part in the [economy](../features/economy.md)")
+        fields.optional(
+            "relayKey", \.relayKey, accountKey,
+            "Private key of the account with which this node relays cross-chain messages")
+        fields.optional(
+            "decisionKey", \.decisionKey, privateKey("P-256") { (try? NodeKey($0)) != nil },
+            """
+            Private key with which the node signs [recovery records](../guides/rollback.md#how-rollback-works) for \
+            `evm_revert`, `rollback` and `recover`. `up` gives all nodes of a network the same one. Ignored if \
+            `allowFaultInjection` is `false`
+            """)
+        fields.sparse(
+            "deciders", \.deciders, .array(.nodePublicKey, max: decidersMax),
+            "Other public keys whose recovery records the node accepts")
+        for setting in SettingTable.all where setting.isForNodes { setting.declare(inNode: &fields) }
+        fields.check { node, reader throws(JSONMismatch) in
+            try node.values.checkIdlePeriod(reader)
+            node.idlePeriod = node.values.effectiveIdlePeriod
+            if let announced = node.announced, announced.description.utf8.count > announceBytesMax {
+                throw reader.mismatch(
+                    node.announce == nil ? "listen" : "announce", expected: "at most \(announceBytesMax) bytes")
+            }
+            guard node.relayKey == nil || node.parentNode != nil else {
+                let expected: String = "no relayer key unless \"parentNode\" names a node of the parent chain"
+                throw JSONMismatch(.wrong(expected: expected, found: "a private key (not shown)"), at: "relayKey")
+            }
         }
-        return secret
     }
 
-    /// A value of an enumeration, by its name in the file.
-    package func choice<Choice: RawRepresentable & CaseIterable>(
-        _: Choice.Type
-    ) throws(ConfigurationError) -> Choice where Choice.RawValue == String {
-        try choice(among: Choice.allCases, by: \.rawValue)
+    /// A node's name also names its directory.
+    private static let nodeName: JSONFormat<String> = .string.requiring(
+        "a name of 1 to 32 characters from A-Z, a-z, 0-9, - and _"
+    ) { name in
+        (1...32).contains(name.count)
+            && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_".contains($0)) }
     }
 
-    /// One of these, by its name in whichever letter case.
-    package func choice<Choice>(
-        among known: some Collection<Choice>, by name: (Choice) -> String
-    ) throws(ConfigurationError) -> Choice {
-        guard let word, let choice = known.first(where: { name($0).lowercased() == word.lowercased() }) else {
-            throw fault("one of \(known.map(name).joined(separator: ", "))")
-        }
-        return choice
+    private static let offset: JSONFormat<Int64> = .scalar("a number of milliseconds", schema: ["type": "integer"]) {
+        json in
+        json.int64.flatMap { Override.Change.clockOffset(milliseconds: $0).problem == nil ? $0 : nil }
+    } write: {
+        .integer($0)
     }
 
-    func endpoints(max: Int) throws(ConfigurationError) -> [Endpoint] {
-        var endpoints: [Endpoint] = []
-        for field in try array(max: max) { endpoints.append(try field.endpoint()) }
-        return endpoints
+    private static func privateKey(_ curve: String, isValid: @escaping @Sendable (Hash32) -> Bool) -> JSONFormat<Hash32>
+    {
+        .hash.requiring("0x and 64 hex digits, a \(curve) private key", isValid).concealed
     }
+}
 
-    /// Host names or origins.
-    func accessNames() throws(ConfigurationError) -> [String] {
-        var names: [String] = []
-        for field in try array(max: NodeConfiguration.rpcNamesMax) {
-            guard let name = field.word else { throw field.fault("a string") }
-            names.append(name)
-        }
-        return names
-    }
-
-    /// A node's name also names its folder: letters, digits, "-" and "_", at most 32.
-    func nodeName() throws(ConfigurationError) -> String {
-        let allowed = { (character: Character) in
-            character.isASCII && (character.isLetter || character.isNumber || character == "-" || character == "_")
-        }
-        guard case .string(let text) = value, (1...32).contains(text.count), text.allSatisfy(allowed) else {
-            throw fault("a name of 1 to 32 characters from A-Z, a-z, 0-9, - and _")
-        }
-        return text
-    }
+extension Endpoint {
+    /// For the blank value of a field table.
+    package static let placeholder: Endpoint = .init(host: "127.0.0.1", port: 1)
 }
 
 extension NodeConfiguration {

@@ -1,4 +1,4 @@
-public import JSON
+package import JSON
 internal import Primitives
 
 /// Where the nodes of a network run that have an address each: in containers, pods or on machines of their own.
@@ -14,11 +14,6 @@ public enum NodeHosts: Hashable, Sendable {
     /// Each node has the host of its own name, as containers and Kubernetes' services have.
     public static let byName = NodeHosts.pattern(placeholder)
 
-    /// Reads what `json` gives.
-    public init(_ json: JSONValue, file: String) throws(ConfigurationError) {
-        self = try JSONField(json, file: file).nodeHosts()
-    }
-
     /// The name or IP address of `node`'s host; nil where none is given.
     public func host(of node: String) -> String? {
         switch self {
@@ -27,32 +22,26 @@ public enum NodeHosts: Hashable, Sendable {
         }
     }
 
-    public var json: JSONValue {
-        switch self {
-        case .pattern(let text): .string(text)
-        case .named(let hosts): .object(hosts.mapValues { .string($0) })
-        }
-    }
-}
-
-extension JSONField {
     /// A host for all nodes, or an object with one for each.
-    func nodeHosts() throws(ConfigurationError) -> NodeHosts {
-        guard case .object = value else { return .pattern(try host(where: NodeHosts.placeholder)) }
-        var hosts: [String: String] = [:]
-        for (name, field) in try members() { hosts[name] = try field.host(where: nil) }
-        return .named(hosts)
+    package static let format: JSONFormat<NodeHosts> = .init("a host or an object", schema: [:]) {
+        json throws(JSONMismatch) in
+        try json.object == nil ? .pattern(patternFormat.read(json)) : .named(namedFormat.read(json))
+    } write: { hosts in
+        switch hosts {
+        case .pattern(let text): patternFormat.write(text)
+        case .named(let hosts): namedFormat.write(hosts)
+        }
     }
 
-    /// A host name or an IP address, without port and brackets. `placeholder` may stand for a part of it.
-    private func host(where placeholder: String?) throws(ConfigurationError) -> String {
-        let text = word.map { word in placeholder.map { word.replacing($0, with: "node") } ?? word } ?? ""
-        let endpoint = try? Endpoint(parsing: text.contains(":") ? "[\(text)]:1" : "\(text):1")
-        guard let word, endpoint?.host == text, !text.contains("{"), text.filter({ $0 == ":" }).count != 1 else {
-            throw fault(
-                "a host name or an IP address, without a port"
-                    + (placeholder.map { "; \($0) is replaced by the node's name" } ?? ""))
-        }
-        return word
+    private static let expectedHost: String = "a host name or an IP address, without a port"
+    private static let namedFormat: JSONFormat<[String: String]> = .dictionary(
+        .string, .trimmed.requiring(expectedHost, isHost))
+    private static let patternFormat: JSONFormat<String> = .trimmed.requiring(
+        "\(expectedHost); \(placeholder) is replaced by the node's name"
+    ) { isHost($0.replacing(placeholder, with: "node")) }
+
+    private static func isHost(_ text: String) -> Bool {
+        let endpoint: Endpoint? = try? Endpoint(parsing: text.contains(":") ? "[\(text)]:1" : "\(text):1")
+        return endpoint?.host == text && !text.contains("{") && text.filter({ $0 == ":" }).count != 1
     }
 }

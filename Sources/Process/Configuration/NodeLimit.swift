@@ -91,36 +91,16 @@ public enum NodeLimit: String, Sendable, CaseIterable {
             "Node limits, with defaults and ranges. Set them in the node's configuration or the manifest, for example\n"
             + "\"limits\": { \"poolPerSenderMax\": 16, \"callTimeout\": \"10s\" }:\n" + lines.joined(separator: "\n")
     }
-}
 
-extension JSONField {
-    /// The limits that an object names; a time in milliseconds.
-    func nodeLimits() throws(ConfigurationError) -> [NodeLimit: UInt64] {
-        try object(NodeLimit.allCases.map(\.rawValue))
-        var limits: [NodeLimit: UInt64] = [:]
-        for limit in NodeLimit.allCases {
-            limits[limit] = try self[limit.rawValue].present?.value(of: limit)
-        }
-        return limits
+    static let format: JSONFormat<[NodeLimit: UInt64]> = .settings("NodeLimits", blank: [:]) { fields in
+        for limit in allCases { fields.optional(limit.rawValue, \.[limit], limit.valueFormat) }
     }
 
-    private func value(of limit: NodeLimit) throws(ConfigurationError) -> UInt64 {
-        guard limit.isTime else { return try unsigned(limit.range) }
-        let range = limit.range
-        guard let time = try? duration().wholeMilliseconds, range.contains(time) else {
-            throw fault("a duration from \"\(limit.text(range.lowerBound))\" to \"\(limit.text(range.upperBound))\"")
-        }
-        return time
-    }
-}
-
-extension [NodeLimit: UInt64] {
-    /// The object that `nodeLimits` reads.
-    var json: JSONValue {
-        var members: [String: JSONValue] = [:]
-        for (limit, value) in self {
-            members[limit.rawValue] = limit.isTime ? .string(limit.text(value)) : .integer(Int64(clamping: value))
-        }
-        return .object(members)
+    private var valueFormat: JSONFormat<UInt64> {
+        guard isTime else { return .integer(in: range) }
+        return JSONFormat<Duration>.duration.map({ $0.wholeMilliseconds }, back: { .milliseconds($0) })
+            .requiring("a duration from \"\(text(range.lowerBound))\" to \"\(text(range.upperBound))\"") {
+                range.contains($0)
+            }
     }
 }

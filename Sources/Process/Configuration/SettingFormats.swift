@@ -66,7 +66,10 @@ extension JSONFormat where Value: FixedWidthInteger & Sendable {
         let bounds: String =
             range.upperBound == UInt64.max
             ? "of at least \(range.lowerBound)" : "from \(range.lowerBound) to \(range.upperBound)"
-        return scalar("an integer \(bounds)", schema: ["type": "integer"]) { json in
+        let schema: JSONValue = [
+            "type": "integer", "minimum": .integer(range.lowerBound), "maximum": .integer(range.upperBound),
+        ]
+        return scalar("an integer \(bounds)", schema: schema) { json in
             let number: Value? = (json.trimmedString.map(JSONValue.string) ?? json).unsigned.flatMap(
                 Value.init(exactly:))
             return number.flatMap { range.contains($0) ? $0 : nil }

@@ -33,7 +33,10 @@ public struct ShippedFile: Sendable {
         guard let file = embeddedFiles(in: "configs").first(where: { $0.path == path }) else {
             throw .senseless(file: path, reason: "this file was not embedded when the program was built")
         }
-        return try JSONField(JSONValue(parsing: Bytes(file.text.utf8), file: path), file: path)[key].data()
+        let document: JSONValue = try .init(parsing: Bytes(file.text.utf8), file: path)
+        do { return try JSONReader(document).required(key, .code) } catch {
+            throw ConfigurationError(error, file: path)
+        }
     }
 
     package func document() throws(ConfigurationError) -> JSONValue {

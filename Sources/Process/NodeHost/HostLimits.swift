@@ -14,7 +14,7 @@ extension NodeConfiguration {
         var limits = PoolLimits()
         // Real blocks have tips of zero, and several transactions of one delegated account.
         if isFork { (limits.isDefensive, limits.tipMin) = (false, 0) }
-        limits.allowsUnprotected = allowUnprotected
+        limits.allowsUnprotected = self.allowUnprotected
         limits.ordersByArrival = emulation.profile.ordersByArrival
         if let open = emulation.profile.openPool {
             (limits.isDefensive, limits.tipMin) = (false, 0)

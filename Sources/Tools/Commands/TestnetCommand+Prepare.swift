@@ -31,6 +31,9 @@ struct PrepareCommand: ResultCommand {
     var kubernetes: String?
     @Option(help: ArgumentHelp("The container image that Kubernetes runs (default: firetower).", valueName: "name"))
     var image: String?
+    /// For scripts/references.py, with `--json`.
+    @Flag(help: .private)
+    var describeSettings: Bool = false
     @OptionGroup var genesis: GenesisOptions
     @OptionGroup var place: FolderOptions
     @OptionGroup var format: FormatOptions
@@ -45,11 +48,13 @@ struct PrepareCommand: ResultCommand {
     }
 
     func result() async throws -> JSONValue {
+        if describeSettings { return SettingTable.reference }
         genesis.warnOfHardfork()
         var wishes = Up.Wishes()
         wishes.manifest = try manifest.map { try TestnetManifest(file: $0) }
+        wishes.options = try genesis.values()
         (wishes.council, wishes.rangers) = (validators, rangers)
-        (wishes.shards, wishes.genesis) = (shards.map(UInt8.init), genesis.choices)
+        wishes.shards = shards.map { UInt8($0) }
         if containers || (kubernetes != nil && wishes.merged.shards != nil) {
             (wishes.hosts, wishes.rpcHost) = (.byName, Container.rpcHost)
         }

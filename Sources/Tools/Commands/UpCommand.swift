@@ -4,7 +4,6 @@ import ChainClient
 import Configuration
 import JSON
 import Launcher
-import ToolProfiles
 
 struct UpCommand: ResultCommand {
     static let configuration = CommandConfiguration(
@@ -20,51 +19,7 @@ struct UpCommand: ResultCommand {
         To move a stopped network to other ports: up --base-port 21000
         """
 
-    @Option(
-        name: [.customLong("validators"), .long],
-        help: ArgumentHelp("The number of validators, named cn1, cn2, … (default: 4).", valueName: "number"))
-    var council: Int?
-    @Option(help: ArgumentHelp("The number of rangers, named rn1, rn2, … (default: 2).", valueName: "number"))
-    var rangers: Int?
-    @Option(
-        help: ArgumentHelp(
-            "The minimum time between blocks; 0 means no delay (default: 1s).", valueName: "time"))
-    var blockTime: DurationArgument?
-    @Option(
-        help: ArgumentHelp(
-            "The JSON-RPC port of the first node; 0 picks free ports for a new network (default: 8545).",
-            valueName: "port"))
-    var basePort: Int?
-    @Flag(
-        name: [.customLong("locked"), .customLong("lock-accounts")],
-        help: "Lock the development accounts: nodes sign no transactions, and eth_accounts is empty.")
-    var isLocked = false
-    @Flag(
-        name: .customLong("economy"),
-        help: "Enable staking, slashing and contribution rewards on a new network.")
-    var hasEconomy = false
-    @Flag(
-        name: .customLong("children"),
-        help: "Allow child chains on a new network, even if the manifest disables them. They are allowed by default.")
-    var canHaveChildren = false
-    @Option(
-        help: ArgumentHelp(
-            "Create this many shards below a new network, and a router on the port below the base port.",
-            valueName: "number"))
-    var shards: Int?
-    @Option(
-        help: ArgumentHelp(
-            "Take the place of anvil or hardhat: use its client version, its chain id and automine.",
-            valueName: "tool"))
-    var like: String?
-    @Option(
-        defaultAsFlag: HistoryLimit.usual,
-        help: ArgumentHelp("Keep the state of only this many recent blocks. Off unless given.", valueName: "blocks"))
-    var pruneHistory: UInt64? = nil
-    @Option(
-        help: ArgumentHelp(
-            "Create a child chain of the chain whose JSON-RPC endpoint is at this URL.", valueName: "url"))
-    var parent: String?
+    @OptionGroup var settings: UpSettingOptions
     @Option(
         help: ArgumentHelp("A JSON file with the network's settings. The options above override it.", valueName: "file")
     )
@@ -81,33 +36,18 @@ struct UpCommand: ResultCommand {
 
     private var options: FolderOptions { place.withoutSearch }
 
-    func validate() throws {
-        if let like, EmulatedTool(rawValue: like) == nil {
-            throw ValidationError("--like: expected anvil or hardhat, found \(like)")
-        }
-        try checkOption(council, 1...TestnetManifest.councilMax, "validators")
-        try checkOption(rangers, 0...TestnetManifest.rangersMax, "rangers")
-        try checkShardCount(shards)
-        try checkOption(pruneHistory, HistoryLimit.range, "prune-history")
-        if basePort != 0 { try checkOption(basePort, 1024...TestnetManifest.basePortMax, "base-port") }
-    }
-
     func result() async throws -> JSONValue {
         place.noteSkippedNetwork()
         genesis.warnOfHardfork()
         var wishes = Up.Wishes()
         wishes.manifest = try manifest.map { try TestnetManifest(file: $0) }
-        (wishes.council, wishes.genesis) = (council, genesis.choices)
+        wishes.options = try settings.values()
+        wishes.options.copy(from: try genesis.values())
         wishes.fork = fork.settings(over: wishes.manifest?.fork)
-        wishes.genesis.chainID = wishes.genesis.chainID ?? fork.chainID
-        (wishes.rangers, wishes.shards) = (rangers, shards.map(UInt8.init))
-        wishes.blockTime = blockTime?.duration
-        (wishes.basePort, wishes.pruneHistory) = (basePort, pruneHistory)
-        (wishes.locksAccounts, wishes.tool) = (isLocked, like.flatMap { EmulatedTool(rawValue: $0) })
-        (wishes.hasEconomy, wishes.canHaveChildren) = (hasEconomy, canHaveChildren)
+        wishes.chainID = wishes.chainID ?? fork.chainID
         let isNew = try !options.folder.holdsNetwork()
-        wishes.parentNode = try parent ?? options.parentNode()
-        if Container.isOurs, wishes.manifest?.document["rpcHost"] == nil { wishes.rpcHost = Container.rpcHost }
+        if wishes.parentNode == nil { wishes.parentNode = try options.parentNode() }
+        if Container.isOurs, wishes.manifest?.isChosen(\.rpcHost) != true { wishes.rpcHost = Container.rpcHost }
         // The kernel drops a signal for the first process of a container while that has no handler.
         let containerEnd = Container.isOurs ? StopSignals() : nil
         for hook in Feature.installed.compactMap(\.beforeUp) where !isNew { try await hook(options.network()) }
@@ -167,7 +107,9 @@ struct UpCommand: ResultCommand {
         guard wishes.parentNode != nil, isNew else { return try await run(wishes) }
         func placed(besides taken: [UInt64]) async throws -> Up.Wishes {
             var wishes = wishes
-            if options.child != nil, wishes.manifest?.document["basePort"] == nil { wishes.basePort = basePort ?? 0 }
+            if options.child != nil, wishes.manifest?.isChosen(\.basePort) != true {
+                wishes.basePort = wishes.basePort ?? 0
+            }
             for hook in Feature.installed.compactMap(\.beforeCreate) { wishes = try await hook(wishes, taken) }
             return wishes
         }

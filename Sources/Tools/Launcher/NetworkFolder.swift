@@ -56,7 +56,7 @@ public struct NetworkFolder: Hashable, Sendable {
         if System.exists(recordPath) {
             let json = try? JSONValue(file: recordPath)
             // A record that a crash cut off says nothing, but the mark beside it does.
-            guard json?["firetower"]?.string == NetworkRecord.marker || (json == nil && isLocked) else {
+            guard json?[NetworkRecord.marker.name] == NetworkRecord.marker.value || (json == nil && isLocked) else {
                 throw .notOurs(directory: path)
             }
             return true

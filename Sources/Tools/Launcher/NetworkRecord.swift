@@ -18,10 +18,6 @@ public struct NetworkRecord: Sendable {
     /// Where the nodes run, if others than this launcher start them; nil: they are processes on this machine.
     public var hosts: NodeHosts?
 
-    /// The value of the key "firetower" by which a folder is known to be ours.
-    static let marker = "testnet"
-    static let version: UInt64 = 1
-
     /// The node of that name.
     public func node(_ name: String) throws(TestnetError) -> NodeRecord {
         guard let node = nodes.first(where: { $0.name == name }) else {
@@ -109,101 +105,64 @@ extension NetworkRecord {
         return lines.joined(separator: "\n") + "\n"
     }
 
-    /// Addresses are written as JSON-RPC writes them: scripts compare the two.
-    var json: JSONValue {
-        var members: [String: JSONValue] = [
-            "firetower": .string(Self.marker),
-            "version": .integer(Int64(Self.version)),
-            "chainId": .integer(Int64(chainID)),
-            "genesisHash": .string(genesisHash.hex),
-            "genesis": "genesis.json",
-            "basePort": .integer(Int64(basePort)),
-            "blockTime": .string(blockTime.text),
-            "mnemonic": .string(mnemonic),
-            "nodes": .array(nodes.map(\.json)),
-            "accounts": .array(
-                accounts.map { account in
-                    [
-                        "address": .string(account.address.hex), "privateKey": .string(account.secret.hex),
-                        "balance": .string(account.balance.description),
-                    ]
-                }),
-        ]
-        if let hosts { members["hosts"] = hosts.json }
-        return .object(members)
-    }
-
     init(file: String) throws(ConfigurationError) {
-        let root = try JSONValue(file: file)
         // Earlier versions let everybody read the keys in it. Who is not the owner has no say in this.
         try? SettingsFile.makePrivate(file)
-        guard root["firetower"]?.string == Self.marker else {
-            throw .wrong(file: file, keyPath: "firetower", expected: "\"\(Self.marker)\"", found: root.summary)
-        }
-        guard root["version"]?.unsigned == Self.version else {
-            throw .wrong(
-                file: file, keyPath: "version", expected: "\(Self.version)",
-                found: root["version"]?.summary ?? "nothing")
-        }
-        func missing(_ keyPath: String) -> ConfigurationError {
-            .missing(file: file, keyPath: keyPath, expected: "the value written when the network was created")
-        }
-        guard let chainID = root["chainId"]?.unsigned else { throw missing("chainId") }
-        guard let hashText = root["genesisHash"]?.string, let hash = try? Hash32(hex: hashText) else {
-            throw missing("genesisHash")
-        }
-        guard let basePort = root["basePort"]?.unsigned, basePort <= 65_535 else { throw missing("basePort") }
-        guard let blockTime = root["blockTime"]?.string.flatMap({ Duration(text: $0) }) else {
-            throw missing("blockTime")
-        }
-        guard let mnemonic = root["mnemonic"]?.string else { throw missing("mnemonic") }
-        var nodes: [NodeRecord] = []
-        for (index, item) in (root["nodes"]?.array ?? []).enumerated() {
-            guard let node = NodeRecord(item) else { throw missing("nodes[\(index)]") }
-            nodes.append(node)
-        }
-        var accounts: [AccountRecord] = []
-        for (index, item) in (root["accounts"]?.array ?? []).enumerated() {
-            guard let account = AccountRecord(item) else { throw missing("accounts[\(index)]") }
-            accounts.append(account)
-        }
-        self.init(
-            chainID: chainID, genesisHash: hash, basePort: Int(basePort), blockTime: blockTime, mnemonic: mnemonic,
-            nodes: nodes, accounts: accounts)
-        hosts = try root["hosts"].map { (json) throws(ConfigurationError) in try NodeHosts(json, file: file) }
+        self = try Self.format.load(file: file)
     }
 }
 
-extension NodeRecord {
-    package var json: JSONValue {
-        [
-            "name": .string(name), "role": .string(role.rawValue), "address": .string(address.hex),
-            "rewardAddress": rewardAddress.map { .string($0.hex) } ?? .null, "rpcUrl": .string(url),
-            "rpc": .string(rpc.description), "wsUrl": webSocketURL.map { .string($0) } ?? .null,
-            "webSocket": webSocket.map { .string($0.description) } ?? .null, "listen": .string(listen.description),
-            "config": .string("\(name)/config.json"), "log": .string("\(name)/log"),
-        ]
-    }
+extension NetworkRecord: JSONDocument {
+    /// The field by which a directory is known to be ours.
+    static let marker: JSONObject.Member = .init("firetower", "testnet")
 
-    init?(_ json: JSONValue) {
-        guard let name = json["name"]?.string, let role = json["role"]?.string.flatMap(NodeRole.init(rawValue:)),
-            let address = json["address"]?.string.flatMap({ try? Address(hex: $0) }),
-            let rpc = json["rpc"]?.string.flatMap({ try? Endpoint(parsing: $0) }),
-            let listen = json["listen"]?.string.flatMap({ try? Endpoint(parsing: $0) })
-        else { return nil }
-        let reward = json["rewardAddress"]?.string.flatMap { try? Address(hex: $0) }
-        self.init(
-            name: name, role: role, address: address, rewardAddress: reward, rpc: rpc,
-            webSocket: json["webSocket"]?.string.flatMap({ try? Endpoint(parsing: $0) }), listen: listen)
+    /// Addresses are written as JSON-RPC writes them: scripts compare the two.
+    package static let format: JSONFormat<NetworkRecord> = .object(
+        "NetworkRecord",
+        blank: .init(
+            chainID: 0, genesisHash: .zero, basePort: 0, blockTime: .zero, mnemonic: "", nodes: [], accounts: [])
+    ) { fields in
+        for constant in [marker, JSONObject.Member("version", 1)] {
+            let format: JSONFormat<Void> = .constant(constant.value)
+            fields.derived(constant.name, format) { _ in }
+            fields.check { _, reader throws(JSONMismatch) in try reader.required(constant.name, format) }
+        }
+        fields.required("chainId", \.chainID, .integer)
+        fields.required("genesisHash", \.genesisHash, .hash)
+        fields.derived("genesis", .string) { _ in "genesis.json" }
+        fields.required("basePort", \.basePort, .integer(in: 0...65_535))
+        fields.required("blockTime", \.blockTime, .duration)
+        fields.required("mnemonic", \.mnemonic, .string)
+        fields.defaulted("nodes", \.nodes, .array(NodeRecord.format))
+        fields.defaulted("accounts", \.accounts, .array(AccountRecord.format).concealed)
+        fields.optional("hosts", \.hosts, NodeHosts.format)
     }
 }
 
-extension AccountRecord {
-    init?(_ json: JSONValue) {
-        guard let address = json["address"]?.string.flatMap({ try? Address(hex: $0) }),
-            let secret = json["privateKey"]?.string.flatMap({ try? Hash32(hex: $0) }),
-            let balance = json["balance"]?.string.flatMap({ try? UInt256(decimal: $0) })
-        else { return nil }
-        self.init(address: address, secret: secret, balance: balance)
+extension NodeRecord: JSONDocument {
+    package static let format: JSONFormat<NodeRecord> = .object(
+        "NodeRecord", blank: .init(name: "", role: .ranger, address: .zero, rpc: .placeholder, listen: .placeholder)
+    ) { fields in
+        fields.required("name", \.name, .string)
+        fields.required("role", \.role, .choice)
+        fields.required("address", \.address, .address)
+        fields.nullable("rewardAddress", \.rewardAddress, .address)
+        fields.derived("rpcUrl", .string) { $0.url }
+        fields.required("rpc", \.rpc, .endpoint)
+        fields.derived("wsUrl", .nullable(.string)) { $0.webSocketURL }
+        fields.nullable("webSocket", \.webSocket, .endpoint)
+        fields.required("listen", \.listen, .endpoint)
+        fields.derived("config", .string) { "\($0.name)/config.json" }
+        fields.derived("log", .string) { "\($0.name)/log" }
+    }
+}
+
+extension AccountRecord: JSONDocument {
+    package static let format: JSONFormat<AccountRecord> = .object(
+        "AccountRecord", blank: .init(address: .zero, secret: .zero, balance: 0)
+    ) { fields in
+        fields.required("address", \.address, .address)
+        fields.required("privateKey", \.secret, .hash)
+        fields.required("balance", \.balance, .decimal)
     }
 }

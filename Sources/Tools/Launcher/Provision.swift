@@ -53,7 +53,7 @@ public struct Provision: Sendable {
         var checked = manifest
         checked.mnemonic = mnemonic
         let start: UInt64 = manifest.startMilliseconds ?? timestampMilliseconds
-        checked.emulation.clockOffset = Int64(start) - Int64(timestampMilliseconds)
+        checked.clockOffset = Int64(start) - Int64(timestampMilliseconds)
         var provision = Provision(checked, in: folder)
         if manifest.allowFaultInjection { provision.decisionKey = NodeKey().secret }
         // Every ranger relays, because it has no part in what the council does. Without one, the first validator does.
@@ -192,24 +192,19 @@ public struct Provision: Sendable {
             listen: manifest.hosts == nil ? node.listen : node.listen.everywhere,
             rpc: Endpoint(host: manifest.rpcHost, port: node.rpc.port),
             webSocket: node.webSocket.map { Endpoint(host: manifest.rpcHost, port: $0.port) },
-            peers: peers.map(\.listen),
-            blockTimeMilliseconds: manifest.blockTime.wholeMilliseconds,
-            idlePeriodMilliseconds: manifest.effectiveIdlePeriod.wholeMilliseconds, logLevel: manifest.logLevel,
-            allowFaultInjection: manifest.allowFaultInjection,
-            developmentAccounts: manifest.unlockAccounts
-                ? DevelopmentWallet(mnemonic: manifest.mnemonic, accounts: manifest.accounts) : nil,
-            limits: limits)
-        if manifest.hosts != nil { configuration.announce = node.listen }
-        (configuration.rpcHostNames, configuration.rpcOrigins) = (manifest.rpcHostNames, manifest.rpcOrigins)
-        configuration.allowUnprotected = manifest.allowUnprotected
-        configuration.recoverByItself = manifest.recoverByItself
-        configuration.pruneHistory = manifest.pruneHistory
+            peers: peers.map(\.listen))
+        configuration.values.copy(from: manifest.values) { $0.isForNodes }
+        // These defaults depend on other settings.
+        (configuration.idlePeriod, configuration.limits) = (manifest.effectiveIdlePeriod, limits)
         configuration.rangersChallenge = manifest.effectiveRangersChallenge
-        configuration.rulesChange = manifest.rulesChange
-        configuration.emulation = manifest.emulation
+        if manifest.unlockAccounts {
+            configuration.developmentAccounts = DevelopmentWallet(
+                mnemonic: manifest.mnemonic, accounts: manifest.accounts)
+        }
+        if manifest.hosts != nil { configuration.announce = node.listen }
+        configuration.clockOffset = manifest.clockOffset
         configuration.decisionKey = decisionKey
         configuration.account = accountSecrets[node.name]
-        configuration.parentNode = manifest.parentNode
         configuration.relayKey = relayKeys[node.name]
         return configuration
     }
@@ -274,7 +269,7 @@ public struct Provision: Sendable {
             let features = InstalledFeatures.all
             let genesis = try Genesis(
                 rules: rules, council: try Council(members), timestampMilliseconds: timestampMilliseconds,
-                gasLimit: manifest.gasLimit, baseFeePerGas: manifest.baseFeePerGas ?? Self.baseFeePerGas,
+                gasLimit: manifest.gasLimit, baseFeePerGas: manifest.baseFeePerGas ?? TestnetManifest.defaultBaseFee,
                 accounts: funded + proxy + challengers + (try features.genesisAccounts(under: rules)))
             // The nodes make this check when they start, which would be after the files are written.
             _ = try features.enabled(in: genesis)
@@ -329,7 +324,4 @@ public struct Provision: Sendable {
 
     /// What a node begins with for gas, in whole KLAY.
     package static let purse: UInt64 = 90
-
-    /// In peb: one gwei, as Ethereum's London fork began.
-    static let baseFeePerGas: UInt256 = 1_000_000_000
 }

@@ -80,10 +80,9 @@ package struct TemporaryNetwork: Sendable {
         let network: LocalNetwork = try LocalNetwork(folder)
         let node: NodeRecord = network.record.nodes[0]
         try configured { () throws(ConfigurationError) in
-            var changes: [String: JSONValue] = ["otherRpc": .array(endpoints.map { .string($0.description) })]
-            changes["ipc"] = ipcPath.map(JSONValue.string)
-            let path: String = folder.configPath(of: node.name)
-            try SettingsFile.write(JSONValue(file: path).with(changes).json(pretty: true), to: path, mode: 0o600)
+            try NodeConfiguration.edit(file: folder.configPath(of: node.name)) {
+                ($0.otherRPC, $0.ipcPath) = (endpoints, ipcPath)
+            }
         }
         _ = try await network.process(node).stop()
         _ = try await network.start(node, executable: executable)

@@ -9,15 +9,15 @@ internal import ToolProfiles
 extension TestnetManifest {
     /// The entries of the chain's rules. A parent accepts no child with an entry that it lacks, so a child has no tool's.
     var options: [FeatureEntry] {
-        let allowsCode: Bool = emulation.profile.allowsSendersWithCode && parent == nil
-        return [hardfork.entry, allowsCode ? .sendersWithCode : nil, pinned?.origin.entry].compactMap(\.self)
+        let allowsCode: Bool = emulation.profile.allowsSendersWithCode && self.parent == nil
+        return [self.hardfork.entry, allowsCode ? .sendersWithCode : nil, pinned?.origin.entry].compactMap(\.self)
     }
 
     /// A child chain has the CREATE2 deployer anyway.
     func toolContracts() throws(TestnetError) -> [GenesisAccount] {
-        guard emulation.profile.hasGenesisContracts, parent == nil else { return [] }
+        guard emulation.profile.hasGenesisContracts, self.parent == nil else { return [] }
         // A fork has the origin's.
-        let hasRequests: Bool = (hardfork == .prague || hardfork == .osaka) && fork == nil
+        let hasRequests: Bool = (self.hardfork == .prague || self.hardfork == .osaka) && self.fork == nil
         return try Self.toolContracts(deployer: !omitsCreate2Deployer, requests: hasRequests)
     }
 

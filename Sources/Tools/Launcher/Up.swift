@@ -4,7 +4,7 @@ internal import ChainClient
 public import Configuration
 internal import JSON
 public import Primitives
-public import ToolProfiles
+internal import ToolProfiles
 
 /// Brings a network up: makes it where there is none, starts what is stopped, waits until it seals blocks.
 public struct Up: Sendable {
@@ -20,60 +20,40 @@ public struct Up: Sendable {
     }
 
     /// What the user asked for by name; nil is "whatever the network has", or the default for a new one.
+    ///
+    /// Each setting of the `SettingTable` is a property, which overrides the manifest. A `basePort` of 0 finds free
+    /// ports for a new network, and leaves an existing one its own.
+    @dynamicMemberLookup
     public struct Wishes: Sendable {
         public var manifest: TestnetManifest?
-        public var council: Int?
-        public var rangers: Int?
-        public var blockTime: Duration?
-        /// 0 finds free ports for a new network, and leaves an old one its own.
-        public var basePort: Int?
-        package var genesis: GenesisChoices = GenesisChoices()
-        /// Nodes sign for nobody, whatever the manifest says.
-        public var locksAccounts = false
-        /// Members have stakes, with the usual numbers unless the manifest has others.
-        public var hasEconomy = false
-        /// Other chains can stand below the new one.
-        public var canHaveChildren = false
-        /// The number of shards below the new one.
-        public var shards: UInt8?
-        /// The tool whose defaults and client version the network has.
-        public var tool: EmulatedTool?
         /// The chain that a new one is to stand below.
         public var parent: Placement?
-        /// JSON-RPC of a node there.
-        public var parentNode: String?
-        /// Where nodes run that have an address each.
-        public var hosts: NodeHosts?
-        /// Where JSON-RPC listens.
-        public var rpcHost: String?
-        /// It replaces the manifest's.
-        public var fork: ForkSettings?
-        /// The number of blocks whose state is kept.
-        public var pruneHistory: UInt64?
+        package var options: SettingValues = .init()
 
         public init() {}
+
+        public subscript<Scope, Value>(dynamicMember property: KeyPath<SettingTable, Setting<Scope, Value>>) -> Value? {
+            get { options[given: property] }
+            set { options[given: property] = newValue }
+        }
+
+        /// For a setting that is optional itself, nil also means that no value is requested.
+        public subscript<Scope, Value>(dynamicMember property: KeyPath<SettingTable, Setting<Scope, Value?>>) -> Value?
+        {
+            get { options[given: property].flatMap { $0 } }
+            set { options[given: property] = newValue.map { .some($0) } }
+        }
 
         /// The manifest of a new network.
         public var merged: TestnetManifest {
             var merged = manifest ?? TestnetManifest()
-            if let tool { merged.emulate(tool) }
-            merged.council = council ?? merged.council
-            merged.rangers = rangers ?? merged.rangers
-            merged.basePort = basePort ?? merged.basePort
-            if locksAccounts { merged.unlockAccounts = false }
-            if hasEconomy { merged.economy = merged.economy ?? EconomyRules() }
-            if canHaveChildren { (merged.children, merged.optionKeys) = (true, merged.optionKeys.union(["children"])) }
-            merged.fork = fork ?? merged.fork
-            merged.pruneHistory = pruneHistory ?? merged.pruneHistory
-            merged.shards = shards ?? merged.shards
+            if let tool = self.tool { merged.emulate(tool) }
             if let parent { merged.stand(below: parent) }
-            genesis.apply(to: &merged)
-            merged.parentNode = parentNode ?? merged.parentNode
-            merged.hosts = hosts ?? merged.hosts
-            merged.rpcHost = rpcHost ?? merged.rpcHost
-            if let blockTime {
-                merged.blockTime = blockTime
-                if let idle = merged.idlePeriod, idle < blockTime { merged.idlePeriod = nil }
+            merged.apply(options)
+            // The option only enables an economy. Its rules come from the manifest, if that has any.
+            if let rules = manifest?.economy { merged.economy = rules }
+            if let blockTime = self.blockTime, let idle = merged.idlePeriod, idle < blockTime {
+                merged.idlePeriod = nil
             }
             return merged
         }
@@ -233,7 +213,7 @@ public struct Up: Sendable {
         report(
             "created \(folder.path): \(manifest.council.counted("validator")), \(manifest.rangers.counted("ranger")), "
                 + (manifest.shards.map { "\($0) shards, " } ?? "") + "block time \(manifest.blockTime.text)"
-                + (manifest.emulation.tool.map { ", like \($0)" } ?? ""))
+                + (manifest.tool.map { ", like \($0)" } ?? ""))
         return LocalNetwork(folder: folder, record: record)
     }
 

@@ -35,9 +35,6 @@ struct `The files in the program` {
     @Test
     func `have a manifest that says what a network is without one`() throws {
         let manifest = try TestnetManifest(file: Self.configs.appending(path: "default.json").path)
-        func settings(_ manifest: TestnetManifest) -> [String] {
-            Mirror(reflecting: manifest).children.filter { $0.label != "document" }.map { "\($0)" }
-        }
-        #expect(settings(manifest) == settings(TestnetManifest()))
+        #expect(manifest.values == TestnetManifest().values)
     }
 }

@@ -41,6 +41,7 @@ struct `A network that exists` {
         ("\"rpcOrigins\": [\"b\"]", "rpcOrigins"), ("\"unlockAccounts\": false", "unlockAccounts"),
         ("\"allowFaultInjection\": false", "allowFaultInjection"), ("\"idlePeriod\": \"5s\"", "idlePeriod"),
         ("\"allowUnprotected\": false", "allowUnprotected"), ("\"hosts\": \"{node}.example\"", "hosts"),
+        ("\"pruneHistory\": 16", "pruneHistory"), ("\"transactionOrder\": \"fifo\"", "transactionOrder"),
         ("\"rangersChallenge\": false", "rangersChallenge"), ("\"rangersChallenge\": true", "rangersChallenge"),
     ])
     func `takes what can change from the manifest, and takes it back`(member: String, key: String) throws {
@@ -133,7 +134,7 @@ struct `A network that exists` {
 
     @Test
     func `takes options as it takes a manifest, and forgets neither`() throws {
-        _ = try prepare("{\"blockTime\": \"2s\"}") { $0.locksAccounts = true }
+        _ = try prepare("{\"blockTime\": \"2s\"}") { $0.unlockAccounts = false }
         #expect(try prepare("{\"blockTime\": \"2s\"}").report == [])
         #expect(try configuration(of: "rn2").developmentAccounts == nil)
         let (network, report) = try prepare(nil) { ($0.blockTime, $0.basePort) = (.milliseconds(250), 9_000) }

@@ -26,10 +26,11 @@ struct `Settings` {
         var written = NodeConfiguration(
             name: "rn1", role: .ranger, keyPath: "key", genesisPath: "../genesis.json", dataDirectory: "/var/data",
             listen: Endpoint(host: "127.0.0.1", port: 10_545), rpc: Endpoint(host: "127.0.0.1", port: 8545),
-            peers: [Endpoint(host: "127.0.0.1", port: 10_546)], blockTimeMilliseconds: 250,
-            idlePeriodMilliseconds: 2000, logLevel: .debug, allowFaultInjection: true,
-            developmentAccounts: DevelopmentWallet(mnemonic: "test junk", accounts: 3),
-            limits: [.poolPerSenderMax: 7, .poolQueuedLifetime: 90_500, .poolTipMin: 0])
+            peers: [Endpoint(host: "127.0.0.1", port: 10_546)])
+        (written.blockTime, written.idlePeriod) = (.milliseconds(250), .seconds(2))
+        (written.logLevel, written.allowFaultInjection) = (.debug, true)
+        written.developmentAccounts = DevelopmentWallet(mnemonic: "test junk", accounts: 3)
+        written.limits = [.poolPerSenderMax: 7, .poolQueuedLifetime: 90_500, .poolTipMin: 0]
         written.allowUnprotected = true
         try written.write(to: "\(folder.path)/config.json")
         var expected = written

@@ -12,9 +12,11 @@ extension Processes {
     struct `A node's limits` {
         private func configuration(_ limits: [NodeLimit: UInt64]) -> NodeConfiguration {
             let endpoint = Endpoint(host: "127.0.0.1", port: 1)
-            return NodeConfiguration(
+            var settings: NodeConfiguration = .init(
                 name: "cn1", role: .council, keyPath: "key", genesisPath: "genesis", dataDirectory: "data",
-                listen: endpoint, rpc: endpoint, limits: limits)
+                listen: endpoint, rpc: endpoint)
+            settings.limits = limits
+            return settings
         }
 
         @Test

@@ -57,7 +57,7 @@ struct TestNetwork: Sendable {
         wishes.manifest = manifest
         if blockTime == nil {
             wishes.manifest = manifest ?? TestnetManifest()
-            wishes.manifest?.emulation.automine = true
+            wishes.manifest?.automine = true
         }
         (wishes.council, wishes.rangers, wishes.blockTime) = (council, rangers, blockTime ?? Self.blockTime)
         wishes.basePort = try FreePorts.base(nodes: council + rangers)

@@ -3,6 +3,7 @@ import ChainAccess
 import ChainClient
 import ChannelService
 import Commands
+import Configuration
 import JSON
 import Launcher
 import Primitives

@@ -67,7 +67,7 @@ struct ServiceChainDemo: Sendable {
     ) async throws -> Stage {
         var wishes = Up.Wishes()
         (wishes.council, wishes.rangers, wishes.blockTime, wishes.basePort) = (4, 1, Self.blockTime, basePort)
-        wishes.canHaveChildren = true
+        wishes.children = true
         if let parent {
             wishes.parentNode = parent.network.record.nodes[0].url
             wishes.parent = try await parent.client.placement()

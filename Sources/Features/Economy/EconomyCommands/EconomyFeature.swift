@@ -1,4 +1,5 @@
 package import Commands
+import Configuration
 import EconomyService
 import Launcher
 import NodeHost

@@ -19,7 +19,7 @@ extension TestnetManifest {
     package func pinningOrigin(reading accounts: [Address], network: String) async throws(OriginUnavailable)
         -> TestnetManifest
     {
-        guard var settings = fork else { return self }
+        guard var settings = self.fork else { return self }
         if let problem = forkProblem { throw OriginUnavailable(problem) }
         // Nodes may be started with another environment.
         settings.cacheDirectory = settings.cacheDirectory ?? URL(filePath: OriginCache.usualDirectory).path
@@ -52,36 +52,37 @@ extension TestnetManifest {
             pinned.warnings.append(
                 "the fork has the origin's chain id, \(block.chainID), so what is signed for it is also valid there")
         }
-        (settings.blockNumber, settings.keepsHardfork) = (Int64(block.pin.number), isChosen("hardfork"))
+        (settings.blockNumber, settings.keepsHardfork) = (Int64(block.pin.number), isChosen(\.hardfork))
         (manifest.fork, manifest.pinned) = (settings, pinned)
         return manifest
     }
 
     private var forkProblem: String? {
         let refused: [(Bool, String)] = [
-            (economy != nil, "an economy"), (shards != nil, "shards"), (parent != nil || parentNode != nil, "a parent"),
-            (children && isChosen("children"), "child chains"),
+            (self.economy != nil, "an economy"), (self.shards != nil, "shards"),
+            (self.parent != nil || self.parentNode != nil, "a parent"),
+            (self.children && isChosen(\.children), "child chains"),
         ]
         if let (_, feature) = refused.first(where: \.0) {
             return "a fork cannot have \(feature): contracts would have to verify witnesses of the origin's state"
         }
-        if hosts != nil { return "the nodes of a fork share a cache, so they must run on one machine" }
-        guard let fork, fork.url == nil else { return nil }
+        if self.hosts != nil { return "the nodes of a fork share a cache, so they must run on one machine" }
+        guard let fork = self.fork, fork.url == nil else { return nil }
         return fork.isOffline && fork.cacheFile != nil ? nil : "a fork needs --fork-url, or --offline with --fork-cache"
     }
 
     private func continuing(from block: PinnedBlock) -> TestnetManifest {
         var manifest: TestnetManifest = self
         manifest.children = false
-        if emulation.profile.takesOriginChainID, !isChosen("chainId") { manifest.chainID = block.chainID }
-        if !isChosen("hardfork") { manifest.hardfork = block.hardfork ?? hardfork }
-        if !isChosen("baseFeePerGas") { manifest.baseFeePerGas = block.fields["baseFeePerGas"]?.word ?? 0 }
-        if !isChosen("gasLimit"), let limit = block.fields["gasLimit"]?.word?.asUInt64,
+        if emulation.profile.takesOriginChainID, !isChosen(\.chainID) { manifest.chainID = block.chainID }
+        if !isChosen(\.hardfork) { manifest.hardfork = block.hardfork ?? self.hardfork }
+        if !isChosen(\.baseFeePerGas) { manifest.baseFeePerGas = block.fields["baseFeePerGas"]?.word ?? 0 }
+        if !isChosen(\.gasLimit), let limit = block.fields["gasLimit"]?.word?.asUInt64,
             limit >= Self.gasLimits.lowerBound
         {
             manifest.gasLimit = min(limit, Self.gasLimits.upperBound)
         }
-        if isForDevelopment { manifest.timestamp = timestamp ?? block.timestamp }
+        if isForDevelopment { manifest.timestamp = self.timestamp ?? block.timestamp }
         manifest.allowCallsOfBlockSize()
         return manifest
     }

@@ -2,6 +2,7 @@ import Chain
 import ChainAccess
 import ChainClient
 import Commands
+import Configuration
 import JSON
 import Launcher
 import PlasmaAgents

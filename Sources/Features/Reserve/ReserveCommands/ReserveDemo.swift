@@ -3,6 +3,7 @@ import Chain
 import ChainAccess
 import ChainClient
 import Commands
+import Configuration
 import Crypto
 import JSON
 import Launcher

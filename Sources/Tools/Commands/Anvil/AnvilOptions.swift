@@ -139,6 +139,7 @@ struct AnvilOptions: ParsableArguments {
         try check(like, among: EmulatedTool.allCases.map(\.rawValue), "like")
         try check("\(mnemonicRandom ?? 12)", among: Mnemonic.lengths.map(String.init), "mnemonic-random")
         _ = try funded()
+        let settings: SettingValues = try genesis.values()
         let conflicts: [(Bool, String)] = [
             (
                 !fork.arguments.isEmpty && (number != nil || genesisFile != nil),
@@ -150,9 +151,12 @@ struct AnvilOptions: ParsableArguments {
                 "--init conflicts with state files"
             ),
             (blockTime == nil && mixedMining, "--mixed-mining needs --block-time"),
-            (mnemonicRandom != nil && genesis.mnemonic != nil, "--mnemonic-random conflicts with --mnemonic"),
             (
-                disableBlockGasLimit && genesis.gasLimit ?? blockGasLimit != nil,
+                mnemonicRandom != nil && settings[given: \.mnemonic] != nil,
+                "--mnemonic-random conflicts with --mnemonic"
+            ),
+            (
+                disableBlockGasLimit && settings[given: \.gasLimit] ?? blockGasLimit != nil,
                 "--disable-block-gas-limit conflicts with --gas-limit"
             ),
         ]
@@ -183,19 +187,14 @@ struct AnvilOptions: ParsableArguments {
     }
 
     private func applyChainOptions(to manifest: inout TestnetManifest) throws {
-        (manifest.chainID, manifest.gasLimit) = (
-            chain ?? fork.chainID ?? manifest.chainID, blockGasLimit ?? manifest.gasLimit
-        )
-        let chosen: [String: Bool] = [
-            "chainId": chain ?? fork.chainID != nil, "gasLimit": blockGasLimit != nil || disableBlockGasLimit,
-            "baseFeePerGas": baseFee != nil,
-        ]
-        (manifest.optionKeys, manifest.fork) = (Set(chosen.filter(\.value).keys), fork.settings(over: nil))
+        if let id = chain ?? fork.chainID { manifest.choose(\.chainID, id) }
+        if let blockGasLimit { manifest.choose(\.gasLimit, blockGasLimit) }
+        manifest.fork = fork.settings(over: nil)
         if let timeout { manifest.fork?.timeout = .milliseconds(timeout) }
-        genesis.choices.apply(to: &manifest)
+        manifest.apply(try genesis.values())
         if let mnemonicRandom { manifest.mnemonic = Mnemonic(randomWords: mnemonicRandom).text }
-        if let baseFee { manifest.baseFeePerGas = UInt256(baseFee) }
-        if disableBlockGasLimit { manifest.gasLimit = TestnetManifest.gasLimits.upperBound }
+        if let baseFee { manifest.choose(\.baseFeePerGas, UInt256(baseFee)) }
+        if disableBlockGasLimit { manifest.choose(\.gasLimit, TestnetManifest.gasLimits.upperBound) }
         manifest.timestamp = timestamp ?? manifest.timestamp
         (manifest.limitsTransactionGas, manifest.omitsCreate2Deployer) = (enableTxGasLimit, omitsCreate2Deployer)
         manifest.codeBytesMax = (disableCodeSizeLimit ? .max : codeSizeLimit).map {
@@ -225,10 +224,10 @@ struct AnvilOptions: ParsableArguments {
         manifest.pruneHistory = pruneHistory.map {
             min(max($0, HistoryLimit.range.lowerBound), HistoryLimit.range.upperBound)
         }
-        if noMining { manifest.emulation.automine = false }
-        if disableMinPriorityFee { manifest.emulation.suggestedTip = 0 }
-        (manifest.emulation.autoImpersonate, manifest.emulation.mixedMining) = (autoImpersonate, mixedMining)
-        manifest.emulation.transactionOrder = .init(rawValue: order.lowercased()) ?? .fees
-        manifest.emulation.slotsPerEpoch = slotsInAnEpoch
+        if noMining { manifest.automine = false }
+        if disableMinPriorityFee { manifest.suggestedTip = 0 }
+        (manifest.autoImpersonate, manifest.mixedMining) = (autoImpersonate, mixedMining)
+        manifest.transactionOrder = .init(rawValue: order.lowercased()) ?? .fees
+        manifest.slotsPerEpoch = slotsInAnEpoch
     }
 }

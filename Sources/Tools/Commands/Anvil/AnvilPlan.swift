@@ -44,7 +44,7 @@ struct AnvilPlan: Sendable {
         }
         if let coinbase { _ = try await chain.requestOnce(.setCoinbase(coinbase)) }
         // EIP-1559 would lower it after the empty genesis.
-        if let fee = manifest.baseFeePerGas, !fee.isZero, manifest.fork == nil || manifest.isChosen("baseFeePerGas") {
+        if let fee = manifest.baseFeePerGas, !fee.isZero, manifest.fork == nil || manifest.isChosen(\.baseFeePerGas) {
             _ = try await chain.requestOnce(.setNextBaseFee(fee))
         }
     }

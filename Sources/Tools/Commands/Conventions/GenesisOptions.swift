@@ -5,36 +5,15 @@ import Launcher
 
 /// The options that `up`, `prepare` and `anvil` share.
 struct GenesisOptions: ParsableArguments {
-    @Option(
-        name: .customLong("chain-id"),
-        help: ArgumentHelp("The chain id (default: 1337, or 31337 like anvil).", valueName: "number"))
-    var chainID: UInt64?
-    @Option(
-        help: ArgumentHelp("The gas limit of a block (default: 60000000, or 30000000 like anvil).", valueName: "number")
-    )
-    var gasLimit: UInt64?
-    @Option(
-        name: .shortAndLong, help: ArgumentHelp("The number of funded accounts (default: 10).", valueName: "number"))
-    var accounts: Int?
-    @Option(help: ArgumentHelp("The balance of each account (default: 10000).", valueName: "KLAY"))
-    var balance: KLAYArgument?
-    @Option(name: .shortAndLong, help: ArgumentHelp("The BIP-39 mnemonic of the accounts.", valueName: "words"))
-    var mnemonic: String?
+    @OptionGroup var settings: GenesisSettingOptions
+    /// It is not in the table, because the warning about a substitute needs the name as it was typed.
     @Option(help: ArgumentHelp("Ethereum's rules: shanghai, cancun, prague or osaka (the default).", valueName: "name"))
     var hardfork: HardforkArgument?
 
-    func validate() throws {
-        try checkOption(accounts, 1...TestnetManifest.accountsMax, "accounts")
-        try checkOption(chainID, TestnetManifest.chainIDs, "chain-id")
-        try checkOption(gasLimit, TestnetManifest.gasLimits, "gas-limit")
-    }
-
-    var choices: GenesisChoices {
-        var choices: GenesisChoices = GenesisChoices()
-        (choices.chainID, choices.gasLimit, choices.accounts) = (chainID, gasLimit, accounts)
-        (choices.balance, choices.mnemonic) = (balance?.peb, mnemonic)
-        choices.hardfork = hardfork?.fork
-        return choices
+    func values() throws(ValidationError) -> SettingValues {
+        var values: SettingValues = try settings.values()
+        values[given: \.hardfork] = hardfork?.fork
+        return values
     }
 
     /// Warns if the chain runs other rules than those that were asked for.

@@ -31,20 +31,20 @@ extension TestnetManifest {
                 "\(key) would create KLAY on a child chain",
                 reason: "all KLAY of a child chain must come from its parent chain")
         }
-        if blockReward?.isZero == false { throw refuse("blockReward") }
-        if !accountBalance.isZero { throw refuse("accountBalance") }
-        if alloc.contains(where: { !$0.balance.isZero }) { throw refuse("alloc") }
+        if self.blockReward?.isZero == false { throw refuse("blockReward") }
+        if !self.accountBalance.isZero { throw refuse("accountBalance") }
+        if self.alloc.contains(where: { !$0.balance.isZero }) { throw refuse("alloc") }
     }
 
     /// The amendments of a new chain: all that the manifest does not turn off, and that its parent has too.
     func amendments(recoveryKey: NodePublicKey?) -> [FeatureEntry] {
         // Only the overrides concern a chain that stands alone and has no economy.
-        let needsAll = children || parent != nil || economy != nil
+        let needsAll = self.children || self.parent != nil || self.economy != nil
         let tree = ChainTreeRules(recoveryKey: recoveryKey, root: treeRoot).entry
         return ChainFeature.amendments.map(\.name)
             .filter { $0 == FeatureEntry.overrides.name ? isForDevelopment : needsAll }
-            .filter { name in parent == nil || parentFeatures.contains { $0.name == name } }
-            .filter { document["features"]?[$0] != false }
+            .filter { name in self.parent == nil || parentFeatures.contains { $0.name == name } }
+            .filter { document[SettingTable.key(\.features)]?[$0] != false }
             .map { $0 == tree.name ? tree : FeatureEntry(name: $0) }
     }
 
@@ -53,11 +53,13 @@ extension TestnetManifest {
     /// All KLAY of a child comes from above. So nothing is made in its genesis or its blocks, and there are no fees, for
     /// nobody could pay them at the beginning.
     mutating func stand(below placement: Placement) {
-        parent = parent ?? placement.parent
-        if parent == placement.parent { (treeRoot, parentFeatures) = (placement.treeRoot, placement.parentFeatures) }
-        if document["chainId"] == nil { chainID = placement.chainID }
-        if document["accountBalance"] == nil { accountBalance = 0 }
-        (baseFeePerGas, blockReward) = (baseFeePerGas ?? 0, blockReward ?? 0)
-        development = development ?? false
+        self.parent = self.parent ?? placement.parent
+        if self.parent == placement.parent {
+            (treeRoot, parentFeatures) = (placement.treeRoot, placement.parentFeatures)
+        }
+        if !isChosen(\.chainID) { self.chainID = placement.chainID }
+        if !isChosen(\.accountBalance) { self.accountBalance = 0 }
+        (self.baseFeePerGas, self.blockReward) = (self.baseFeePerGas ?? 0, self.blockReward ?? 0)
+        self.development = self.development ?? false
     }
 }

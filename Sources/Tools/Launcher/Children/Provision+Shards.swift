@@ -113,19 +113,7 @@ extension Provision {
     {
         var shard = TestnetManifest()
         (shard.council, shard.rangers, shard.features) = (Self.shardValidators, Self.shardRangers, [rules.entry])
-        (shard.blockTime, shard.gasLimit, shard.codeBytesMax) = (
-            manifest.blockTime, manifest.gasLimit, manifest.codeBytesMax
-        )
-        (shard.mnemonic, shard.accounts, shard.unlockAccounts) = (
-            manifest.mnemonic, manifest.accounts, manifest.unlockAccounts
-        )
-        (shard.rpcHost, shard.rpcHostNames, shard.rpcOrigins) = (
-            manifest.rpcHost, manifest.rpcHostNames, manifest.rpcOrigins
-        )
-        (shard.logLevel, shard.limits, shard.allowUnprotected) = (
-            manifest.logLevel, manifest.limits, manifest.allowUnprotected
-        )
-        shard.allowFaultInjection = manifest.allowFaultInjection
+        shard.values.copy(from: manifest.values) { $0.isInheritedByShards }
         (shard.children, shard.klaytnTransactions, shard.court) = (false, false, false)
         let terms = ParentTerms(
             chainID: root.rules.chainID, identity: root.hash, council: root.council.hash,

@@ -1,6 +1,5 @@
 internal import Chain
 package import Configuration
-internal import JSON
 internal import Primitives
 internal import ToolProfiles
 
@@ -17,17 +16,16 @@ package struct GenesisReplacement: Sendable {
             throw TestnetError.operation("cannot replace the chain", reason: "child chains or services depend on it")
         }
         var manifest: TestnetManifest = TestnetManifest()
-        manifest.emulation = try NodeConfiguration(file: network.folder.configPath(of: network.record.nodes[0].name))
-            .emulation
+        manifest.tool = try NodeConfiguration(file: network.folder.configPath(of: network.record.nodes[0].name)).tool
         (manifest.economy, manifest.shards, manifest.parent) = (
             old.rules.economy, old.rules.shards?.count, old.rules.parent
         )
-        (manifest.chainID, manifest.gasLimit, manifest.hardfork) = (old.rules.chainID, old.gasLimit, old.rules.hardfork)
+        (manifest.gasLimit, manifest.hardfork) = (old.gasLimit, old.rules.hardfork)
         (manifest.baseFeePerGas, manifest.fork) = (old.baseFeePerGas, fork)
-        manifest.optionKeys = ["chainId"]
+        manifest.choose(\.chainID, old.rules.chainID)
         // The nodes' pools were set up for a chain without fees.
-        if old.rules.hasFixedBaseFee { manifest.optionKeys.insert("baseFeePerGas") }
-        if fork?.keepsHardfork == true { manifest.optionKeys.insert("hardfork") }
+        if old.rules.hasFixedBaseFee { manifest.choose(\.baseFeePerGas, old.baseFeePerGas) }
+        if fork?.keepsHardfork == true { manifest.choose(\.hardfork, old.rules.hardfork) }
         if fork != nil {
             let paid: [Address] =
                 network.record.nodes.compactMap(\.rewardAddress) + [old.rules.pocFund, old.rules.kirFund]
@@ -88,8 +86,7 @@ package struct GenesisReplacement: Sendable {
             for name in System.names(in: data) { try System.removeTree("\(data)/\(name)") }
             try System.makeDirectories(data)
             try SettingsFile.write([], to: "\(data)/\(NodeConfiguration.neverVotedMark)")
-            let settings: JSONValue = try JSONValue(file: path).with(["clockOffset": .integer(offset)])
-            try SettingsFile.write(settings.json(pretty: true), to: path, mode: 0o600)
+            try NodeConfiguration.edit(file: path) { $0.clockOffset = offset }
         }
         try folder.write(fork, pinned)
         try GenesisFile(genesis).write(to: folder.genesisPath)
