@@ -1,6 +1,7 @@
-import Chain
+package import Chain
 package import ChainAccess
-package import JSON
+import JSON
+import NodeAPI
 import Primitives
 import Waiting
 
@@ -8,12 +9,11 @@ import Waiting
 package enum MiningMode: Sendable {
     case timed, automine, manual
 
-    /// - Parameter status: The result of `council_status`.
-    package init(status: JSONValue) {
+    package init(_ rhythm: ChainClock.Rhythm) {
         self =
-            switch status["clock"]?["blocks"]?.string {
-            case ChainClock.Rhythm.onDemand.name: .automine
-            case ChainClock.Rhythm.byHand.name: .manual
+            switch rhythm {
+            case .onDemand: .automine
+            case .byHand: .manual
             default: .timed
             }
     }
@@ -25,7 +25,9 @@ extension ChainClient {
     package static let miningInterval: Duration = .seconds(1)
     private static let probeTimeout: Duration = .seconds(5)
 
-    package func miningMode() async throws(ChainError) -> MiningMode { MiningMode(status: try await councilStatus()) }
+    package func miningMode() async throws(ChainError) -> MiningMode {
+        MiningMode(try await request(CouncilAPI.status()).clock.rhythm)
+    }
 
     /// Runs `work`, and meanwhile mines blocks if the root of this chain's tree produces them only for transactions.
     /// Manual mining is left to the user, because a block would include the transactions that a test holds back.
@@ -85,8 +87,8 @@ extension ChainClient {
             defer { for client in [node, prober] { client.close() } }
             do throws(ChainError) {
                 // A node that has halted would hold the request until its timeout.
-                guard try await prober.cancellableResult(of: .liveness)["stopped"]?.nonNull == nil else { continue }
-                _ = try await node.cancellableResult(of: .mine)
+                guard try await prober.cancellableResult(of: CouncilAPI.status()).stopped == nil else { continue }
+                _ = try await node.cancellableResult(of: CheatCodeAPI.mine(nil))
                 return nil
             } catch {
                 failure = error

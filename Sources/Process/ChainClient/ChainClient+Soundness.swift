@@ -1,5 +1,6 @@
 public import ChainAccess
 import JSON
+import NodeAPI
 
 extension ChainClient {
     private static let soundnessTimeout = Duration.seconds(2)
@@ -38,7 +39,7 @@ extension ChainClient {
     private static func hasStopped(_ node: RPCAddress, within timeout: Duration) async -> Result<Bool, ChainError> {
         do throws(ChainError) {
             return .success(
-                try await NodeSelector.client(node, timeout: timeout).result(of: .liveness)["stopped"]?.isNull == false)
+                try await NodeSelector.client(node, timeout: timeout).result(of: CouncilAPI.status()).stopped != nil)
         } catch {
             // The shards' router shows only what is final.
             return error.rejection == .unknownMethod ? .success(false) : .failure(error)

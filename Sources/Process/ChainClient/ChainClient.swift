@@ -1,5 +1,6 @@
 public import ChainAccess
 public import JSON
+import NodeAPI
 package import Primitives
 import Synchronization
 
@@ -50,7 +51,7 @@ public final class ChainClient: Sendable {
     package func pinnedHeight() async throws(ChainError) -> Height? {
         if let known = pinned.withLock({ $0 }) { return known }
         var height: Height?
-        do throws(ChainError) { height = try await request(.forkStatus).field("number").uint64() } catch {
+        do throws(ChainError) { height = try await request(ForkAPI.status()).number } catch {
             guard error.rejection != nil else { throw error }
         }
         pinned.withLock { $0 = .some(height) }
@@ -60,8 +61,8 @@ public final class ChainClient: Sendable {
     /// Adds the other nodes of the network, if it was started by the launcher.
     public func discoverNodes() async throws(ChainError) {
         do throws(ChainError) {
-            let listed = try await request(RawRequest("testnet_network"))["nodes"]?.array ?? []
-            nodes.add(listed.compactMap { $0["url"]?.string.flatMap { try? RPCAddress(parsing: $0) } })
+            let listed = try await request(TestnetAPI.network()).nodes
+            nodes.add(listed.compactMap { try? RPCAddress(parsing: $0.url) })
         } catch {
             guard error.rejection == .unknownMethod else { throw error }
         }

@@ -32,6 +32,12 @@ extension ChainClient {
     package func requestOnce<Value>(_ call: RPCRequest<Value>) async throws(ChainError) -> Value {
         try call.result(from: await requestOnce(call.raw))
     }
+
+    package func requestOnce<Value>(_ call: RPCRequest<Void>, thenRead read: RPCRequest<Value>) async throws(ChainError)
+        -> Value
+    {
+        try read.result(from: await requestOnce(call.raw, thenRead: [read.raw])[1])
+    }
 }
 
 extension RPCClient {
@@ -52,7 +58,7 @@ extension RPCClient {
         BatchResults(client: self, outcomes: Dictionary(zip(requests, try await batch(requests))) { $1 })
     }
 
-    fileprivate func read<Value>(_ json: JSONValue, as request: RPCRequest<Value>) throws(RPCClientError) -> Value {
+    func read<Value>(_ json: JSONValue, as request: RPCRequest<Value>) throws(RPCClientError) -> Value {
         do { return try request.value(of: json) } catch { throw .malformed(endpoint, reason: error.description) }
     }
 }

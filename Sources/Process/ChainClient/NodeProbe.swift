@@ -1,6 +1,7 @@
 import Chain
 import ChainAccess
 import JSON
+import NodeAPI
 import Primitives
 package import Providers
 
@@ -29,9 +30,9 @@ package struct NodeProbe: Sendable {
     }
 
     private init(_ client: RPCClient, forGenesis: Bool) async throws(RPCClientError) {
-        let calls: [RawRequest] =
-            [RawRequest("eth_chainId"), .blockNumber, .latestRecovery, .liveness]
-            + (forGenesis ? [.block(.height(0))] : [])
+        let (id, height, first) = (EthAPI.chainID(), EthAPI.blockNumber(), EthAPI.blockHash(at: 0))
+        let (recovery, status) = (CouncilAPI.latestRecovery, CouncilAPI.status())
+        let calls: [RawRequest] = [id.raw, height.raw, recovery.raw, status.raw] + (forGenesis ? [first.raw] : [])
         var answers: [Result<JSONValue, RPCRefusal>] = []
         do { answers = try await client.batch(calls) } catch {
             // Some free plans take no batches.
@@ -47,12 +48,12 @@ package struct NodeProbe: Sendable {
         for case .failure(let refusal) in answers where ProviderError(refusal).cause == .throttled {
             throw .refused(refusal)
         }
-        let results: [JSONValue?] = answers.map { try? $0.get() }
-        chainID = try client.number(results[0], "a chain id")
+        let results: [JSONValue] = answers.map { (try? $0.get()) ?? .null }
+        chainID = try client.read(results[0], as: id)
         health = NodeHealth(
-            era: results[2].flatMap { try? $0.recovery()?.era } ?? 0,
-            height: try client.number(results[1], "a block number"),
-            hasProvenFault: results[3]?["stopped"]?.isNull == false)
-        if forGenesis { genesis = results[4]?["hash"]?.string.flatMap { try? Hash32(hex: $0) } ?? .zero }
+            era: (try? recovery.value(of: results[2]))?.recovery.era ?? 0,
+            height: try client.read(results[1], as: height),
+            hasProvenFault: (try? status.value(of: results[3]))?.stopped != nil)
+        if forGenesis { genesis = (try? first.value(of: results[4])) ?? .zero }
     }
 }

@@ -117,3 +117,40 @@ extension RawRequest {
         RawRequest("testnet_setLinks", .array(rules), .quantity(seed))
     }
 }
+
+extension BlockID {
+    /// As a parameter of JSON-RPC.
+    package var json: JSONValue {
+        switch self {
+        case .latest: "latest"
+        case .pending: "pending"
+        case .height(let height): .string(height.quantity)
+        }
+    }
+}
+
+extension RawRequest {
+
+    /// Its field `stopped` is also in `ranger_status`, which is far more expensive because of the validators' scores.
+    package static var liveness: RawRequest { RawRequest("council_status") }
+
+    package static func nonce(of account: Address, at block: BlockID) -> RawRequest {
+        RawRequest("eth_getTransactionCount", .string(account.hex), block.json)
+    }
+}
+
+extension ChainClient {
+    package func councilStatus() async throws(ChainError) -> JSONValue { try await request(.liveness) }
+}
+
+extension MiningMode {
+    /// - Parameter status: The result of `council_status`.
+    package init(status: JSONValue) {
+        self =
+            switch status["clock"]?["blocks"]?.string {
+            case ChainClock.Rhythm.onDemand.name: .automine
+            case ChainClock.Rhythm.byHand.name: .manual
+            default: .timed
+            }
+    }
+}

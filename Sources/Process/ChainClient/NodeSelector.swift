@@ -2,6 +2,7 @@ import Chain
 import ChainAccess
 import Coordination
 import JSON
+import NodeAPI
 import Primitives
 package import Providers
 import Synchronization
@@ -201,8 +202,7 @@ package final class NodeSelector: Sendable {
             // A paused node accepts connections. It must not use up the whole timeout while others could respond.
             let limit = index + 1 < addresses.count ? min(timeout, probeTimeout) : timeout
             do throws(ChainError) {
-                let answer = try await client(address, timeout: limit).results(of: [RawRequest("eth_chainId")])[0]
-                return (index, try answer.uint64())
+                return (index, try await client(address, timeout: limit).result(of: EthAPI.chainID()))
             } catch {
                 guard error.isUnavailable else { throw error }
                 failure = failure ?? error

@@ -2,6 +2,7 @@ internal import Compression
 public import JSON
 package import NIOCore
 internal import NIOPosix
+internal import NodeAPI
 public import Primitives
 
 /// How a client treats its server.
@@ -108,7 +109,7 @@ public final class RPCClient: Sendable {
 
     /// The number of the node's latest block.
     public func height() async throws(RPCClientError) -> Height {
-        try number(await call(.blockNumber), "a block number")
+        try await call(EthAPI.blockNumber())
     }
 
     /// A number that a response of this node must have.

@@ -1,6 +1,7 @@
 import Chain
 public import ChainAccess
 public import JSON
+import NodeAPI
 public import Primitives
 
 // Strict readers for a node's responses. A missing or malformed value throws; it is never read as zero.
@@ -56,33 +57,12 @@ extension JSONValue {
         }
     }
 
-    /// The result of `RawRequest.latestRecovery`.
-    func recovery() throws(ChainError) -> RecoveryRecord? { try recoveryRecord()?.recovery }
-
-    func recoveryRecord() throws(ChainError) -> Decision? {
-        isNull ? nil : (try decodedRLP("the recovery record") as Decision)
-    }
-
-    func blockSummary() throws(ChainError) -> BlockSummary {
-        try BlockSummary(
-            height: field("number").uint64(), hash: field("hash").hash32(), timestamp: field("timestamp").uint64(),
-            gasLimit: field("gasLimit").uint64(), baseFee: self["baseFeePerGas"]?.nonNull?.uint256() ?? 0)
-    }
-
     public func chainLog() throws(ChainError) -> ChainLog {
-        let topics = try field("topics").elements().map { (topic) throws(ChainError) in try topic.hash32() }
-        return try ChainLog(
-            Log(address: field("address").accountAddress(), topics: topics, data: field("data").hexData()),
-            height: field("blockNumber").uint64(), transaction: field("transactionHash").hash32())
+        do { return try ChainLog(json: self) } catch { throw .malformed(error.description) }
     }
 
     public func chainReceipt() throws(ChainError) -> ChainReceipt {
-        try ChainReceipt(
-            transaction: field("transactionHash").hash32(), height: field("blockNumber").uint64(),
-            succeeded: field("status").uint64() == 1, gasUsed: field("gasUsed").uint64(),
-            gasPrice: field("effectiveGasPrice").uint256(),
-            createdContract: self["contractAddress"]?.nonNull?.accountAddress(),
-            logs: field("logs").elements().map { (log) throws(ChainError) in try log.chainLog().log })
+        do { return try ChainReceipt(json: self) } catch { throw .malformed(error.description) }
     }
 
     private func parsed<Value>(_ expected: String, _ parse: (String) throws -> Value?) throws(ChainError) -> Value {

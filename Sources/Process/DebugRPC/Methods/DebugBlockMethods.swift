@@ -32,17 +32,7 @@ package func debugBlockMethods(_ context: RPCContext) -> [RPCMethod] {
 
 /// The reasons, which Ethereum's form of a bad block has no room for.
 package func badBlockMethods(_ context: RPCContext) -> [RPCMethod] {
-    [
-        RPCMethod(
-            "ranger_getBadBlocks",
-            "Returns the most recent invalid blocks that this node has seen and why each was rejected, newest first.",
-            result: "array of objects: hash, number, reason, proposer, round",
-            .asking { _, writer in
-                writer.beginArray()
-                for report in await context.node.badBlocks() { writer.reason(report) }
-                writer.endArray()
-            })
-    ]
+    [.asking(RangerAPI.badBlocks) { await context.node.badBlocks() }]
 }
 
 extension RPCContext {
@@ -94,18 +84,4 @@ extension JSONWriter {
         endObject()
     }
 
-    fileprivate mutating func reason(_ report: BadBlockReport) {
-        beginObject()
-        name("hash")
-        hex(report.block.hash)
-        name("number")
-        quantity(report.block.header.number)
-        name("reason")
-        string(report.reason)
-        name("proposer")
-        if let proposer = report.proposer { hex(proposer) } else { null() }
-        name("round")
-        if let round = report.round { quantity(round) } else { null() }
-        endObject()
-    }
 }
