@@ -6,6 +6,7 @@ import Coordination
 import EthRPC
 import JSON
 import Logging
+import NodeAPI
 import NodeHost
 package import Primitives
 import Synchronization
@@ -96,8 +97,7 @@ package final class RollbackGuard: Sendable {
             let account: Address = try folder.account()
             guard let total = deposits[account], !total.isZero else { continue }
             // Other methods include the cheat codes that followed the block, which the rollback discards.
-            let request = RawRequest.accountProof(of: account, at: height)
-            let balance: UInt256 = try await chain.request(request).field("balance").uint256()
+            let balance: UInt256 = try await chain.request(EthAPI.proof(account, [], .height(height))).balance
             guard balance <= total else { continue }
             return "would leave the \(kind.noun) \(folder.name) \(balance.formattedKLAY), too little to deposit "
                 + "\(total.formattedKLAY) again"
@@ -132,11 +132,11 @@ package final class RollbackGuard: Sendable {
 
     /// Nil if all of these services are ready.
     private func unreadiness(of folders: [ServiceFolder], option: String) async throws -> String? {
-        guard let report = try await ServiceReport.all(of: folders).first(where: { $0.status?["ready"] != true }) else {
+        guard let report = try await ServiceReport.all(of: folders).first(where: { $0.health?.isReady != true }) else {
             return nil
         }
         let reason: String =
-            report.status?["findings"]?.array?.first?["message"]?.string
+            report.health?.findings.first?.message
             ?? "it is not running. Run `firetower \(kind.name) start \(report.name)\(option)`"
         return "the \(kind.noun) \(report.name) could not send them again: \(reason)"
     }

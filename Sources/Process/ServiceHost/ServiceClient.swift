@@ -16,9 +16,14 @@ package struct ServiceClient: Sendable {
         (self.folder, self.timeout) = (folder, timeout)
     }
 
+    @discardableResult
+    package func request<Value>(_ call: RouteCall<Value>) async throws(ChainError) -> Value {
+        try call.value(of: await request(call.path, call.body))
+    }
+
     /// A POST if there is a body, and otherwise a GET.
     ///
-    /// - Throws: `.unavailable` if the node does not respond, and `.failed` if it refuses.
+    /// - Throws: `.unavailable` if the node does not respond or another has its port, and `.failed` if it refuses.
     @discardableResult
     package func request(_ path: String, _ body: JSONValue? = nil) async throws(ChainError) -> JSONValue {
         let answer: JSONValue
@@ -30,43 +35,48 @@ package struct ServiceClient: Sendable {
         } catch {
             throw .unavailable(reason: "the \(folder.kind.noun) \(folder.name): \(error)")
         }
-        guard let message = answer["error"]?["message"]?.string else { return answer }
-        throw .failed("\(folder.name) refuses", reason: message)
+        if let refusal = try? ServiceRefusal(json: answer) {
+            throw .failed("\(folder.name) refuses", reason: refusal.message)
+        }
+        if path == ServiceAPI.anyStatus.description.path, (try? ServiceIdentity(json: answer))?.name != folder.name {
+            throw .unavailable(reason: "another program has the port of the \(folder.kind.noun) \(folder.name)")
+        }
+        return answer
     }
 
     func report(on wanted: PositionRequest) async -> PositionReport {
-        do throws(ChainError) {
-            return try CoordinationAPI.position(wanted).result(from: await request("/v1/position", wanted.json))
-        } catch {
+        do throws(ChainError) { return try await request(ServiceAPI.position(wanted)) } catch {
             if case .failed = error { return PositionReport(PositionReport.outdated) }
             return PositionReport(failure: error)
         }
     }
 
-    /// - Throws: Also if another node has taken the port.
-    package func status() async throws(ChainError) -> JSONValue {
-        let status = try await request("/v1/status")
-        guard status["name"]?.string == folder.name else {
-            throw .unavailable(reason: "another program has the port of the \(folder.kind.noun) \(folder.name)")
-        }
-        return status
+    /// Returns the status as the service has sent it, for passing it on.
+    package func status() async throws(ChainError) -> JSONValue { try await request(ServiceAPI.anyStatus()) }
+}
+
+extension RouteCall {
+    package func value(of response: JSONValue) throws(ChainError) -> Value {
+        do { return try result.read(response) } catch { throw .malformed("\(path): \(error)") }
     }
 }
 
 /// What is known about one service from outside.
-package struct ServiceReport: Sendable {
+package struct ServiceReport: JSONDocument {
     package let name: String
     package let role: String
     package let url: String?
-    /// Nil if the node does not respond.
+    /// Both are nil if the node does not respond. The status is kept as it was sent, so that no field is lost.
     package let status: JSONValue?
+    package let health: ServiceHealth?
 
     private static let timeout = Duration.seconds(2)
 
     package init(of folder: ServiceFolder, isRunning: Bool = true) async throws {
-        (name, role, url) = (folder.name, try folder.document()["role"].string(), try folder.endpoints()?.url)
+        (name, role, url) = (folder.name, try folder.role(), try folder.endpoints()?.url)
         // That it does not respond is the result.
         status = isRunning ? try? await ServiceClient(folder, timeout: Self.timeout).status() : nil
+        health = try status.map(ServiceHealth.init(json:))
     }
 
     /// In the order of their names.
@@ -77,10 +87,10 @@ package struct ServiceReport: Sendable {
         }
     }
 
-    package var json: JSONValue {
-        [
-            "name": .string(name), "role": .string(role), "url": url.map(JSONValue.string) ?? .null,
-            "status": status ?? .null,
-        ]
+    package static let format: JSONFormat<ServiceReport> = .output("ServiceReport") {
+        $0.derived("name", .string) { $0.name }
+        $0.derived("role", .string) { $0.role }
+        $0.derived("url", .nullable(.string)) { $0.url }
+        $0.derived("status", .nullable(.any), "The node's response to GET /v1/status.") { $0.status }
     }
 }

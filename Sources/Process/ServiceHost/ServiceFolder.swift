@@ -89,7 +89,28 @@ package struct ServiceFolder: Sendable {
         JSONField(try JSONValue(file: path("config.json")), file: path("config.json"))
     }
 
-    package func account() throws -> Address { try document()["account"].address() }
+    package func configuration<Value: Sendable>(_ format: JSONFormat<Value>) throws(ConfigurationError) -> Value {
+        try read("config.json", format)
+    }
+
+    private func read<Value: Sendable>(_ file: String, _ format: JSONFormat<Value>) throws(ConfigurationError) -> Value
+    {
+        try format.load(JSONValue(file: path(file)), file: path(file))
+    }
+
+    /// The field that the configurations of all services with a key include.
+    package static let accountField: JSONFormat<Address> = .object("ServiceAccount", blank: .zero) {
+        $0.required("account", \.self, .serviceAccount)
+    }
+    private static let accountIfPresent: JSONFormat<Address?> = .object("OptionalServiceAccount", blank: nil) {
+        $0.inline(ifPresent: \.self, accountField)
+    }
+    private static let roleField: JSONFormat<String> = .object("ServiceRole", blank: "") {
+        $0.required("role", \.self, .string)
+    }
+
+    package func account() throws -> Address { try configuration(Self.accountField) }
+    func role() throws(ConfigurationError) -> String { try configuration(Self.roleField) }
 
     /// Those of the services of all kinds that have one.
     package static func accounts(in network: String) throws -> [Address] {
@@ -98,7 +119,7 @@ package struct ServiceFolder: Sendable {
             guard let folder = ServiceFolder(kind, configPath: "\(network)/\(entry)/config.json"),
                 folder.has("config.json"), folder.has("key")
             else { return nil }
-            return try folder.document()["account"].present?.address()
+            return try folder.configuration(accountIfPresent)
         }
     }
 
@@ -128,22 +149,26 @@ package struct ServiceFolder: Sendable {
 
     package static func realPath(_ path: String) -> String { URL(filePath: path).resolvingSymlinksInPath().path }
 
+    private typealias Ports = (owner: String, api: Int, link: Int?)
+    private static let ports: JSONFormat<Ports> = .object("ServicePorts", blank: ("", 0, nil)) {
+        $0.required("of", \.owner, .string)
+        $0.required("api", \.api, .integer(in: 1...65_535))
+        $0.optional("link", \.link, .integer(in: 1...65_535))
+    }
+
     /// Nil if the service has never run here. A copy of a network must not reach the services of the original, which
     /// have the same accounts.
     package func endpoints() throws -> Endpoints? {
         guard has("ports.json") else { return nil }
-        let ports = JSONField(try JSONValue(file: path("ports.json")), file: path("ports.json"))
-        guard try ports["of"].string() == realPath else { return nil }
-        func endpoint(_ port: JSONField) throws -> Endpoint {
-            Endpoint(host: Self.host, port: try port.integer(1...65_535))
-        }
-        return Endpoints(link: try ports["link"].present.map(endpoint), api: try endpoint(ports["api"]))
+        let ports: Ports = try read("ports.json", Self.ports)
+        guard ports.owner == realPath else { return nil }
+        func endpoint(_ port: Int) -> Endpoint { Endpoint(host: Self.host, port: port) }
+        return Endpoints(link: ports.link.map(endpoint), api: endpoint(ports.api))
     }
 
-    package func publish(_ endpoints: Endpoints) throws {
-        var ports: [String: JSONValue] = ["api": .integer(Int64(endpoints.api.port)), "of": .string(realPath)]
-        ports["link"] = endpoints.link.map { .integer(Int64($0.port)) }
-        try SettingsFile.write(JSONValue.object(ports).json(pretty: true), to: path("ports.json"))
+    func publish(_ endpoints: Endpoints) throws {
+        let ports: JSONValue = Self.ports.write((realPath, endpoints.api.port, endpoints.link?.port))
+        try SettingsFile.write(ports.json(pretty: true), to: path("ports.json"))
     }
 }
 

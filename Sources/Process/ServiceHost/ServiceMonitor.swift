@@ -26,7 +26,7 @@ package struct ServiceMonitor: Sendable {
         result.healthChecks = { _ in await monitor.checks() }
         result.blockWaits = { _ in
             try await monitor.reports().compactMap { report in
-                report.status?["blocksNeeded"]?.unsigned.map {
+                try report.status.map(ServiceHealth.blocksNeeded.read).map {
                     BlockWait(subject: "\(kind.noun) \(report.name)", "its payout", blocks: $0)
                 }
             }
@@ -61,17 +61,13 @@ package struct ServiceMonitor: Sendable {
     }
 
     private var method: RPCMethod {
-        RPCMethod(
+        let nodes: MethodDeclaration<Void, [ServiceReport]> = .init(
             "\(kind.name)_nodes",
             "Returns the \(kind.noun)s that run beside this network: name, role, url, and the node's status, or null if it "
-                + "does not respond.", result: "array of objects",
-            .asking { _, writer throws(RPCError) in
-                do {
-                    writer.value(.array(try await reports().map(\.json)))
-                } catch {
-                    throw .server(error.readableDescription)
-                }
-            })
+                + "does not respond.", result: "array of objects", .array(ServiceReport.format))
+        return .asking(nodes) { _ throws(RPCError) in
+            do { return try await reports() } catch { throw .server(error.readableDescription) }
+        }
     }
 
     private func checks() async -> [HealthCheck] {
@@ -84,7 +80,7 @@ package struct ServiceMonitor: Sendable {
     }
 
     private func findings(of node: ServiceReport) -> [HealthFinding] {
-        guard let status = node.status else {
+        guard let health = node.health else {
             return [
                 HealthFinding(
                     HealthFinding.Code("\(kind.name).down"), .warning, subject: node.name,
@@ -92,15 +88,11 @@ package struct ServiceMonitor: Sendable {
             ]
         }
         // A report has one finding for each code and subject, and a node can have the same problem several times.
-        let byCode: [String: [JSONValue]] = Dictionary(grouping: status["findings"]?.array ?? []) {
-            $0["code"]?.string ?? ""
-        }
-        return byCode.sorted { $0.key < $1.key }.map { code, findings in
-            let messages: [String] = findings.compactMap { $0["message"]?.string }
-            let advice: [String] = Set(findings.compactMap { $0["advice"]?.string }).sorted()
+        return Dictionary(grouping: health.findings, by: \.code).sorted { $0.key < $1.key }.map { code, findings in
+            let messages: [String] = findings.map(\.message)
             return HealthFinding(
                 HealthFinding.Code(code), .warning, subject: node.name, messages.joined(separator: "; "),
-                advice: advice.isEmpty ? nil : advice.joined(separator: " "))
+                advice: Set(findings.map(\.advice)).sorted().joined(separator: " "))
         }
     }
 }

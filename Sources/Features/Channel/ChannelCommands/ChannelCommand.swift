@@ -38,7 +38,8 @@ extension ServiceOptions {
 
     func printStatus(of fleet: ChannelFleet) async throws {
         let overview = try await ChannelOverview(of: fleet)
-        print(overview.json, or: overview.lines.joined(separator: "\n"))
+        let lines: [String] = try overview.lines()
+        print(overview.json, or: lines.joined(separator: "\n"))
     }
 }
 

@@ -58,14 +58,14 @@ struct ChannelDemo {
         var lines: [String] = []
         for second in 1...Self.secondsPerStep {
             let start = ContinuousClock.now
-            let invoice = try await fleet.client("bob").request("/v1/invoices", ["amount": .peb(Self.price)])
-            let payment = try await fleet.client("alice").request(
-                "/v1/payments", ["invoice": invoice["invoice"] ?? .null])
+            let invoice = try await fleet.client("bob").request(
+                ChannelAPI.createInvoice((amount: Self.price, memo: "")))
+            let payment = try await fleet.client("alice").request(ChannelAPI.pay(.invoice(invoice.code)))
             let elapsed = ContinuousClock.now - start
-            let paid = try await fleet.client("bob").request("/v1/invoices/\(invoice.field("id").uint64())")["paid"]
-            try check(paid == true, "Bob's invoice is paid")
+            let isPaid: Bool = try await fleet.client("bob").request(ChannelAPI.invoice(invoice.id)).isPaid
+            try check(isPaid, "Bob's invoice is paid")
             lines.append(
-                "second \(second): Alice \(ChannelOverview.text(ofPayment: payment)), in \(elapsed.milliseconds) ms")
+                "second \(second): Alice \(payment.text), in \(elapsed.milliseconds) ms")
             await pause(.seconds(1) - min(elapsed, .seconds(1)))
         }
         narrator.say(lines.joined(separator: "\n"))
@@ -80,15 +80,11 @@ struct ChannelDemo {
     }
 
     private func cashOut() async throws {
-        try await fleet.waitForChannel(of: "bob", with: "hub2", "to come to rest") { $0["locks"] == 0 }
-        try await fleet.client("bob").request("/v1/channels/hub2/close", ["force": false])
-        let channel = try await fleet.waitForChannel(
-            of: "bob", with: "hub2", "to be paid out", through: fleet.settlementTime()
-        ) {
-            $0["state"] == "settled"
-        }
+        try await fleet.waitForChannel(of: "bob", with: "hub2", "to come to rest") { $0.locks == 0 }
+        try await fleet.client("bob").request(ChannelAPI.close("hub2", false))
+        let channel = try await fleet.waitUntilSettled("bob", "hub2")
         let earned: UInt256 = UInt64(1).klay + Self.price * UInt256(UInt64(Self.secondsPerStep))
-        try check(channel["net"] == .peb(earned), "Bob is paid \(earned.formattedKLAY) on chain")
+        try check(channel.net.gained == earned, "Bob is paid \(earned.formattedKLAY) on chain")
         narrator.say(
             "Bob and hub2 settled their channel. Bob got his deposit back, and \(earned.formattedKLAY) from Alice.")
     }

@@ -24,6 +24,13 @@ struct ChannelFaultOutcome: Sendable {
         /// In its channels, compared with what the payments should have left it.
         let lost, gained: UInt256
         let gas: UInt256
+
+        static let format: JSONFormat<Cost> = .output("ChannelFaultCost") {
+            $0.derived("node", .string) { $0.node }
+            $0.derived("lost", .decimal) { $0.lost }
+            $0.derived("gained", .decimal) { $0.gained }
+            $0.derived("gas", .decimal) { $0.gas }
+        }
     }
 
     let fault: ChannelFault
@@ -37,11 +44,7 @@ struct ChannelFaultOutcome: Sendable {
     var json: JSONValue {
         [
             "fault": .string(fault.rawValue), "culprit": .string(culprit), "noticedBy": .string(noticedBy),
-            "notice": .string(notice),
-            "costs": .array(
-                costs.map {
-                    ["node": .string($0.node), "lost": .peb($0.lost), "gained": .peb($0.gained), "gas": .peb($0.gas)]
-                }),
+            "notice": .string(notice), "costs": .array(costs.map(Cost.format.write)),
         ]
     }
 
@@ -63,7 +66,7 @@ struct ChannelFaultRun {
     let fault: ChannelFault
     var (payer, hub, target) = ("alice", "hub1", "bob")
 
-    private var before: [String: JSONValue] = [:]
+    private var before: [String: ChannelStatus] = [:]
     /// By node: what the payment should have brought it, and cost it.
     private var due: [String: (gained: UInt256, lost: UInt256)] = [:]
 
@@ -73,26 +76,26 @@ struct ChannelFaultRun {
 
     var culprit: String { fault == .oldBalance || fault == .jam ? payer : hub }
 
-    private func statuses() async throws -> [String: JSONValue] {
-        var all: [String: JSONValue] = [:]
+    private func statuses() async throws -> [String: ChannelStatus] {
+        var all: [String: ChannelStatus] = [:]
         for node in try fleet.nodes where fleet.process(node).state == .running {
-            all[node.name] = try await ServiceClient(node).status()
+            all[node.name] = try await ServiceClient(node).request(ChannelAPI.status())
         }
         return all
     }
 
-    private func arm(_ name: String, _ request: JSONValue) async throws -> JSONValue {
-        try await fleet.client(name).request("/v1/faults", request)
+    private func arm(_ name: String, _ fault: ChannelAPI.Fault) async throws {
+        try await fleet.client(name).request(ChannelAPI.fault((fault, nil, nil)))
     }
 
     /// - Returns: What was done, as a sentence.
     mutating func inject() async throws -> String {
         (payer, hub, target) = (try fleet.node(payer).name, try fleet.node(hub).name, try fleet.node(target).name)
         // This fails if the network does not allow faults.
-        _ = try await arm(culprit, ["fault": "none"])
+        try await arm(culprit, .none)
         before = try await statuses()
         for (one, other) in [(payer, hub)] + (fault == .oldBalance ? [] : [(hub, target)]) {
-            guard before[one]?.channel(with: other)?["usable"] == true else {
+            guard before[one]?.channel(with: other)?.isUsable == true else {
                 throw TestnetError.operation(
                     "cannot inject \(fault.rawValue)", reason: "\(one) has no usable channel with \(other)")
             }
@@ -100,33 +103,31 @@ struct ChannelFaultRun {
         switch fault {
         case .oldBalance:
             try await pay(hub)
-            try await fleet.waitForChannel(of: hub, with: payer, "to reach a watchtower") { $0["protected"] != false }
+            try await fleet.waitForChannel(of: hub, with: payer, "to reach a watchtower") { $0.isProtected != false }
             _ = try await fleet.process(fleet.node(hub)).kill()
-            try await fleet.client(payer).request("/v1/channels/\(hub)/close", ["force": true])
+            try await fleet.client(payer).request(ChannelAPI.close(hub, true))
             return
                 "\(payer) paid \(hub) \(Self.amount.formattedKLAY), and closes their channel without that payment while \(hub) is offline"
         case .withholdSecret, .disappear:
-            _ = try await arm(hub, ["fault": .string(fault.rawValue)])
+            try await arm(hub, fault == .disappear ? .disappear : .withholdSecret)
             let payment = try await pay(target)
             guard try await hasOccurred(in: payment) else {
-                _ = try await arm(hub, ["fault": "none"])
+                try await arm(hub, .none)
                 throw TestnetError.operation(
                     "cannot inject \(fault.rawValue)",
                     reason:
-                        "the payment did not go through \(hub): \(payer) \(ChannelOverview.text(ofPayment: payment))")
+                        "the payment did not go through \(hub): \(payer) \(payment.text)")
             }
             let deed =
                 fault == .disappear
                 ? "has stopped in the middle of a payment" : "is paid, and keeps the secret from the next hop"
-            return "\(hub) \(deed): \(payer) \(ChannelOverview.text(ofPayment: payment))"
+            return "\(hub) \(deed): \(payer) \(payment.text)"
         case .jam:
-            guard before[hub]?.channel(with: target)?.amount("spendable").isZero == false else {
+            guard before[hub]?.channel(with: target)?.spendable.isZero == false else {
                 throw TestnetError.operation("cannot inject jam", reason: "\(hub) has nothing left to pay \(target)")
             }
-            let count =
-                try await arm(payer, ["fault": "jam", "hub": .string(hub), "target": .string(target)]).field("locks")
-                .uint64()
-            guard count > 0 else {
+            let count: Int? = try await fleet.client(payer).request(ChannelAPI.fault((.jam, hub, target))).locks
+            guard let count, count > 0 else {
                 throw TestnetError.operation(
                     "cannot inject jam", reason: "\(payer) cannot send \(hub) a lock for \(target)")
             }
@@ -135,28 +136,29 @@ struct ChannelFaultRun {
     }
 
     /// A hub that is not on the route, or refuses the payment, has had no chance to misbehave.
-    private func hasOccurred(in payment: JSONValue) async throws -> Bool {
-        guard fault == .disappear else { return payment.strings("route").contains(hub) }
-        let silences: [JSONValue?] = [FailureReason.unreachable, .timedOut].map { .string("\($0)") }
-        let failures: [JSONValue] = payment["failures"]?.array ?? []
+    private func hasOccurred(in payment: PaymentReport) async throws -> Bool {
+        guard fault == .disappear else { return payment.route.contains(hub) }
+        let silences: [String] = [FailureReason.unreachable, .timedOut].map { "\($0)" }
         let process: NodeProcess = try fleet.process(fleet.node(hub))
-        guard failures.contains(where: { silences.contains($0["reason"]) }) else { return process.state == .stopped }
+        guard payment.failures.contains(where: { silences.contains($0.reason) }) else {
+            return process.state == .stopped
+        }
         return await process.waitForExit()
     }
 
     @discardableResult
-    private mutating func pay(_ receiver: String) async throws -> JSONValue {
+    private mutating func pay(_ receiver: String) async throws -> PaymentReport {
         let payment = try await fleet.client(payer).request(
-            "/v1/payments", ["target": .string(receiver), "amount": .peb(Self.amount), "via": .string(hub)])
-        guard payment["status"] == "succeeded" else {
+            ChannelAPI.pay(.amount(Self.amount, to: receiver, via: hub)))
+        guard payment.status == .succeeded else {
             guard fault == .disappear else {
-                if fault == .withholdSecret { _ = try await arm(hub, ["fault": "none"]) }
+                if fault == .withholdSecret { try await arm(hub, .none) }
                 throw TestnetError.operation(
-                    "cannot inject \(fault.rawValue)", reason: ChannelOverview.text(ofPayment: payment))
+                    "cannot inject \(fault.rawValue)", reason: payment.text)
             }
             return payment
         }
-        due = [payer: (0, Self.amount + payment.amount("fee")), receiver: (Self.amount, 0)]
+        due = [payer: (0, Self.amount + payment.fee), receiver: (Self.amount, 0)]
         return payment
     }
 
@@ -169,16 +171,16 @@ struct ChannelFaultRun {
             case .disappear: (payer, .hopFailed)
             case .jam: (hub, .quotaReached)
             }
-        let known: UInt64 = before[witness]?["events"]?.array?.last?["id"]?.unsigned ?? 0
-        func count(in status: JSONValue?) -> UInt64 { status?["counts"]?[kind.rawValue]?.unsigned ?? 0 }
-        func notice(in status: JSONValue) -> String? {
-            let event: JSONValue? = status["events"]?.array?.last { $0["kind"]?.string == kind.rawValue }
+        let known: UInt64 = before[witness]?.events.last?.id ?? 0
+        func count(in status: ChannelStatus?) -> UInt64 { status?.counts[kind] ?? 0 }
+        func notice(in status: ChannelStatus) -> String? {
+            let event: ChannelEventReport? = status.events.last { $0.kind == kind }
             // A node only counts an event that repeats a recent one.
-            let isNew: Bool = event?["id"]?.unsigned ?? 0 > known || count(in: status) > count(in: before[witness])
-            return isNew ? event?["message"]?.string : nil
+            let isNew: Bool = event?.id ?? 0 > known || count(in: status) > count(in: before[witness])
+            return isNew ? event?.message : nil
         }
         let status = try await fleet.wait(
-            for: "\(witness) to notice", at: fleet.node(witness), through: fleet.settlementTime()
+            for: "\(witness) to notice", at: fleet.node(witness), ChannelAPI.status(), through: fleet.settlementTime()
         ) {
             notice(in: $0) != nil
         }
@@ -201,42 +203,32 @@ struct ChannelFaultRun {
     private func restore() async throws {
         switch fault {
         case .oldBalance:
-            try await fleet.waitForChannel(of: payer, with: hub, "to be paid out", through: fleet.settlementTime()) {
-                $0["state"] == "settled"
-            }
+            _ = try await fleet.waitUntilSettled(payer, hub)
             try await fleet.start([fleet.node(hub)])
-            try await fleet.wait(for: "the KLAY to be unwrapped", at: fleet.node(hub)) { $0["wrapped"] == "0" }
-        case .withholdSecret: _ = try await arm(hub, ["fault": "none"])
+            try await fleet.waitUntilUnwrapped(hub)
+        case .withholdSecret: try await arm(hub, .none)
         case .disappear: try await fleet.start([fleet.node(hub)])
         case .jam: break
         }
         // Hubs are paid a moment after the payment has succeeded.
         for node in try fleet.nodes where before[node.name] != nil {
-            try await fleet.wait(for: "\(node.name) to come to rest", at: node) {
-                $0["channels"]?.array?.allSatisfy { $0["pending"] == false } ?? true
+            try await fleet.wait(for: "\(node.name) to come to rest", at: node, ChannelAPI.status()) {
+                $0.channels.allSatisfy { !$0.isPending }
             }
         }
     }
 
-    private func cost(to name: String, after: JSONValue) -> ChannelFaultOutcome.Cost {
+    private func cost(to name: String, after: ChannelStatus) -> ChannelFaultOutcome.Cost {
         var (plus, minus): (UInt256, UInt256) = (due[name]?.lost ?? 0, due[name]?.gained ?? 0)
-        for (status, isAfter) in [(before[name] ?? .null, false), (after, true)] {
-            for channel in status["channels"]?.array ?? [] {
-                if (channel["net"]?.string?.hasPrefix("-") != true) == isAfter {
-                    plus += channel.amount("net")
-                } else {
-                    minus += channel.amount("net")
-                }
-            }
-        }
+        for net in before[name]?.channels.map(\.net) ?? [] { (plus, minus) = (plus + net.lost, minus + net.gained) }
+        for net in after.channels.map(\.net) { (plus, minus) = (plus + net.gained, minus + net.lost) }
         // A node counts its gas from its start.
         let wasRestarted = name == hub && (fault == .oldBalance || fault == .disappear)
         let (earlier, now): (UInt256, UInt256) = (
-            wasRestarted ? 0 : before[name]?.amount("gasSpent") ?? 0, after.amount("gasSpent")
+            wasRestarted ? 0 : before[name]?.gasSpent ?? 0, after.gasSpent
         )
-        let least = min(plus, minus)
-        return ChannelFaultOutcome.Cost(
-            node: name, lost: minus - least, gained: plus - least, gas: now - min(now, earlier))
+        let net: NetAmount = .init(gained: plus, lost: minus)
+        return ChannelFaultOutcome.Cost(node: name, lost: net.lost, gained: net.gained, gas: now - min(now, earlier))
     }
 }
 

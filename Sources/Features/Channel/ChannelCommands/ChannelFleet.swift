@@ -34,7 +34,7 @@ struct ChannelFleet: ServiceFleet {
     func create(_ name: String, role: ChannelRole, fee: ForwardingFee, account: Int? = nil, timeout: UInt64) throws {
         let key: AccountKey = try key(forNew: name, account: account)
         var configuration = ChannelNodeConfiguration(
-            name: name, role: role, account: key.address, timeout: timeout, fee: fee)
+            role: role, account: key.address, timeout: timeout, fee: fee)
         if role != .watchtower {
             configuration.watchtower = try nodes.map { try $0.channelConfiguration() }.first { $0.role == .watchtower }?
                 .account
@@ -66,14 +66,13 @@ struct ChannelFleet: ServiceFleet {
         try await fundMissingAccounts()
         try await start(nodes)
         let pairs = [("alice", "hub1"), ("alice", "hub2"), ("bob", "hub1"), ("bob", "hub2")]
-        let deposit = JSONValue.peb(Self.defaultDeposit)
-        for (user, hub) in pairs where try await client(user).status().channel(with: hub) == nil {
-            try await client(user).request("/v1/channels", ["partner": .string(hub), "deposit": deposit])
+        for (user, hub) in pairs where try await client(user).request(ChannelAPI.status()).channel(with: hub) == nil {
+            try await client(user).request(ChannelAPI.open((partner: hub, deposit: Self.defaultDeposit)))
         }
         for (user, hub) in pairs {
-            let channel = try await waitForChannel(of: hub, with: user, "to open") { $0["state"] != "opening" }
-            guard channel["state"] == "open", channel["deposit"] == "0", channel["pending"] == false else { continue }
-            try await client(hub).request("/v1/channels/\(user)/deposit", ["amount": deposit])
+            let channel = try await waitForChannel(of: hub, with: user, "to open") { $0.state != .opening }
+            guard channel.state == .open, channel.deposit.isZero, !channel.isPending else { continue }
+            try await client(hub).request(ChannelAPI.deposit(user, Self.defaultDeposit))
         }
         for (user, hub) in pairs { try await waitUntilFunded(hub, user) }
         try defaultTower.setUnfinished(false)
@@ -84,15 +83,17 @@ struct ChannelFleet: ServiceFleet {
     /// It has read the chain, is connected to all running nodes, and has compared balance proofs with those that are its
     /// partners. Until both ends of a channel have done that, payments avoid it.
     func isReady(_ node: ServiceFolder, status: JSONValue) async throws -> Bool {
+        let status: ChannelStatus = try .init(json: status)
         let running = try nodes.filter { $0.name != node.name && process($0).state == .running }
-        guard status["ready"] == true, running.allSatisfy({ status.strings("peers").contains($0.name) }) else {
+        guard status.health.isReady, running.allSatisfy({ status.peers.contains($0.name) }) else {
             return false
         }
         for partner in running {
-            guard let own = status.channel(with: partner.name), own["state"] == "open",
-                let other = try await ServiceClient(partner).status().channel(with: node.name), other["state"] == "open"
+            guard let own = status.channel(with: partner.name), own.state == .open,
+                let other = try await ServiceClient(partner).request(ChannelAPI.status()).channel(with: node.name),
+                other.state == .open
             else { continue }
-            if own["synced"] == false || other["synced"] == false { return false }
+            if !own.isSynced || !other.isSynced { return false }
         }
         return true
     }
@@ -100,43 +101,41 @@ struct ChannelFleet: ServiceFleet {
     @discardableResult
     func waitForChannel(
         of name: String, with partner: String, _ what: String, through period: Duration? = nil,
-        until condition: (JSONValue) -> Bool
-    ) async throws -> JSONValue {
+        until condition: (ChannelReport) -> Bool
+    ) async throws -> ChannelReport {
         let status = try await wait(
-            for: "the channel of \(name) with \(partner) \(what)", at: node(name), through: period
+            for: "the channel of \(name) with \(partner) \(what)", at: node(name), ChannelAPI.status(), through: period
         ) {
             $0.channel(with: partner).map(condition) ?? false
         }
-        return status.channel(with: partner) ?? .null
+        guard let channel = status.channel(with: partner) else { preconditionFailure("the wait ends with a channel") }
+        return channel
+    }
+
+    func waitUntilSettled(_ name: String, _ partner: String) async throws -> ChannelReport {
+        try await waitForChannel(of: name, with: partner, "to be paid out", through: settlementTime()) {
+            $0.state == .settled
+        }
+    }
+
+    func waitUntilUnwrapped(_ name: String) async throws {
+        try await wait(for: "the KLAY to be unwrapped", at: node(name), ChannelAPI.status()) { $0.wrapped.isZero }
     }
 
     /// Waits until the chain has the node's deposit or withdrawal, and a partner that is running has seen it.
     @discardableResult
-    func waitUntilFunded(_ name: String, _ partner: String) async throws -> JSONValue {
+    func waitUntilFunded(_ name: String, _ partner: String) async throws -> ChannelReport {
         let isRunning = try nodes.contains { $0.name == partner && process($0).state == .running }
         let channel = try await waitForChannel(of: name, with: partner, "to be updated on chain") {
-            $0["state"] != "opening" && $0["pending"] == false
+            $0.state != .opening && !$0.isPending
         }
-        guard isRunning, channel["state"] == "open" else { return channel }
+        guard isRunning, channel.state == .open else { return channel }
         try await waitForChannel(of: partner, with: name.lowercased(), "to be seen") {
-            $0["state"] != "opening" && $0.amount("partnerDeposit") >= channel.amount("deposit")
+            $0.state != .opening && $0.partnerDeposit >= channel.deposit
         }
         return channel
     }
 
     /// The longest that a closed channel needs until it is paid out.
     func settlementTime() throws -> Duration { .seconds(2 * (try settlementTimeout() ?? 0)) }
-}
-
-// The fields of a node's status.
-extension JSONValue {
-    /// The latest channel with this partner.
-    func channel(with partner: String) -> JSONValue? {
-        self["channels"]?.array?.last { $0["partner"]?.string == partner }
-    }
-
-    func signedKLAY(_ field: String) -> String {
-        (self[field]?.string?.hasPrefix("-") == true ? "-" : amount(field).isZero ? "" : "+")
-            + amount(field).formattedKLAY
-    }
 }

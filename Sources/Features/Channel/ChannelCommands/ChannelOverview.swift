@@ -22,41 +22,40 @@ struct ChannelOverview {
 
     var json: JSONValue { .array(reports.map(\.json)) }
 
-    var lines: [String] {
+    func lines() throws(JSONMismatch) -> [String] {
         guard !reports.isEmpty else { return [hint] }
         var nodes = Table("node", "role", "state", "account balance", "API")
         var channels = Table("channel", "state", "can send", "can receive", "locked", "net", "watchtower")
         let isWatched: Bool = reports.contains { $0.role == ChannelRole.watchtower.rawValue && $0.status != nil }
-        let protections: [JSONValue: String] = [true: "up to date", false: isWatched ? "behind" : "down"]
         for report in reports {
-            let status = report.status
+            let status: ChannelStatus? = try report.status.map(ChannelStatus.init(json:))
             nodes.add(
                 report.name, report.role, status == nil ? "down" : "running",
-                status?.amount("balance").formattedKLAY ?? "", status == nil ? "" : report.url ?? "")
-            for channel in status?["channels"]?.array ?? [] {
-                let protection: String = channel["protected"].flatMap { protections[$0] } ?? "none"
+                status?.balance.formattedKLAY ?? "", status == nil ? "" : report.url ?? "")
+            for channel in status?.channels ?? [] {
                 channels.add(
-                    cells: ["\(report.name) > \(channel["partner"]?.string ?? "")", channel["state"]?.string ?? ""]
-                        + ["spendable", "receivable", "locked"].map { channel.amount($0).formattedKLAY }
-                        + [channel.signedKLAY("net"), protection])
+                    "\(report.name) > \(channel.partner)", channel.state.rawValue, channel.spendable.formattedKLAY,
+                    channel.receivable.formattedKLAY, channel.locked.formattedKLAY, channel.net.formattedKLAY,
+                    channel.isProtected.map { $0 ? "up to date" : isWatched ? "behind" : "down" } ?? "none")
             }
         }
         return [nodes.lines, channels.lines.count > 1 ? channels.lines : [], findings].filter { !$0.isEmpty }
             .joined(separator: [""]).map { $0 }
     }
+}
 
-    static func text(ofPayment payment: JSONValue) -> String {
-        let (amount, target) = (payment.amount("amount").formattedKLAY, payment["target"]?.string ?? "")
-        let reasons: [String] = payment["failures"]?.array?.compactMap { $0["message"]?.string } ?? []
-        guard payment["status"] != "pending" else { return "the payment of \(amount) to \(target) is still pending" }
-        guard payment["status"] == "succeeded" else {
+extension PaymentReport {
+    var text: String {
+        let (amount, reasons): (String, [String]) = (amount.formattedKLAY, failures.map(\.message))
+        guard status != .pending else { return "the payment of \(amount) to \(target) is still pending" }
+        guard status == .succeeded else {
             return "could not pay \(amount) to \(target): \(reasons.joined(separator: "; "))"
         }
-        let hubs = payment.strings("route").dropLast()
+        let hubs = self.route.dropLast()
         let route =
             hubs.isEmpty
             ? "directly"
-            : "over \(hubs.joined(separator: " and ")), for a fee of \(payment.amount("fee").formattedKLAY)"
+            : "over \(hubs.joined(separator: " and ")), for a fee of \(fee.formattedKLAY)"
         return "paid \(amount) to \(target) \(route)" + (reasons.isEmpty ? "" : " (\(reasons.joined(separator: "; ")))")
     }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Chain
 import ChainAccess
+import ChannelAgents
 import ChannelService
 import Commands
 import JSON
@@ -20,27 +21,26 @@ struct ChannelEnds: ParsableArguments {
     }
 
     /// Makes a request about the channel, and returns the partner as the node names it.
-    func request(_ action: String, _ body: JSONValue, in fleet: ChannelFleet) async throws -> String {
+    func request(_ call: RouteCall<ChannelReport?>, in fleet: ChannelFleet) async throws -> String {
         try await fleet.requireSoundChain()
-        let path = action.isEmpty ? "/v1/channels" : "/v1/channels/\(partner)/\(action)"
-        return try await fleet.client(node).request(path, body)["partner"]?.string ?? partner
+        return try await fleet.client(node).request(call)?.partner ?? partner
     }
 }
 
 extension ServiceOptions {
-    fileprivate func printFunded(_ ends: ChannelEnds, after action: String, _ body: JSONValue) async throws {
+    fileprivate func printFunded(_ ends: ChannelEnds, after call: RouteCall<ChannelReport?>) async throws {
         let fleet = try fleet()
-        let partner = try await ends.request(action, body, in: fleet)
+        let partner = try await ends.request(call, in: fleet)
         let channel = try await fleet.waitUntilFunded(ends.node, partner)
         try await fleet.requireSoundChain()
-        guard channel["state"] == "open" else {
+        guard channel.state == .open else {
             throw TestnetError.operation(
-                "the channel is \(channel["state"]?.string ?? "")", reason: "see its deposit in `channel status`")
+                "the channel is \(channel.state.rawValue)", reason: "see its deposit in `channel status`")
         }
         print(
-            channel,
-            or: "\(ends.node) can send \(channel.amount("spendable").formattedKLAY) to \(partner), and receive "
-                + channel.amount("receivable").formattedKLAY)
+            channel.json,
+            or: "\(ends.node) can send \(channel.spendable.formattedKLAY) to \(partner), and receive "
+                + channel.receivable.formattedKLAY)
     }
 }
 
@@ -53,8 +53,7 @@ struct ChannelOpenCommand: AsyncParsableCommand {
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
-        try await options.printFunded(
-            ends, after: "", ["partner": .string(ends.partner), "deposit": .peb(deposit.peb)])
+        try await options.printFunded(ends, after: ChannelAPI.open((partner: ends.partner, deposit: deposit.peb)))
     }
 }
 
@@ -66,7 +65,7 @@ struct ChannelDepositCommand: AsyncParsableCommand {
     var amount: KLAYArgument
     @OptionGroup var options: ServiceOptions
 
-    func run() async throws { try await options.printFunded(ends, after: "deposit", ["amount": .peb(amount.peb)]) }
+    func run() async throws { try await options.printFunded(ends, after: ChannelAPI.deposit(ends.partner, amount.peb)) }
 }
 
 struct ChannelWithdrawCommand: AsyncParsableCommand {
@@ -80,17 +79,17 @@ struct ChannelWithdrawCommand: AsyncParsableCommand {
 
     func run() async throws {
         let fleet = try options.fleet()
-        let before = try await fleet.client(ends.node).status()
-        let partner = try await ends.request("withdraw", ["amount": .peb(amount.peb)], in: fleet)
+        let before = try await fleet.client(ends.node).request(ChannelAPI.status())
+        let partner = try await ends.request(ChannelAPI.withdraw(ends.partner, amount.peb), in: fleet)
         let channel = try await fleet.waitUntilFunded(ends.node, partner)
-        guard channel.amount("withdrawn") >= (before.channel(with: partner)?.amount("withdrawn") ?? 0) + amount.peb
+        guard channel.withdrawn >= (before.channel(with: partner)?.withdrawn ?? 0) + amount.peb
         else {
             throw TestnetError.operation(
                 "nothing was withdrawn", reason: "the request has expired, or the channel was closed")
         }
-        try await fleet.wait(for: "the KLAY to be unwrapped", at: fleet.node(ends.node)) { $0["wrapped"] == "0" }
+        try await fleet.waitUntilUnwrapped(ends.node)
         try await fleet.requireSoundChain()
-        options.print(channel, or: "\(ends.node) withdrew \(amount.peb.formattedKLAY)")
+        options.print(channel.json, or: "\(ends.node) withdrew \(amount.peb.formattedKLAY)")
     }
 }
 
@@ -111,29 +110,25 @@ struct ChannelCloseCommand: AsyncParsableCommand {
 
     func run() async throws {
         let fleet = try options.fleet()
-        let partner = try await ends.request("close", ["force": .bool(force)], in: fleet)
+        let partner = try await ends.request(ChannelAPI.close(ends.partner, force), in: fleet)
         var channel = try await fleet.waitForChannel(of: ends.node, with: partner, "to be closed") {
-            ["closed", "unlocking", "settled"].contains($0["state"])
+            [.closed, .unlocking, .settled].contains($0.state)
         }
-        if channel["state"] != "settled" {
+        if channel.state != .settled {
             let text =
                 "the channel is closed, and is paid out after \(try fleet.settlementTimeout() ?? 0) blocks and seconds"
-            guard !noWait else { return options.print(channel, or: text) }
+            guard !noWait else { return options.print(channel.json, or: text) }
             Console.complain("\(text)\n")
-            channel = try await fleet.waitForChannel(
-                of: ends.node, with: partner, "to be paid out", through: fleet.settlementTime()
-            ) {
-                $0["state"] == "settled"
-            }
+            channel = try await fleet.waitUntilSettled(ends.node, partner)
         }
-        try await fleet.wait(for: "the KLAY to be unwrapped", at: fleet.node(ends.node)) { $0["wrapped"] == "0" }
+        try await fleet.waitUntilUnwrapped(ends.node)
         try await fleet.requireSoundChain()
         options.print(
-            channel,
+            channel.json,
             or:
-                "the channel is settled: \(ends.node) got its deposit of \(channel.amount("deposit").formattedKLAY) back, "
-                + "with a result of \(channel.signedKLAY("net"))")
-        if case let shortfall = channel.amount("shortfall"), !shortfall.isZero {
+                "the channel is settled: \(ends.node) got its deposit of \(channel.deposit.formattedKLAY) back, "
+                + "with a result of \(channel.net.formattedKLAY)")
+        if case let shortfall = channel.shortfall, !shortfall.isZero {
             Console.complain("warning: that is \(shortfall.formattedKLAY) less than \(ends.node) was owed\n")
         }
     }
@@ -153,8 +148,8 @@ struct ChannelInvoiceCommand: AsyncParsableCommand {
 
     func run() async throws {
         let invoice = try await options.fleet().client(node).request(
-            "/v1/invoices", ["amount": .peb(amount.peb), "memo": .string(memo)])
-        options.print(invoice, or: invoice["invoice"]?.string ?? "")
+            ChannelAPI.createInvoice((amount: amount.peb, memo: memo)))
+        options.print(invoice.json, or: invoice.code)
     }
 }
 
@@ -188,21 +183,16 @@ struct ChannelPayCommand: AsyncParsableCommand {
 
     func run() async throws {
         let (client, id) = (try options.fleet().client(node), id ?? InvoiceCode.randomIdentifier)
-        let request: JSONValue =
-            isInvoice
-            ? ["invoice": .string(target)]
-            : ["target": .string(target), "amount": .peb(amount?.peb ?? 0), "id": .integer(id)]
+        let request: PaymentRequest = amount.map { .amount($0.peb, to: target, id: id) } ?? .invoice(target)
         let advice = "repeat the command\(isInvoice ? "" : " with --id \(id)") to learn the result"
-        let payment: JSONValue
-        do { payment = try await client.request("/v1/payments", request) } catch {
-            guard error.isUnavailable else { throw error }
+        let payment: PaymentReport
+        do { payment = try await client.request(ChannelAPI.pay(request)) } catch {
+            if case .failed = error { throw error }
             Console.complain("Error: \(error); \(advice)\n")
             throw ExitCode(2)
         }
-        options.print(
-            payment,
-            or: ChannelOverview.text(ofPayment: payment) + (payment["status"] == "pending" ? "; \(advice)" : ""))
-        guard payment["status"] == "succeeded" else { throw ExitCode(payment["status"] == "failed" ? 1 : 2) }
+        options.print(payment.json, or: payment.text + (payment.status == .pending ? "; \(advice)" : ""))
+        guard payment.status == .succeeded else { throw ExitCode(payment.status == .failed ? 1 : 2) }
     }
 }
 

@@ -6,7 +6,6 @@ import Coordination
 package import Crypto
 import JSON
 import NIOCore
-import NIOPosix
 package import Network
 import OffChain
 package import Primitives
@@ -19,41 +18,35 @@ import Waiting
 /// Everything but the reading of the chain happens on one thread. The inputs of one turn of its event loop share one
 /// durable write.
 package actor ChannelHost {
-    nonisolated let loop: any EventLoop
+    private nonisolated let runtime: ServiceRuntime
+    private nonisolated var loop: any EventLoop { runtime.loop }
     package nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe loop.executor.asUnownedSerialExecutor() }
 
-    private let folder: ServiceFolder
+    private var folder: ServiceFolder { runtime.folder }
     private let records: RecordFile
-    private let log: @Sendable (String) -> Void
     private let start = ContinuousClock.now
     private var node: ChannelNode
     private var links: ChannelLinks?
-    private var api: ChannelAPI
+    private var api: ChannelServer
     private var isFlushScheduled = false
-    private nonisolated let follower: ChainFollower = ChainFollower(spacing: tickInterval)
-    private nonisolated let faults: FaultWatch
     /// Why the node has ended by itself. Nothing is sent from then on.
     private var failure: String?
 
     private static let tickInterval = Duration.milliseconds(100)
-    private static let idleInterval: Duration = .milliseconds(500)
     private static let ticksPerScan = 5
     private static let bodyBytesMax = 16 << 10
 
-    private init(
-        _ folder: ServiceFolder, _ settings: ChannelSettings, on chain: ChainClient, allowsFaults: Bool,
-        log: @escaping @Sendable (String) -> Void
-    ) throws {
+    private init(_ runtime: ServiceRuntime, _ settings: ChannelSettings, allowsFaults: Bool) throws {
+        let folder: ServiceFolder = runtime.folder
         let path = folder.path(ServiceFolder.channelRecords)
         do { records = try RecordFile(path: path, lossRecord: ChannelNode.lostLogRecord) } catch {
             throw ChainError.failed(
                 "cannot open the log of \(folder.name): \(error)",
                 reason: "if it is damaged, move \(path)* away and see \"A lost log\" in docs/features/channels.md")
         }
-        (self.folder, self.log, loop) = (folder, log, MultiThreadedEventLoopGroup.singleton.next())
-        faults = FaultWatch(chain)
+        self.runtime = runtime
         node = ChannelNode(settings, store: records, seed: NodeKey().secret, now: 0)
-        api = ChannelAPI(name: folder.name, allowsFaults: allowsFaults, log: log)
+        api = ChannelServer(name: folder.name, allowsFaults: allowsFaults, log: runtime.log)
     }
 
     /// Runs until it is cancelled.
@@ -65,32 +58,27 @@ package actor ChannelHost {
         log: @escaping @Sendable (String) -> Void
     ) async throws {
         let settings = try folder.channelSettings(chainID: contractChainID)
-        let host = try ChannelHost(folder, settings, on: chain, allowsFaults: allowsFaults, log: log)
-        let earlier = try folder.endpoints()
+        let runtime: ServiceRuntime = .init(folder, on: chain, tickInterval: tickInterval, log: log)
+        let host = try ChannelHost(runtime, settings, allowsFaults: allowsFaults)
         // Nodes of other chains or token networks fail the TLS handshake.
         let domain = keccak256(genesisHash.bytes + settings.contracts.network.bytes)
-        let (network, link) = try await listening(on: earlier?.link?.port) {
+        let (network, link) = try await listening(on: folder.endpoints()?.link?.port) {
             try await host.listen(on: $0, domain: domain)
         }
-        let (server, api) = try await listening(on: earlier?.api.port) {
-            try await RPCServer.serving(
-                on: $0, loop: host.loop, bodyBytesMax: bodyBytesMax, follower: host.follower
-            ) {
-                request, responder in
-                host.assumeIsolated { $0.handle(request, responder) }
+        var router: ServiceRouter = .init(
+            bodyBytesMax: bodyBytesMax, unknown: .unknownOperation("see GET /openapi.json for the operations"))
+        for handler in ChannelServer.handlers {
+            router.add(handler.route) { request in host.assumeIsolated { $0.handle(request, with: handler) } }
+        }
+        try await runtime.serve(router, as: settings.identity(named: folder.name), link: link) {
+            await withTaskGroup { group in
+                group.addTask { await host.keepTime() }
+                group.addTask { await host.followChain(chain, agent: ChannelChainAgent(settings)) }
+                await group.next()
+                group.cancelAll()
             }
+            await network.shutdown()
         }
-        try folder.publish(ServiceFolder.Endpoints(link: link, api: api))
-        log("\(settings.role.rawValue) \(settings.account), API at http://\(api)")
-        await withTaskGroup { group in
-            group.addTask { await host.keepTime() }
-            group.addTask { await host.followChain(chain, agent: ChannelChainAgent(settings)) }
-            group.addTask { await host.faults.run() }
-            await group.next()
-            group.cancelAll()
-        }
-        await network.shutdown()
-        await server.stop()
         if let failure = await host.failure { throw ChainError.failed("\(folder.name) has stopped", reason: failure) }
     }
 
@@ -110,7 +98,7 @@ package actor ChannelHost {
     /// Passes the node the time before an input, and has its effects performed at the end of this turn of the loop.
     private func beginInput() {
         node.advanceClock(to: UInt64((ContinuousClock.now - start).milliseconds))
-        if faults.hasFault { node.noteChainFault() }
+        if runtime.faults.hasFault { node.noteChainFault() }
         guard !isFlushScheduled else { return }
         isFlushScheduled = true
         loop.execute { self.assumeIsolated { $0.flush() } }
@@ -153,14 +141,12 @@ package actor ChannelHost {
     @concurrent
     private nonisolated func followChain(_ chain: ChainClient, agent: ChannelChainAgent) async {
         var agent = agent
-        follower.follow([chain])
-        await follower.run { isRequested in
-            if isRequested { await faults.refresh() }
+        await runtime.followChain { isRequested in
             do throws(ChainError) {
                 let began: ContinuousClock.Instant = .now
                 if await awaitsBalance { await chain.catchUp() }
                 var facts: ChainFacts = try await agent.read(on: chain, locks: await heldLocks)
-                guard !faults.hasFault else { return FaultWatch.outcome }
+                guard !runtime.faults.hasFault else { return FaultWatch.outcome }
                 facts.mayJump = isRequested
                 let calls = await observe(facts, readSince: began, gasSpent: agent.gasSpent)
                 for (purpose, reason) in try await agent.submit(calls, on: chain) {
@@ -172,10 +158,7 @@ package actor ChannelHost {
                 return StepOutcome(error, retryAfter: Self.tickInterval)
             }
             let allowed: UInt64? = agent.blocksAllowed(locks: await heldLocks)
-            var outcome: StepOutcome = StepOutcome(
-                wakingOn: .block, orAfter: allowed == nil ? Self.idleInterval : Self.tickInterval)
-            (outcome.report.blocksAllowed, outcome.report.isSending) = (allowed, agent.isSending)
-            return outcome
+            return runtime.outcome(isBusy: allowed != nil, isSending: agent.isSending, blocksAllowed: allowed)
         }
     }
 
@@ -196,10 +179,10 @@ package actor ChannelHost {
         return failure == nil ? calls : []
     }
 
-    func handle(_ request: ServiceRequest, _ responder: ServiceResponder) {
+    func handle(_ request: ServiceRequest, with handler: ChannelServer.Handler) {
         beginInput()
-        api.handle(request, responder, &node)
-        if request.method != "GET" { follower.wake() }
+        api.handle(request, with: handler, &node)
+        if handler.route.isPost { runtime.follower.wake() }
     }
 
     // MARK: Effects
@@ -226,7 +209,7 @@ extension ChannelHost: NetworkEvents {
         assumeIsolated { host in
             host.beginInput()
             host.links?.receive(frame, from: peer, &host.node)
-            host.follower.wake()
+            host.runtime.follower.wake()
         }
     }
 

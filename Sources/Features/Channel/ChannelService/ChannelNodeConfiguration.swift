@@ -1,44 +1,33 @@
 package import ChannelAgents
 import Configuration
 package import Crypto
-import JSON
+package import JSON
 package import Primitives
 package import ServiceHost
 
 /// The contents of a channel node's config.json.
-package struct ChannelNodeConfiguration: Sendable {
-    package let name: String
-    package let role: ChannelRole
-    package let account: Address
+package struct ChannelNodeConfiguration: JSONDocument {
+    package var role: ChannelRole
+    package var account: Address
     /// The settlement timeout. It is part of the token network's address, so all nodes of a network have the same.
-    package let timeout: UInt64
-    package var fee: ForwardingFee
+    package var timeout: UInt64
+    fileprivate var flatFee: UInt256
+    fileprivate var feeRate: UInt64
     package var watchtower: Address?
 
-    package init(name: String, role: ChannelRole, account: Address, timeout: UInt64, fee: ForwardingFee) {
-        (self.name, self.role, self.account, self.timeout, self.fee) = (name, role, account, timeout, fee)
+    package init(role: ChannelRole, account: Address, timeout: UInt64, fee: ForwardingFee) {
+        (self.role, self.account, self.timeout, flatFee, feeRate) = (role, account, timeout, fee.flat, fee.rate)
     }
 
-    fileprivate init(name: String, _ field: JSONField) throws(ConfigurationError) {
-        try field.object(["role", "account", "timeout", "flatFee", "feeRate", "watchtower"])
-        guard let role = ChannelRole(rawValue: try field["role"].string()) else {
-            throw field["role"].fault("\"user\", \"hub\" or \"watchtower\"")
-        }
-        let fee = ForwardingFee(
-            flat: try field["flatFee"].amount(), rate: try field["feeRate"].unsigned(0...ForwardingFee.rateMax))
-        self.init(
-            name: name, role: role, account: try field["account"].address(),
-            timeout: try field["timeout"].unsigned(ChannelContracts.timeouts), fee: fee)
-        watchtower = try field["watchtower"].present?.address()
-    }
-
-    fileprivate var json: JSONValue {
-        var fields: [String: JSONValue] = [
-            "role": .string(role.rawValue), "account": .address(account), "timeout": .integer(timeout),
-            "flatFee": .peb(fee.flat), "feeRate": .integer(fee.rate),
-        ]
-        fields["watchtower"] = watchtower.map(JSONValue.address)
-        return .object(fields)
+    package static let format: JSONFormat<ChannelNodeConfiguration> = .settings(
+        "ChannelNodeConfiguration", blank: .init(role: .user, account: .zero, timeout: 0, fee: .init(flat: 0, rate: 0))
+    ) {
+        $0.required("role", \.role, .choice)
+        $0.inline(\.account, ServiceFolder.accountField)
+        $0.required("timeout", \.timeout, .integer(in: ChannelContracts.timeouts))
+        $0.required("flatFee", \.flatFee, .amount)
+        $0.required("feeRate", \.feeRate, .integer(in: 0...ForwardingFee.rateMax))
+        $0.optional("watchtower", \.watchtower, .serviceAccount)
     }
 }
 
@@ -50,7 +39,7 @@ extension ServiceFolder {
     }
 
     package func channelConfiguration() throws -> ChannelNodeConfiguration {
-        try ChannelNodeConfiguration(name: name, document())
+        try configuration(ChannelNodeConfiguration.format)
     }
 
     func channelSettings(chainID: UInt64) throws -> ChannelSettings {
@@ -58,7 +47,8 @@ extension ServiceFolder {
         var settings = ChannelSettings(
             key: try key(), role: configuration.role, chainID: chainID,
             contracts: try .shipped(timeout: configuration.timeout))
-        (settings.fee, settings.watchtower) = (configuration.fee, configuration.watchtower)
+        settings.fee = ForwardingFee(flat: configuration.flatFee, rate: configuration.feeRate)
+        settings.watchtower = configuration.watchtower
         return settings
     }
 }

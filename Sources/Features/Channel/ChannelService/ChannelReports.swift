@@ -4,9 +4,9 @@ import JSON
 import NIOHTTP1
 import OffChain
 import Primitives
-import ServiceHost
+package import ServiceHost
 
-/// What a channel node says about itself in JSON, and its latest events.
+/// What a channel node says about itself, and its latest events.
 struct ChannelReports {
     struct Record {
         let id: UInt64
@@ -24,7 +24,6 @@ struct ChannelReports {
     private var latest: [Record] = []
     private var lastID: UInt64 = 0
 
-    static let states = ["opening", "open", "restoring", "closing", "closed", "unlocking", "settled"]
     private static let notableMax = 64
     private static let latestMax = 1_024
     private static let paymentsShown = 16
@@ -37,7 +36,6 @@ struct ChannelReports {
     init(name: String) { self.name = name }
 
     func name(of account: Address) -> String { names[account] ?? account.hex }
-    private func party(_ account: Address) -> JSONValue { .string(name(of: account)) }
 
     // MARK: Events
 
@@ -57,23 +55,19 @@ struct ChannelReports {
         return record
     }
 
-    private func json(_ record: Record) -> JSONValue {
+    private func report(_ record: Record) -> ChannelEventReport {
         let event = record.event
-        var fields: [String: JSONValue] = [
-            "id": .integer(record.id), "time": .integer(record.time), "kind": .string(event.kind.rawValue),
-            "message": .string("\(name) \(event.text(naming: name(of:)))"),
-        ]
-        (fields["peer"], fields["client"]) = (event.peer.map(party), event.client.map(party))
-        (fields["amount"], fields["fee"]) = (event.amount.map(JSONValue.peb), event.fee.map(JSONValue.peb))
-        // A peer chooses the identifiers of its payments, and may choose one that is no JSON integer.
-        fields["payment"] = event.payment.flatMap { InvoiceCode.identifiers.contains($0) ? .integer($0) : nil }
-        fields["hop"] = event.failure.map { party($0.hop) }
-        fields["reason"] = (event.failure.map { "\($0.reason)" } ?? event.rejection?.rawValue).map(JSONValue.string)
-        return .object(fields)
+        return ChannelEventReport(
+            id: record.id, time: record.time, kind: event.kind, message: "\(name) \(event.text(naming: name(of:)))",
+            peer: event.peer.map(name(of:)), client: event.client.map(name(of:)), amount: event.amount, fee: event.fee,
+            // A peer chooses the identifiers of its payments, and may choose one that is no JSON integer.
+            payment: event.payment.flatMap { InvoiceCode.identifiers.contains($0) ? $0 : nil },
+            hop: event.failure.map { name(of: $0.hop) },
+            reason: event.failure.map { "\($0.reason)" } ?? event.rejection?.rawValue)
     }
 
     func streamText(of record: Record) -> String {
-        let data = String(decoding: json(record).json(), as: UTF8.self)
+        let data = String(decoding: report(record).json.json(), as: UTF8.self)
         return "id: \(record.id)\nevent: \(record.event.kind.rawValue)\ndata: \(data)\n\n"
     }
 
@@ -81,86 +75,73 @@ struct ChannelReports {
 
     // MARK: Objects
 
-    func payment(_ payment: ChannelPayment) -> JSONValue {
-        let failures: [JSONValue] = payment.failures.map {
-            ["hop": party($0.hop), "reason": .string("\($0.reason)"), "message": .string($0.text(naming: name(of:)))]
-        }
-        let status: JSONValue =
-            payment.status == .pending ? "pending" : payment.status == .failed ? "failed" : "succeeded"
-        return [
-            "id": .integer(payment.id), "status": status, "target": party(payment.target),
-            "amount": .peb(payment.amount),
-            "fee": .peb(payment.fee), "route": .array(payment.route.map(party)), "failures": .array(failures),
-        ]
+    func payment(_ payment: ChannelPayment) -> PaymentReport {
+        PaymentReport(
+            id: payment.id, status: payment.status, target: name(of: payment.target), amount: payment.amount,
+            fee: payment.fee, route: payment.route.map(name(of:)),
+            failures: payment.failures.map {
+                HopFailureReport(hop: name(of: $0.hop), reason: "\($0.reason)", message: $0.text(naming: name(of:)))
+            })
     }
 
-    func invoice(_ invoice: ChannelInvoice, of node: ChannelNode) -> JSONValue {
+    func invoice(_ invoice: ChannelInvoice, of node: ChannelNode) -> InvoiceReport {
         let code = InvoiceCode(target: node.book.settings.account, amount: invoice.amount, id: invoice.id)
-        return [
-            "id": .integer(invoice.id), "invoice": .string(code.description), "amount": .peb(invoice.amount),
-            "memo": .string(invoice.memo), "paid": .bool(invoice.payer != nil),
-            "payer": invoice.payer.map(party) ?? .null,
-        ]
+        return InvoiceReport(
+            id: invoice.id, code: code.description, amount: invoice.amount, memo: invoice.memo,
+            isPaid: invoice.payer != nil, payer: invoice.payer.map(name(of:)))
     }
 
-    private func state(of index: Int, in book: ChannelBook) -> String {
+    private func state(of index: Int, in book: ChannelBook) -> ChannelReport.State {
         let channel = book.channels[index]
         guard let chain = book.onChain(index) else {
-            return channel.sent.deposit.isZero && channel.received.deposit.isZero ? "opening" : "restoring"
+            return channel.sent.deposit.isZero && channel.received.deposit.isZero ? .opening : .restoring
         }
         let isShort =
             chain[book.settings.account].deposit < channel.sent.deposit
             || chain[channel.partner].deposit < channel.received.deposit
         return switch chain.state {
-        case .open: isShort ? "restoring" : channel.closure == .none ? "open" : "closing"
-        case .closed: "closed"
-        case .settled: chain.isFinished ? "settled" : "unlocking"
+        case .open: isShort ? .restoring : channel.closure == .none ? .open : .closing
+        case .closed: .closed
+        case .settled: chain.isFinished ? .settled : .unlocking
         }
     }
 
-    func channel(_ index: Int, of node: ChannelNode) -> JSONValue {
+    func channel(_ index: Int, of node: ChannelNode) -> ChannelReport {
         let book = node.book
         let (channel, chain, result) = (book.channels[index], book.onChain(index), book.result(of: index))
         let (own, isOpen) = (
             chain?[book.settings.account], chain?.state == .open && channel.closure == .none && !channel.hasLostLog
         )
-        let net = result.gained >= result.lost ? "\(result.gained - result.lost)" : "-\(result.lost - result.gained)"
+        let isFinished: Bool = chain?.isFinished == true
         let isPending =
             own?.deposit ?? 0 < channel.dueDeposit || book.isWithdrawing(from: index) || !channel.outbox.isEmpty
-        return [
-            "id": .string(channel.id.hash.hex), "partner": party(channel.partner),
-            "state": .string(state(of: index, in: book)),
-            "usable": .bool(book.isUsable(index)), "deposit": .peb(own?.deposit ?? 0),
-            "partnerDeposit": .peb(chain?[channel.partner].deposit ?? 0), "withdrawn": .peb(own?.withdrawn ?? 0),
-            "spendable": .peb(isOpen ? book.spendable(in: index) : 0),
-            "receivable": .peb(isOpen ? book.spendable(in: index, byPartner: true) : 0),
-            "locked": .peb(chain?.isFinished == true ? 0 : channel.sent.proof.balance.locked), "net": .string(net),
-            "locks": .integer(
-                chain?.isFinished == true ? 0 : Int64(channel.sent.locks.count + channel.received.locks.count)),
-            "nonce": .integer(channel.sent.proof.nonce), "partnerNonce": .integer(channel.received.proof.nonce),
-            "pending": .bool(isPending && (chain?.state ?? .open) == .open), "logLost": .bool(channel.hasLostLog),
-            "shortfall": .peb(book.shortfall(of: index)), "synced": .bool(book.isSynced(index)),
-            "protected": node.isProtected(channel).map { .bool($0 || chain?.state == .settled) } ?? .null,
-        ]
+        return ChannelReport(
+            id: channel.id.hash.hex, partner: name(of: channel.partner), state: state(of: index, in: book),
+            isUsable: book.isUsable(index), deposit: own?.deposit ?? 0,
+            partnerDeposit: chain?[channel.partner].deposit ?? 0, withdrawn: own?.withdrawn ?? 0,
+            spendable: isOpen ? book.spendable(in: index) : 0,
+            receivable: isOpen ? book.spendable(in: index, byPartner: true) : 0,
+            locked: isFinished ? 0 : channel.sent.proof.balance.locked,
+            net: NetAmount(gained: result.gained, lost: result.lost),
+            locks: isFinished ? 0 : channel.sent.locks.count + channel.received.locks.count,
+            nonce: channel.sent.proof.nonce, partnerNonce: channel.received.proof.nonce,
+            isPending: isPending && (chain?.state ?? .open) == .open, hasLostLog: channel.hasLostLog,
+            shortfall: book.shortfall(of: index), isSynced: book.isSynced(index),
+            isProtected: node.isProtected(channel).map { $0 || chain?.state == .settled })
     }
 
-    func status(of node: ChannelNode, gasSpent: UInt256, problems: [String]) -> JSONValue {
+    func status(of node: ChannelNode, gasSpent: UInt256, problems: [String]) -> ChannelStatus {
         let (book, settings) = (node.book, node.book.settings)
         let payments = latest.reversed().lazy.filter { $0.event.kind == .paymentSucceeded }.prefix(Self.paymentsShown)
-        return [
-            "name": .string(name), "role": .string(settings.role.rawValue), "account": .address(settings.account),
-            "tokenNetwork": .address(settings.contracts.network), "block": .integer(book.facts.now.block),
-            "ready": .bool(book.isCurrent), "balance": .peb(book.facts.balance), "wrapped": .peb(book.facts.wrapped),
-            "gasSpent": .peb(gasSpent), "watched": .integer(Int64(node.watchCount)),
-            "peers": .array(names.filter { book.isLinked($0.key) }.values.sorted().map(JSONValue.string)),
-            "pendingPayments": .integer(Int64(node.pendingPaymentCount)),
-            "counts": .object(Dictionary(uniqueKeysWithValues: counts.map { ($0.key.rawValue, .integer($0.value)) })),
-            "channels": .array(book.channels.indices.map { channel($0, of: node) }),
-            "events": .array(notable.map(json)),
-            "payments": .array(payments.reversed().map(json)),
-            "findings": .array(findings(of: book, blockedBy: problems)),
-            "blocksNeeded": .integer(blocksNeeded(by: book)),
-        ]
+        return ChannelStatus(
+            identity: settings.identity(named: name), tokenNetwork: settings.contracts.network,
+            block: book.facts.now.block, balance: book.facts.balance, wrapped: book.facts.wrapped, gasSpent: gasSpent,
+            watched: node.watchCount, peers: names.filter { book.isLinked($0.key) }.values.sorted(),
+            pendingPayments: node.pendingPaymentCount, counts: counts,
+            channels: book.channels.indices.map { channel($0, of: node) }, events: notable.map(report),
+            payments: payments.reversed().map(report),
+            health: ServiceHealth(isReady: book.isCurrent, findings: findings(of: book, blockedBy: problems)),
+            blocksNeeded: blocksNeeded(by: book))
     }
 
     /// Until its closed channels can be settled.
@@ -169,60 +150,53 @@ struct ChannelReports {
         return closed.map { book.facts.now.blocks(until: $0.settleableAt) }.max() ?? 0
     }
 
-    private func findings(of book: ChannelBook, blockedBy problems: [String]) -> [JSONValue] {
-        let found: [JSONValue] = findings(of: book)
+    private func findings(of book: ChannelBook, blockedBy problems: [String]) -> [ServiceFinding] {
+        let found: [ServiceFinding] = findings(of: book)
         // That finding names the cause more precisely.
-        if found.contains(where: { $0["code"] == "channel.depositUnfunded" }) { return found }
+        if found.contains(where: { $0.code == "channel.depositUnfunded" }) { return found }
         return found + ServiceKind.channel.findings(blockedBy: problems, account: book.settings.account)
     }
 
-    private func findings(of book: ChannelBook) -> [JSONValue] {
-        guard book.isCurrent else {
-            return [
-                .finding(
-                    "channel.chainUnavailable", "the node cannot read the chain, or that has a proven fault",
-                    "It makes no payments until the chain can be used again.")
-            ]
-        }
+    private func findings(of book: ChannelBook) -> [ServiceFinding] {
+        guard book.isCurrent else { return [ServiceKind.channel.chainUnavailable(stopping: "payments")] }
         return book.channels.indices.compactMap { index in
             let (partner, state) = (name(of: book.channels[index].partner), state(of: index, in: book))
-            if state == "restoring" {
+            if state == .restoring {
                 let deposited: UInt256 = book.onChain(index)?[book.settings.account].deposit ?? 0
                 let missing: UInt256 = max(book.channels[index].dueDeposit, deposited) - deposited
                 guard missing <= book.facts.balance else {
-                    return .finding(
+                    return ServiceFinding(
                         "channel.depositUnfunded",
                         "the node must deposit \(missing.formattedKLAY) in the channel with \(partner) again, and has "
                             + book.facts.balance.formattedKLAY,
                         "Add KLAY with `firetower fund \(book.settings.account) AMOUNT`.")
                 }
-                return .finding(
+                return ServiceFinding(
                     "channel.restoring", "a rollback has removed a deposit from the channel with \(partner)",
                     "Keep both nodes running. Each makes its deposit again. A forced close before that forfeits what "
                         + "\(partner) has paid.")
             }
-            if state == "closing", book.channels[index].closure == .final, !book.isLinked(book.channels[index].partner)
-            {
-                return .finding(
+            if state == .closing, book.channels[index].closure == .final, !book.isLinked(book.channels[index].partner) {
+                return ServiceFinding(
                     "channel.closeWaiting", "the channel with \(partner) is not closed while \(partner) is offline",
                     "Start \(partner), or run `firetower channel close \(name) \(partner) --force`.")
             }
-            if state == "unlocking", book.hasDiscardedEscrow {
-                return .finding(
+            if state == .unlocking, book.hasDiscardedEscrow {
+                return ServiceFinding(
                     "channel.closeWaiting",
                     "the payout of the channel with \(partner) waits for a lock from before a rollback",
                     "Start all nodes on its route, or advance the chain's clock and height again.")
             }
             let shortfall: UInt256 = book.shortfall(of: index)
             if !shortfall.isZero {
-                return .finding(
+                return ServiceFinding(
                     "channel.underpaid",
                     "the channel with \(partner) has paid out \(shortfall.formattedKLAY) too little",
                     "A balance proof, a secret or a deposit was not on chain in time. To settle again, roll back to before "
                         + "the close, with both nodes running.")
             }
-            guard book.channels[index].hasLostLog, state != "settled" else { return nil }
-            return .finding(
+            guard book.channels[index].hasLostLog, state != .settled else { return nil }
+            return ServiceFinding(
                 "channel.logLost",
                 "the node has lost its log of the channel with \(partner), and signs no payments in it",
                 "Run `firetower channel close \(name) \(partner)` while \(partner) is online.")
@@ -230,8 +204,14 @@ struct ChannelReports {
     }
 }
 
-extension ChannelRefusal {
-    var status: HTTPResponseStatus {
+extension ChannelSettings {
+    func identity(named name: String) -> ServiceIdentity { .init(name: name, role: role.rawValue, account: account) }
+}
+
+extension ChannelRefusal: RefusalConvertible {
+    package var refusal: ServiceRefusal { .init(status, String("\(self)".prefix { $0 != "(" }), message) }
+
+    private var status: HTTPResponseStatus {
         switch self {
         case .invalidAmount, .invalidPartner: .badRequest
         case .noChannel: .notFound
@@ -240,7 +220,7 @@ extension ChannelRefusal {
         }
     }
 
-    var message: String {
+    private var message: String {
         switch self {
         case .invalidAmount: "expected an amount of at least 1 peb, and a total of at most 2^128 peb"
         case .invalidPartner: "expected an account other than the node's own and the zero address"

@@ -5,10 +5,8 @@ import ServiceHost
 /// A client may have changed the balance just before its request, and the node reads the chain only periodically.
 struct FundingQueue {
     struct Entry {
-        let operation: ChannelOperation
-        let parameter: String
+        let handler: ChannelServer.Handler
         let request: ServiceRequest
-        let responder: ServiceResponder
         let arrival: ContinuousClock.Instant = .now
     }
 

@@ -62,8 +62,8 @@ package struct CoinTransfer: Hashable, Sendable {
 
 /// An owner of a coin, and the block that gave it to them. The deposit is block 0.
 package struct CoinHolding: Hashable, Sendable {
-    package let owner: Address
-    package let block: UInt64
+    package var owner: Address
+    package var block: UInt64
 
     package init(_ owner: Address, since block: UInt64) { (self.owner, self.block) = (owner, block) }
 }

@@ -5,7 +5,7 @@ package import OffChain
 package import Primitives
 
 /// The operator's response to a transfer. Only an entry that leads to a root on chain shows that it was included.
-package enum TransferResponse: String, Sendable {
+package enum TransferResponse: String, CaseIterable, Sendable {
     case queued, spent, unknownCoin, exitOpen, wrongSignature, busy, unavailable
 }
 

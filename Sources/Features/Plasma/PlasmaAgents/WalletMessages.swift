@@ -12,9 +12,9 @@ package protocol OperatorLink: Sendable {
 
 /// A payer hands a coin's history to the new owner, and repeats that until it is accepted.
 package struct CoinOffer: Sendable {
-    package let coin: CoinID
-    package let recipient: CoinHolding
-    package let entries: [(block: UInt64, bytes: Bytes)]
+    package var coin: CoinID
+    package var recipient: CoinHolding
+    package var entries: [(block: UInt64, bytes: Bytes)]
 
     package init(coin: CoinID, recipient: CoinHolding, entries: [(block: UInt64, bytes: Bytes)]) {
         (self.coin, self.recipient, self.entries) = (coin, recipient, entries)
@@ -122,7 +122,7 @@ package enum CoinStatus: String, CaseIterable, Sendable {
 }
 
 package struct WalletEvent: Sendable {
-    package enum Kind: String, Sendable {
+    package enum Kind: String, CaseIterable, Sendable {
         case received, delivered, offerRefused, blockWithheld, invalidEntry
         case falseExit, exitRefuted, challengeAnswered, bondLost, exitPaid, coinLost
     }

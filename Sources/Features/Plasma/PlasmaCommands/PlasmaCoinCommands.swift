@@ -6,6 +6,7 @@ import Commands
 import JSON
 import Launcher
 import PlasmaAgents
+import PlasmaService
 import Primitives
 import ServiceHost
 
@@ -27,7 +28,8 @@ struct PlasmaDepositCommand: AsyncParsableCommand {
     func run() async throws {
         let made = try await options.plasma().deposit(amount.peb, coins: coins, into: wallet)
         options.print(
-            .array(made), or: "\(wallet) deposited \(made.summary)" + (made.count == 1 ? ": \(made[0].coinID)" : ""))
+            .array(made.map(\.json)),
+            or: "\(wallet) deposited \(made.summary)" + (made.count == 1 ? ": \(made[0].id.coinText)" : ""))
     }
 }
 
@@ -57,14 +59,11 @@ struct PlasmaPayCommand: AsyncParsableCommand {
 
     func run() async throws {
         let fleet = try options.plasma()
-        let choice: [String: JSONValue] =
-            if let amount { ["amount": .peb(amount.peb)] } else {
-                ["coins": try await fleet.coins(coin, of: wallet).idList]
-            }
-        let coins = try await fleet.startPayment(choice, from: wallet, to: target)
+        let chosen: [CoinReport]? = amount == nil ? try await fleet.coins(coin, of: wallet) : nil
+        let coins = try await fleet.startPayment(chosen, amount: amount?.peb, from: wallet, to: target)
         let isAccepted = try await answering { try await fleet.finishPayment(coins, from: wallet, to: target) }
         options.print(
-            ["coins": coins.idList, "amount": .peb(coins.total), "accepted": .bool(isAccepted)],
+            coins.receipt.setting(["accepted": .bool(isAccepted)]),
             or: isAccepted
                 ? "\(wallet) paid \(coins.summary), and \(target) has verified the history"
                 : "\(wallet) paid \(coins.summary). \(target) is not running: it gets the history when both wallets are"
@@ -91,13 +90,11 @@ struct PlasmaCoinsCommand: AsyncParsableCommand {
                 Console.complain("warning: \(node.name) is not running\n")
                 continue
             }
-            for case .object(var fields) in try await fleet.coins(of: node.name) {
-                fields["wallet"] = .string(node.name)
-                let coin = JSONValue.object(fields)
-                all.append(coin)
+            for coin in try await fleet.coins(of: node.name) {
+                all.append(coin.json.setting(["wallet": .string(node.name)]))
                 table.add(
-                    node.name, coin.coinID, coin.amount("amount").formattedKLAY, coin["status"]?.string ?? "",
-                    try coin.countOrZero("historyBlocks").counted("block"), coin.notes.joined(separator: "; "))
+                    node.name, coin.id.coinText, coin.amount.formattedKLAY, coin.status.rawValue,
+                    coin.historyBlocks.counted("block"), coin.notes.joined(separator: "; "))
             }
         }
         options.print(.array(all), or: all.isEmpty ? "no coins" : table.lines.joined(separator: "\n"))
@@ -117,8 +114,8 @@ struct PlasmaHistoryCommand: AsyncParsableCommand {
 
     func run() async throws {
         let fleet = try options.plasma()
-        let history = try await fleet.wallet(wallet).request("/v1/coins/\(fleet.coins([coin], of: wallet)[0].coinID)")
-        options.print(history, or: history.historyLines.joined(separator: "\n"))
+        let history = try await fleet.wallet(wallet).request(WalletAPI.coin(fleet.coins([coin], of: wallet)[0].id))
+        options.print(history.json, or: history.lines.joined(separator: "\n"))
     }
 }
 
@@ -136,16 +133,16 @@ struct CoinSelection: ParsableArguments {
     }
 
     /// - Parameter statuses: What `--all` includes.
-    func resolve(in fleet: PlasmaFleet, statuses: [JSONValue?]) async throws -> [JSONValue] {
+    func resolve(in fleet: PlasmaFleet, statuses: [CoinStatus]) async throws -> [CoinReport] {
         try await fleet.requireSoundChain()
         guard all else { return try await fleet.coins(coins, of: wallet) }
         let held = try await fleet.coins(of: wallet)
         for coin in held
-        where !statuses.contains(coin["status"]) && !["exited", "gone", "sent"].contains(coin["status"]) {
+        where !statuses.contains(coin.status) && ![.exited, .gone, .sent].contains(coin.status) {
             Console.complain(
-                "warning: coin \(coin.coinID) is left out, because it is \(coin["status"]?.string ?? "")\n")
+                "warning: coin \(coin.id.coinText) is left out, because it is \(coin.status.rawValue)\n")
         }
-        return held.filter { statuses.contains($0["status"]) }
+        return held.filter { statuses.contains($0.status) }
     }
 }
 
@@ -159,14 +156,14 @@ struct PlasmaTruncateCommand: AsyncParsableCommand {
 
     func run() async throws {
         let (fleet, wallet) = (try options.plasma(), selection.wallet)
-        let coins = try await selection.resolve(in: fleet, statuses: ["owned"])
-        let goal: UInt64 =
-            try coins.map { try $0.countOrZero("checkpoint") + $0.countOrZero("historyBlocks") }.min() ?? 0
-        try await fleet.wallet(wallet).request("/v1/truncations", ["coins": coins.idList])
-        let done = try await fleet.waitForCoins(coins.map(\.coinID), of: wallet, "to be truncated") {
-            $0["checkpoint"]?.unsigned.map { $0 >= goal } == true && $0["status"] != "pending"
+        let coins = try await selection.resolve(in: fleet, statuses: [.owned])
+        let goal: UInt64 = coins.map { ($0.checkpoint ?? 0) + $0.historyBlocks }.min() ?? 0
+        try await fleet.wallet(wallet).request(WalletAPI.truncate(coins.map(\.id)))
+        let done = try await fleet.waitForCoins(coins.map(\.id), of: wallet, "to be truncated") {
+            $0.checkpoint.map { $0 >= goal } == true && $0.status != .pending
         }
-        options.print(.array(done), or: "the history of \(done.count.counted("coin")) now begins after block \(goal)")
+        options.print(
+            .array(done.map(\.json)), or: "the history of \(done.count.counted("coin")) now begins after block \(goal)")
     }
 }
 
@@ -188,17 +185,16 @@ struct PlasmaExitCommand: AsyncParsableCommand {
     func run() async throws {
         let (fleet, wallet) = (try options.plasma(), selection.wallet)
         let coins = try await selection.resolve(
-            in: fleet, statuses: ["owned", "exiting"] + (force ? ["sending", "unverified"] : []))
-        try await fleet.wallet(wallet).request("/v1/exits", ["coins": coins.idList, "force": .bool(force)])
+            in: fleet, statuses: [.owned, .exiting] + (force ? [.sending, .unverified] : []))
+        try await fleet.wallet(wallet).request(WalletAPI.exit((coins: coins.map(\.id), force: force)))
         guard !noWait else {
-            return options.print(
-                ["coins": coins.idList, "amount": .peb(coins.total)], or: "\(wallet) is exiting \(coins.summary)")
+            return options.print(coins.receipt, or: "\(wallet) is exiting \(coins.summary)")
         }
-        if let block = coins.lazy.compactMap({ $0["missingBlock"]?.unsigned }).first {
+        if let block = coins.lazy.compactMap({ $0.missingBlock }).first {
             Console.complain("the history lacks block \(block), so the exit waits for the challenge period\n")
         }
         let paid = try await answering { try await fleet.waitForExits(coins, of: wallet) }
-        options.print(["coins": paid.idList, "amount": .peb(paid.total)], or: "\(wallet) was paid \(paid.summary)")
+        options.print(paid.receipt, or: "\(wallet) was paid \(paid.summary)")
         guard paid.count == coins.count else {
             throw TestnetError.operation(
                 "\((coins.count - paid.count).counted("exit")) did not succeed",
@@ -207,45 +203,34 @@ struct PlasmaExitCommand: AsyncParsableCommand {
     }
 }
 
-// The fields of a coin, for people.
-extension JSONValue {
+extension CoinReport {
     fileprivate var notes: [String] {
-        var notes: [String?] = [self["obstacle"]?.string, self["missingBlock"]?.unsigned.map { "lacks block \($0)" }]
-        if self["status"] == "sending" || self["status"] == "sent" {
-            notes.insert(self["target"]?.string.map { "to \($0)" }, at: 0)
-        }
-        if let exit = self["exit"], let claimant = exit["claimant"]?.string {
-            notes.append("exit by \(claimant), open until block \(exit.shown("deadlineBlock")) of the chain")
-            notes.append(exit["challenger"]?.string.map { "challenged by \($0)" })
-        }
+        let notes: [String?] = [
+            status == .sending || status == .sent ? target.map { "to \($0)" } : nil, obstacle,
+            missingBlock.map { "lacks block \($0)" },
+            exit.map { "exit by \($0.claimant), open until block \($0.deadlineBlock) of the chain" },
+            exit?.challenger.map { "challenged by \($0)" },
+        ]
         return notes.compactMap(\.self)
     }
+}
 
-    var historyLines: [String] {
-        var rows: [(block: UInt64, cells: [String])] = (self["owners"]?.array ?? []).enumerated().compactMap {
-            index, holding in
-            guard let block = holding["block"]?.unsigned else { return nil }
-            let how: String =
-                block == 0
-                ? "deposit"
-                : index == 0 ? "checkpoint" : holding["verified"] == true ? "transfer" : "transfer after a gap"
-            return (block, [holding["owner"]?.string ?? "", how])
+extension CoinLookup {
+    var lines: [String] {
+        guard let history else { return ["coin \(id.coinText): \(status.rawValue)"] }
+        var rows: [(block: UInt64, owner: String, how: String)] = history.owners.enumerated().map { index, holding in
+            let transfer: String = holding.isVerified == true ? "transfer" : "transfer after a gap"
+            return (holding.block, holding.owner, holding.block == 0 ? "deposit" : index == 0 ? "checkpoint" : transfer)
         }
-        rows += (self["skipped"]?.array ?? []).compactMap { entry in
-            entry["block"]?.unsigned.map {
-                ($0, ["(\(entry["owner"]?.string ?? ""))", "skipped: not a transfer of the owner"])
-            }
-        }
+        rows += history.skipped.map { ($0.block, "(\($0.owner))", "skipped: not a transfer of the owner") }
         var table = Table("block", "owner", "by")
         for row in rows.sorted(by: { $0.block < $1.block }) {
-            table.add(cells: [row.block == 0 ? "-" : "\(row.block)"] + row.cells)
+            table.add(row.block == 0 ? "-" : "\(row.block)", row.owner, row.how)
         }
-        let title = "coin \(coinID): \(amount("amount").formattedKLAY), \(self["status"]?.string ?? "")"
-        guard !rows.isEmpty else { return [title] }
-        let size =
-            "\(self.counted("historyBlocks", as: "block")) after block \(self.shown("checkpoint"))"
-        return [title] + table.lines + [
-            "\(size), with \(self.counted("proofBytes", as: "byte")) of proofs"
-        ] + notes
+        let title = "coin \(id.coinText): \(history.coin.amount.formattedKLAY), \(status.rawValue)"
+        guard !rows.isEmpty, let checkpoint = history.coin.checkpoint else { return [title] }
+        let size = "\(history.coin.historyBlocks.counted("block")) after block \(checkpoint)"
+        return [title] + table.lines + ["\(size), with \(history.proofBytes.counted("byte")) of proofs"]
+            + history.coin.notes
     }
 }

@@ -45,13 +45,18 @@ extension ServiceOptions {
                 table.add(report.name, "down")
                 continue
             }
-            func count(_ field: String, _ noun: String) -> String { status.counted(field, as: noun) }
-            let holds: String =
-                report.name == PlasmaFleet.operatorName
-                ? [count("submitted", "block"), count("coins", "coin"), count("openExits", "open exit")].joined(
-                    separator: ", ")
-                : "\(count("coinCount", "coin")), can spend \(status.amount("owned").formattedKLAY)"
-            table.add(report.name, "running", holds, report.url ?? "")
+            let holds: String? =
+                if report.name == PlasmaFleet.operatorName {
+                    try OperatorAPI.status.result.read(status).details.map {
+                        "\($0.submitted.counted("block")), \($0.coins.counted("coin")), "
+                            + $0.openExits.counted("open exit")
+                    }
+                } else {
+                    try WalletAPI.status.result.read(status).details.map {
+                        "\($0.coinCount.counted("coin")), can spend \($0.owned.formattedKLAY)"
+                    }
+                }
+            table.add(report.name, "running", holds ?? "?", report.url ?? "")
         }
         print(
             .array(reports.map(\.json)),
@@ -132,11 +137,9 @@ struct PlasmaWatchCommand: AsyncParsableCommand {
             for node in try fleet.nodes
             where chosen.isEmpty ? node.name != PlasmaFleet.operatorName : chosen.contains(node.name) {
                 do throws(ChainError) {
-                    for event in try await ServiceClient(node).request("/v1/events/\(seen[node.name] ?? 0)")["events"]?
-                        .array ?? []
-                    {
-                        seen[node.name] = event["id"]?.unsigned
-                        say(isJSON ? String(decoding: event.json(), as: UTF8.self) : event["message"]?.string ?? "")
+                    for event in try await ServiceClient(node).request(WalletAPI.events(seen[node.name] ?? 0)) {
+                        seen[node.name] = event.id
+                        say(isJSON ? String(decoding: event.json.json(), as: UTF8.self) : event.message)
                     }
                     silent.remove(node.name)
                 } catch {
@@ -198,7 +201,7 @@ struct PlasmaRunCommand: AsyncParsableCommand {
     func run() async throws {
         let launch = try ServiceLaunch(.plasma, config: config)
         try await interruptible {
-            try await PlasmaHost.run(
+            try await runPlasmaNode(
                 launch.folder, on: launch.chain, contractChainID: launch.contractChainID,
                 allowsFaults: launch.allowsFaults
             ) {

@@ -6,6 +6,7 @@ import Configuration
 import JSON
 import Launcher
 import PlasmaAgents
+import PlasmaService
 import Primitives
 import ServiceHost
 
@@ -48,21 +49,21 @@ struct PlasmaDemo {
         }
     }
 
-    private func trade(_ coins: [JSONValue]) async throws {
+    private func trade(_ coins: [CoinReport]) async throws {
         try await fleet.pay(Array(coins.prefix(3)), from: "alice", to: "bob")
         try await fleet.pay(Array(coins.suffix(2)), from: "alice", to: "bob")
         try await fleet.pay(Array(coins.prefix(1)), from: "bob", to: "alice")
         try await fleet.pay(Array(coins.prefix(1)), from: "alice", to: "bob")
-        let history = try await fleet.wallet("bob").request("/v1/coins/\(coins[0].coinID)")
-        try check(history["owners"]?.array?.count == 4, "Bob has verified three transfers of the coin")
-        narrator.say(history.historyLines.joined(separator: "\n"))
+        let coin = try await fleet.wallet("bob").request(WalletAPI.coin(coins[0].id))
+        try check(coin.history?.owners.count == 4, "Bob has verified three transfers of the coin")
+        narrator.say(coin.lines.joined(separator: "\n"))
         narrator.say("The chain has only one root for each block. Bob has proofs for his own coins, and for no others.")
     }
 
-    private func exit(_ coins: [JSONValue]) async throws {
+    private func exit(_ coins: [CoinReport]) async throws {
         let (chain, contract) = (fleet.network.chainClient(), try fleet.contract())
         let first: Height = try await chain.height() + 1
-        try await fleet.wallet("bob").request("/v1/exits", ["coins": coins.idList])
+        try await fleet.wallet("bob").request(WalletAPI.exit((coins: coins.map(\.id), force: false)))
         try check(try await fleet.waitForExits(coins, of: "bob").count == coins.count, "Bob is paid")
         let logs = try await chain.allLogs(
             matching: LogQuery(contract: contract.address, topics: []), in: first...chain.height())

@@ -9,6 +9,7 @@ import JSON
 import Launcher
 import OffChain
 import PlasmaAgents
+import PlasmaService
 import Primitives
 import ServiceHost
 
@@ -68,18 +69,20 @@ struct PlasmaFaultRun {
     /// - Returns: What was done, as a sentence.
     mutating func inject() async throws -> String {
         guard thief.name != victim.name else { throw ValidationError("--thief and --victim must be different wallets") }
-        guard
-            try await fleet.client(PlasmaFleet.operatorName).request("/v1/faults", ["fault": "none"])["faultsAllowed"]
-                == true
-        else {
+        guard try await arm(.none).faultsAllowed == true else {
             throw TestnetError.operation(
                 "cannot inject \(fault.rawValue)", reason: "this network does not allow fault injection")
         }
         let coins = try await fleet.deposit(Self.amount, into: thief.name)
         try await fleet.pay(coins, from: thief.name, to: victim.name)
-        coin = CoinID(keyBytes: try Bytes(hex: coins.first?.coinID ?? "")[...])
-        paidAt = try await victimsCoin().field("receivedAt").uint64()
-        knownEvent = try await ServiceClient(victim).status().countOrZero("lastEvent")
+        guard let id = coins.first?.id,
+            let history = try await ServiceClient(victim).request(WalletAPI.coin(id)).history,
+            let status = try await ServiceClient(victim).request(WalletAPI.status()).details
+        else {
+            throw TestnetError.operation(
+                "cannot inject \(fault.rawValue)", reason: "\(victim.name) does not report the coin")
+        }
+        (coin, paidAt, knownEvent) = (id, history.coin.receivedAt, status.lastEvent)
         firstHeight = try await chain.height()
         return "\(thief.name) paid \(victim.name) coin \(coin.coinText) in block \(paidAt). " + (try await attack())
     }
@@ -101,7 +104,7 @@ struct PlasmaFaultRun {
             return "The operator includes a transfer that \(victim.name) never signed in block \(forged.block). "
                 + "\(thief.name) spends that in block \(own.block), and exits"
         case .withheldBlock:
-            let hidden = try await include(spending: paidAt, fault: "withhold")
+            let hidden = try await include(spending: paidAt, fault: .withhold)
             return "The operator submits the root of block \(hidden.block), and serves none of its proofs"
         case .overwrittenRoot:
             let call = ContractCall(
@@ -117,17 +120,25 @@ struct PlasmaFaultRun {
     }
 
     /// Has the operator include a transfer of the thief to itself, and waits until its root is on chain.
-    private func include(spending previous: UInt64, fault: String = "include") async throws -> (
+    private func include(spending previous: UInt64, fault: OperatorAPI.Fault = .include) async throws -> (
         block: UInt64, entry: Bytes
     ) {
         let transfer = CoinTransfer(coin, previous: previous, to: key.address, signedBy: key, in: contract.domain)
-        let answer = try await fleet.client(PlasmaFleet.operatorName)
-            .request("/v1/faults", ["fault": .string(fault), "transfer": .string(transfer.bytes.hex)])
-        let block: UInt64 = try answer.field("block").uint64()
-        try await fleet.wait(for: "the root of block \(block)", at: fleet.node(PlasmaFleet.operatorName)) {
-            $0["submitted"]?.unsigned.map { $0 >= block } == true
+        guard let (block, entry) = try await arm(fault, transfer).forgery else {
+            throw ChainError.malformed("expected the block of the forged transfer")
         }
-        return (block, try Bytes(hex: answer["entry"]?.string ?? ""))
+        try await fleet.wait(
+            for: "the root of block \(block)", at: fleet.node(PlasmaFleet.operatorName), OperatorAPI.status()
+        ) {
+            $0.details.map { $0.submitted >= block } == true
+        }
+        return (block, entry ?? [])
+    }
+
+    private func arm(_ fault: OperatorAPI.Fault, _ transfer: CoinTransfer? = nil) async throws
+        -> OperatorAPI.FaultResult
+    {
+        try await fleet.client(PlasmaFleet.operatorName).request(OperatorAPI.fault((fault, transfer)))
     }
 
     private func startExit(parent: (block: UInt64, entry: Bytes), own: (block: UInt64, entry: Bytes)) async throws {
@@ -146,13 +157,10 @@ struct PlasmaFaultRun {
         attempts.append("\(refusal): transaction \(receipt.transaction.short) reverted")
     }
 
-    private func victimsCoin() async throws -> JSONValue {
-        try await ServiceClient(victim).request("/v1/coins/\(coin.coinText)")
-    }
-
-    private func waitForCoin(_ what: String, until condition: (JSONValue) -> Bool) async throws {
-        try await fleet.wait(
-            for: what, at: victim, path: "/v1/coins/\(coin.coinText)", through: fleet.exitTime(), until: condition)
+    private func waitForCoin(_ what: String, until condition: (CoinReport) -> Bool) async throws {
+        try await fleet.wait(for: what, at: victim, WalletAPI.coin(coin), through: fleet.exitTime()) {
+            $0.history.map { condition($0.coin) } ?? false
+        }
     }
 
     /// Waits for the fault's end, and has the operator run normally again.
@@ -160,18 +168,13 @@ struct PlasmaFaultRun {
         var notice: String?
         if fault != .overwrittenRoot {
             let kind: WalletEvent.Kind = fault == .withheldBlock ? .blockWithheld : .falseExit
-            try await fleet.wait(for: "\(victim.name) to notice", at: victim, path: "/v1/events/\(knownEvent)") {
-                [coin] in
-                notice =
-                    $0["events"]?.array?.last {
-                        $0["kind"]?.string == kind.rawValue
-                            && (kind == .blockWithheld || $0["coin"]?.string == coin.coinText)
-                    }?["message"]?.string
+            try await fleet.wait(for: "\(victim.name) to notice", at: victim, WalletAPI.events(knownEvent)) { [coin] in
+                notice = $0.last { $0.kind == kind && (kind == .blockWithheld || $0.coin == coin) }?.message
                 return notice != nil
             }
         }
         if let ownSpend {
-            try await waitForCoin("the challenge") { $0["exit"]?["challenger"]?.string != nil }
+            try await waitForCoin("the challenge") { $0.exit?.challenger != nil }
             let cancel = ABIMethod<CoinID, Void>.nonpayable("cancelExit", "coin")
             try await attempt(
                 ContractCall(cancel, coin, to: contract.address), by: key, "the contract has no way to cancel an exit")
@@ -181,12 +184,12 @@ struct PlasmaFaultRun {
                 "\(thief.name) refutes the exit itself to get the bond back, but the open challenge comes first")
         }
         if fault == .withheldBlock {
-            try await ServiceClient(victim).request("/v1/exits", ["coins": [.string(coin.coinText)]])
+            try await ServiceClient(victim).request(WalletAPI.exit((coins: [coin], force: false)))
         }
         try await waitForCoin("the exit to end") {
-            $0["exit"] == .null && $0["status"] != "exiting" && $0["status"] != "pending"
+            $0.exit == nil && $0.status != .exiting && $0.status != .pending
         }
-        try await fleet.client(PlasmaFleet.operatorName).request("/v1/faults", ["fault": "none"])
+        _ = try await arm(.none)
         try await fleet.requireSoundChain()
         return try await outcome(notice)
     }
@@ -217,9 +220,9 @@ struct PlasmaFaultRun {
             }
         }
         if !isPaid {
-            let status: String = try await victimsCoin()["status"]?.string ?? ""
-            lines.append(status == "owned" ? "\(victim.name) still owns the coin" : "the coin is \(status)")
-            isStopped = isStopped && status == "owned"
+            let status: CoinStatus = try await ServiceClient(victim).request(WalletAPI.coin(coin)).status
+            lines.append(status == .owned ? "\(victim.name) still owns the coin" : "the coin is \(status.rawValue)")
+            isStopped = isStopped && status == .owned
         }
         return PlasmaFaultOutcome(
             fault: fault, coin: coin, noticedBy: notice == nil ? "contract" : victim.name, lines: lines,

@@ -22,8 +22,9 @@ struct PlasmaFleet: ServiceFleet {
     static let shortPeriod: UInt64 = 12
     static let operatorName = PlasmaNodeConfiguration.operatorName
 
-    func isReady(_ node: ServiceFolder, status: JSONValue) -> Bool {
-        status["ready"] == true || status["findings"]?.array?.first?["code"] == "plasma.storeLost"
+    func isReady(_ node: ServiceFolder, status: JSONValue) throws(JSONMismatch) -> Bool {
+        let health: ServiceHealth = try .init(json: status)
+        return health.isReady || health.findings.first?.code == "plasma.storeLost"
     }
 
     /// Nil before the first `plasma up`.
@@ -68,24 +69,24 @@ struct PlasmaFleet: ServiceFleet {
         return try client(name)
     }
 
-    func coins(of name: String) async throws -> [JSONValue] {
-        try await wallet(name).request("/v1/coins")["coins"]?.array ?? []
+    func coins(of name: String) async throws -> [CoinReport] {
+        try await wallet(name).request(WalletAPI.coins())
     }
 
     /// - Parameter prefixes: The start of each coin's identifier.
-    func coins(_ prefixes: [String], of name: String) async throws -> [JSONValue] {
+    func coins(_ prefixes: [String], of name: String) async throws -> [CoinReport] {
         let all = try await coins(of: name)
-        var seen: Set<String> = []
+        var seen: Set<CoinID> = []
         return try prefixes.map { prefix in
             let start: String = prefix.lowercased().hasPrefix("0x") ? prefix.lowercased() : "0x" + prefix.lowercased()
-            let matches = all.filter { $0.coinID.hasPrefix(start) }
+            let matches = all.filter { $0.id.coinText.hasPrefix(start) }
             guard matches.count == 1 else {
                 throw TestnetError.operation(
                     "\(name) has \(matches.isEmpty ? "no coin" : "several coins") starting with \(start)",
                     reason: "see \(command("coins \(name)"))")
             }
             return matches[0]
-        }.filter { seen.insert($0.coinID).inserted }
+        }.filter { seen.insert($0.id).inserted }
     }
 
     /// Waits until each of these coins has left the wallet or satisfies the condition.
@@ -93,21 +94,21 @@ struct PlasmaFleet: ServiceFleet {
     /// - Returns: Those that the wallet still has.
     @discardableResult
     func waitForCoins(
-        _ ids: [String], of name: String, _ what: String, through period: Duration? = nil,
-        until condition: (JSONValue) -> Bool
-    ) async throws -> [JSONValue] {
-        var (wanted, found): (Set<String>, [JSONValue]) = (Set(ids), [])
+        _ ids: [CoinID], of name: String, _ what: String, through period: Duration? = nil,
+        until condition: (CoinReport) -> Bool
+    ) async throws -> [CoinReport] {
+        var (wanted, found): (Set<CoinID>, [CoinReport]) = (Set(ids), [])
         do {
             try await wait(
-                for: "\(ids.count.counted("coin")) of \(name) \(what)", at: node(name), path: "/v1/coins",
+                for: "\(ids.count.counted("coin")) of \(name) \(what)", at: node(name), WalletAPI.coins(),
                 through: period
             ) {
-                found = $0["coins"]?.array?.filter { wanted.contains($0.coinID) } ?? []
-                wanted = Set(found.map(\.coinID))
+                found = $0.filter { wanted.contains($0.id) }
+                wanted = Set(found.map(\.id))
                 return found.allSatisfy(condition)
             }
         } catch {
-            if let obstacle = found.lazy.compactMap({ $0["obstacle"]?.string }).first {
+            if let obstacle = found.lazy.compactMap({ $0.obstacle }).first {
                 Console.complain("\(obstacle)\n")
             }
             throw error
@@ -117,12 +118,11 @@ struct PlasmaFleet: ServiceFleet {
     }
 
     /// - Returns: The new coins, once the chain has them.
-    func deposit(_ amount: UInt256, coins count: Int = 1, into name: String) async throws -> [JSONValue] {
+    func deposit(_ amount: UInt256, coins count: Int = 1, into name: String) async throws -> [CoinReport] {
         try await requireSoundChain()
-        let ids = try await wallet(name).request("/v1/deposits", ["amount": .peb(amount), "coins": .integer(count)])
-            .strings("coins")
+        let ids = try await wallet(name).request(WalletAPI.deposit((amount: amount, coins: count)))
         return try await answering {
-            try await waitForCoins(ids, of: name, "to be deposited") { $0["status"] != "pending" }
+            try await waitForCoins(ids, of: name, "to be deposited") { $0.status != .pending }
         }
     }
 
@@ -137,9 +137,11 @@ struct PlasmaFleet: ServiceFleet {
 
     /// Signs the transfers, after checking everything that can be checked before.
     ///
-    /// - Parameter choice: The field `coins` or `amount`.
+    /// - Parameter coins: Nil if the wallet is to choose coins that add up to `amount`.
     /// - Returns: The coins.
-    func startPayment(_ choice: [String: JSONValue], from name: String, to target: String) async throws -> [JSONValue] {
+    func startPayment(_ coins: [CoinReport]?, amount: UInt256? = nil, from name: String, to target: String) async throws
+        -> [CoinReport]
+    {
         let (address, node) = try account(of: target)
         guard let node, node.name != Self.operatorName else {
             throw TestnetError.operation(
@@ -147,47 +149,45 @@ struct PlasmaFleet: ServiceFleet {
                 reason: "create one with \(command("add NAME"))")
         }
         try await requireSoundChain()
-        guard try await client(Self.operatorName).status()["ready"] == true else {
+        guard try await client(Self.operatorName).request(OperatorAPI.status()).isReady else {
             throw TestnetError.operation("the operator accepts no transfers", reason: "see \(command("status"))")
         }
-        if process(node).state == .running, case let status = try await client(node.name).status(),
-            status["ready"] != true
-        {
+        if process(node).state == .running, try await !client(node.name).request(WalletAPI.status()).isReady {
             throw TestnetError.operation("\(node.name) cannot accept coins", reason: "see \(command("status"))")
         }
-        let (payer, request) = (try wallet(name), choice.merging(["target": .address(address)]) { own, _ in own })
+        let payer: ServiceClient = try wallet(name)
         do throws(ChainError) {
-            return try await payer.request("/v1/payments", .object(request))["coins"]?.array ?? []
+            return try await payer.request(WalletAPI.pay((address, amount, coins?.map(\.id))))
         } catch {
-            guard error.isUnavailable else { throw error }
+            if case .failed = error { throw error }
             Console.complain("Error: \(error). It may have signed the transfers: see \(command("coins \(name)"))\n")
             throw ExitCode(2)
         }
     }
 
     /// - Returns: Whether the target has accepted the coins. If it is not running, they are only in a block.
-    func finishPayment(_ coins: [JSONValue], from name: String, to target: String) async throws -> Bool {
+    func finishPayment(_ coins: [CoinReport], from name: String, to target: String) async throws -> Bool {
         let isRunning: Bool = try account(of: target).node.map { process($0).state == .running } ?? false
-        let before: [String: JSONValue?] = Dictionary(uniqueKeysWithValues: coins.map { ($0.coinID, $0["receivedAt"]) })
-        let waiting: [JSONValue?] = isRunning ? ["pending", "sending", "sent"] : ["pending", "sending"]
-        let left = try await waitForCoins(coins.map(\.coinID), of: name, "to be delivered") {
-            !waiting.contains($0["status"])
+        let before: [CoinID: UInt64] = Dictionary(uniqueKeysWithValues: coins.map { ($0.id, $0.receivedAt) })
+        let waiting: [CoinStatus] = isRunning ? [.pending, .sending, .sent] : [.pending, .sending]
+        let left = try await waitForCoins(coins.map(\.id), of: name, "to be delivered") {
+            !waiting.contains($0.status)
         }
         // A coin that was received again has been delivered and paid back.
-        guard let other = left.first(where: { $0["status"] != "sent" && $0["receivedAt"] == before[$0.coinID] }) else {
+        guard let other = left.first(where: { $0.status != .sent && $0.receivedAt == before[$0.id] }) else {
             return isRunning
         }
         throw PaymentFailure(coin: other)
     }
 
     struct PaymentFailure: Error, CustomStringConvertible {
-        let coin: JSONValue
+        let coin: CoinReport
 
-        var description: String { "coin \(coin.coinID) was not delivered: it is \(coin["status"]?.string ?? "")" }
+        var description: String { "coin \(coin.id.coinText) was not delivered: it is \(coin.status.rawValue)" }
     }
 
-    func pay(_ coins: [JSONValue], from name: String, to target: String) async throws {
-        let signed = try await startPayment(["coins": coins.idList], from: name, to: target)
+    func pay(_ coins: [CoinReport], from name: String, to target: String) async throws {
+        let signed = try await startPayment(coins, from: name, to: target)
         _ = try await finishPayment(signed, from: name, to: target)
     }
 
@@ -197,20 +197,17 @@ struct PlasmaFleet: ServiceFleet {
     /// Waits until the exits have ended.
     ///
     /// - Returns: The coins that were paid out to the wallet.
-    func waitForExits(_ coins: [JSONValue], of name: String) async throws -> [JSONValue] {
-        try await waitForCoins(coins.map(\.coinID), of: name, "to be paid out", through: exitTime()) {
-            $0["status"] != "exiting" && $0["status"] != "pending"
-        }.filter { $0["status"] == "exited" }
+    func waitForExits(_ coins: [CoinReport], of name: String) async throws -> [CoinReport] {
+        try await waitForCoins(coins.map(\.id), of: name, "to be paid out", through: exitTime()) {
+            $0.status != .exiting && $0.status != .pending
+        }.filter { $0.status == .exited }
     }
 }
 
-extension JSONValue {
-    var coinID: String { self["id"]?.string ?? "" }
-}
-
-extension [JSONValue] {
-    var idList: JSONValue { .array(map { .string($0.coinID) }) }
-    var total: UInt256 { reduce(0) { $0 + $1.amount("amount") } }
+extension [CoinReport] {
+    /// What `--json` prints for coins that have moved.
+    var receipt: JSONValue { ["coins": .texts(map(\.id.coinText)), "amount": .string(total.description)] }
+    var total: UInt256 { reduce(0) { $0 + $1.amount } }
     /// "3 KLAY in 2 coins".
     var summary: String { "\(total.formattedKLAY) in \(count.counted("coin"))" }
 }

@@ -21,59 +21,45 @@ struct OperatorRole: PlasmaRole {
 
     mutating func step(on chain: ChainClient) async throws -> [String] { try await agent.step(on: chain) }
 
-    mutating func answer(_ route: [String], _ body: JSONField, on chain: ChainClient) throws -> JSONValue? {
-        switch route {
-        case ["POST", "transfers"]:
-            try body.object(["transfers"])
-            let transfers = try body["transfers"].array(max: PlasmaLimits.transfersMax).map { try $0.transfer() }
-            return ["responses": .array(transfers.map { .string(agent.submit($0).rawValue) })]
-        case ["POST", "entries"]:
-            try body.object(["wanted"])
-            let entries: [CoinEntry?] = try body["wanted"].array(max: PlasmaLimits.entriesMax).map {
-                try agent.entry(of: $0["coin"].coin(), in: $0["block"].unsigned())
-            }
-            return ["entries": .array(entries.map { $0.map { .string($0.bytes.hex) } ?? .null })]
-        case ["POST", "faults"]: return try inject(body)
-        default: return nil
-        }
-    }
+    /// The operator has no events.
+    func publishEvents() {}
 
-    private mutating func inject(_ body: JSONField) throws -> JSONValue {
-        try body.object(["fault", "transfer"])
-        let fault: String = try body["fault"].string()
-        guard fault != "none" else {
+    static let statusRoute: Route<Void, PlasmaStatus<OperatorStatus>> = OperatorAPI.status
+    static let handlers: [PlasmaHandler<OperatorRole>] = [
+        .init(OperatorAPI.transfers) { role, transfers, _ in transfers.map { role.agent.submit($0) } },
+        .init(OperatorAPI.entries) { role, wanted, _ in
+            try wanted.map { try role.agent.entry(of: $0.coin, in: $0.block)?.bytes }
+        },
+        .init(OperatorAPI.fault) { role, request, _ in try role.inject(request) },
+    ]
+
+    private mutating func inject(_ request: OperatorAPI.FaultRequest) throws -> OperatorAPI.FaultResult {
+        guard request.fault != .none else {
             agent.releaseBlocks()
-            return ["faultsAllowed": .bool(allowsFaults)]
+            return (allowsFaults, nil)
         }
-        guard allowsFaults else {
-            throw body["fault"].fault("\"none\", because this network does not allow fault injection")
-        }
-        guard ["include", "withhold"].contains(fault) else {
-            throw body["fault"].fault("\"include\", \"withhold\" or \"none\"")
-        }
+        guard allowsFaults else { throw JSONMismatch("this network does not allow fault injection") }
         guard agent.hasReadChain, !agent.hasLostStore else { throw WalletRefusal.chainUnavailable }
-        let (block, entry) = try agent.forge(body["transfer"].transfer(), withholding: fault == "withhold")
-        return ["block": .integer(block), "entry": entry.map { .string($0.bytes.hex) } ?? .null]
+        guard let transfer = request.transfer else { throw JSONMismatch("expected a transfer") }
+        let (block, entry) = try agent.forge(transfer, withholding: request.fault == .withhold)
+        return (nil, (block, entry?.bytes))
     }
 
-    var status: [String: JSONValue] {
-        let exits: [JSONValue] = agent.exits.sorted { $0.key < $1.key }.prefix(Self.exitsListedMax).map {
-            ["coin": .string($0.key.coinText), "claimant": .address($0.value)]
-        }
-        return [
-            "blocks": .integer(agent.blockCount), "submitted": .integer(agent.submittedCount),
-            "coins": .integer(agent.coinCount),
-            "queued": .integer(agent.queuedCount), "transfers": .integer(agent.transferCount),
-            "openExits": .integer(agent.exits.count), "exits": .array(exits), "deployed": .bool(agent.isDeployed),
-        ]
+    var details: OperatorStatus {
+        OperatorStatus(
+            blocks: agent.blockCount, submitted: agent.submittedCount, coins: agent.coinCount,
+            queued: agent.queuedCount,
+            transfers: agent.transferCount, openExits: agent.exits.count,
+            exits: agent.exits.sorted { $0.key < $1.key }.prefix(Self.exitsListedMax).map { ($0.key, $0.value) },
+            isDeployed: agent.isDeployed)
     }
 
-    var findings: [JSONValue] {
+    var findings: [ServiceFinding] {
         guard agent.hasLostStore else {
             return ServiceKind.plasma.findings(blockedBy: agent.problems, account: agent.contract.operatorAccount)
         }
         return [
-            .finding(
+            ServiceFinding(
                 "plasma.storeLost", "the chain has blocks that the operator lacks, so it accepts no transfers",
                 "Exit all coins with `firetower plasma exit WALLET --all`.")
         ]

@@ -43,21 +43,25 @@ private func commitments(in logs: [ChainLog], operator account: Address) throws(
     return found
 }
 
-private func historyMethod(in network: String) -> RPCMethod {
-    RPCMethod(
+/// The methods of the `plasma_` namespace, besides the list of nodes that every kind of service has.
+enum PlasmaAPI {
+    static let history: MethodDeclaration<(String, Bytes), CoinLookup> = .init(
         "plasma_history", "Returns a coin of a Plasma wallet, with its owners since the checkpoint.",
-        [.required("wallet", .text), .required("coin", .data)], result: "object",
-        .asking { arguments, writer throws(RPCError) in
-            let (name, coin) = (try arguments.read(0, textArgument), try arguments.data(1))
-            do {
-                guard let folder = try ServiceKind.plasma.folders(in: network).first(where: { $0.name == name }) else {
-                    throw RPCError.invalidArgument(0, "there is no such wallet")
-                }
-                guard coin.count == 8 else { throw RPCError.invalidArgument(1, "expected 8 bytes") }
-                writer.value(
-                    try await ServiceClient(folder, timeout: .seconds(5)).request("/v1/coins/\(coin.hex)"))
-            } catch {
-                throw error as? RPCError ?? .server(error.readableDescription)
+        .required("wallet", .textArgument), .required("coin", .dataArgument), result: "object", CoinLookup.format)
+}
+
+private func historyMethod(in network: String) -> RPCMethod {
+    .asking(PlasmaAPI.history) { parameters throws(RPCError) in
+        let (name, coin): (String, Bytes) = parameters
+        do {
+            guard let folder = try ServiceKind.plasma.folders(in: network).first(where: { $0.name == name }) else {
+                throw RPCError.invalidArgument(0, "there is no such wallet")
             }
-        })
+            guard coin.count == 8 else { throw RPCError.invalidArgument(1, "expected 8 bytes") }
+            return try await ServiceClient(folder, timeout: .seconds(5)).request(
+                WalletAPI.coin(CoinID(keyBytes: coin[...])))
+        } catch {
+            throw error as? RPCError ?? .server(error.readableDescription)
+        }
+    }
 }

@@ -11,10 +11,10 @@ extension ServiceKind {
 
 /// The contents of a Plasma node's config.json. A node is the operator if it has the operator's account.
 package struct PlasmaNodeConfiguration: Sendable {
-    package let account: Address
+    package var account: Address
     // These are part of the contract's address, so all nodes of a network have the same.
-    package let operatorAccount: Address
-    package let challengePeriod: UInt64
+    package var operatorAccount: Address
+    package var challengePeriod: UInt64
 
     package static let operatorName = "operator"
     static let recordsFile = "plasma.sqlite"
@@ -23,24 +23,27 @@ package struct PlasmaNodeConfiguration: Sendable {
         (self.account, self.operatorAccount, self.challengePeriod) = (account, operatorAccount, challengePeriod)
     }
 
-    package init(of folder: ServiceFolder) throws {
-        let field = try folder.document()
-        try field.object(["role", "account", "operator", "challengePeriod"])
-        self.init(
-            account: try field["account"].address(), operator: try field["operator"].address(),
-            challengePeriod: try field["challengePeriod"].unsigned(PlasmaContract.challengePeriods))
-        guard try field["role"].string() == role else { throw field["role"].fault("\"\(role)\" for this account") }
+    package init(of folder: ServiceFolder) throws { self = try folder.configuration(Self.format) }
+
+    private static let format: JSONFormat<PlasmaNodeConfiguration> = .settings(
+        "PlasmaNodeConfiguration", blank: .init(account: .zero, operator: .zero, challengePeriod: 0)
+    ) {
+        let roleKey: String = "role"
+        $0.derived(roleKey, .string) { $0.role }
+        $0.inline(\.account, ServiceFolder.accountField)
+        $0.required("operator", \.operatorAccount, .serviceAccount)
+        $0.required("challengePeriod", \.challengePeriod, .integer(in: PlasmaContract.challengePeriods))
+        $0.check { node, reader throws(JSONMismatch) in
+            guard try reader.required(roleKey, .string) != node.role else { return }
+            throw reader.mismatch(roleKey, expected: "\"\(node.role)\" for this account")
+        }
     }
 
     var isOperator: Bool { account == operatorAccount }
     var role: String { isOperator ? "operator" : "wallet" }
 
     package func create(in folder: ServiceFolder, key: AccountKey, marker: String) throws {
-        let document: JSONValue = [
-            "role": .string(role), "account": .address(account), "operator": .address(operatorAccount),
-            "challengePeriod": .integer(challengePeriod),
-        ]
-        try folder.create(document, key: key, records: Self.recordsFile, marker: marker)
+        try folder.create(Self.format.write(self), key: key, records: Self.recordsFile, marker: marker)
     }
 
     package func contract(chainID: UInt64) throws -> PlasmaContract {

@@ -1,20 +1,19 @@
 import Chain
 import Configuration
-import JSON
 import NodeHost
 import OffChain
 import PlasmaAgents
 import Primitives
 import ServiceHost
 
-/// What a wallet says about itself in JSON, and its latest events.
+/// What a wallet says about itself, and its latest events.
 struct WalletReports {
     let name: String
     var names: [Address: String] = [:]
     /// By coin: why its recipient has not accepted it.
     var objections: [CoinID: String] = [:]
-    private var latest: [(id: UInt64, json: JSONValue)] = []
-    private var notable: [JSONValue] = []
+    private var latest: [WalletEventReport] = []
+    private var notable: [WalletEventReport] = []
 
     private static let eventsMax = 4_096
     private static let notableMax = 32
@@ -24,7 +23,6 @@ struct WalletReports {
     init(name: String) { self.name = name }
 
     private func name(of account: Address) -> String { names[account] ?? account.hex }
-    private func party(_ account: Address?) -> JSONValue { account.map { .string(name(of: $0)) } ?? .null }
 
     // MARK: Events
 
@@ -33,21 +31,18 @@ struct WalletReports {
         let time: UInt64 = WallClock.milliseconds
         // Identifiers start at the time, so that they also rise across a restart.
         let id: UInt64 = max((latest.last?.id ?? 0) + 1, time * 1_000)
-        let json: JSONValue = [
-            "id": .integer(id), "time": .integer(time), "wallet": .string(name), "kind": .string(event.kind.rawValue),
-            "coin": .string(event.coin.coinText), "peer": party(event.peer),
-            "message": .string("\(name) \(text(of: event))"),
-            "reason": (event.objection?.code ?? event.challenge?.code).map(JSONValue.string) ?? .null,
-        ]
-        latest.append((id, json))
+        let report: WalletEventReport = .init(
+            id: id, time: time, wallet: name, kind: event.kind, coin: event.coin, peer: event.peer.map(name(of:)),
+            message: "\(name) \(text(of: event))", reason: event.objection?.code ?? event.challenge?.code)
+        latest.append(report)
         if latest.count == 2 * Self.eventsMax { latest.removeFirst(Self.eventsMax) }
         if event.kind == .delivered { objections[event.coin] = nil }
         guard !Self.routine.contains(event.kind) else { return nil }
-        notable = notable.suffix(Self.notableMax - 1) + [json]
+        notable = notable.suffix(Self.notableMax - 1) + [report]
         return text(of: event)
     }
 
-    func events(after id: UInt64) -> [JSONValue] { latest.filter { $0.id > id }.map(\.json) }
+    func events(after id: UInt64) -> [WalletEventReport] { latest.filter { $0.id > id } }
 
     private func text(of event: WalletEvent) -> String {
         let (coin, peer) = ("coin \(event.coin.coinText)", event.peer.map(name(of:)) ?? "its previous owner")
@@ -69,75 +64,59 @@ struct WalletReports {
 
     // MARK: Coins
 
-    func json(_ coin: WalletCoin, of wallet: PlasmaWallet) -> JSONValue { .object(fields(coin, of: wallet)) }
-
-    private func fields(_ coin: WalletCoin, of wallet: PlasmaWallet) -> [String: JSONValue] {
+    func coin(_ coin: WalletCoin, of wallet: PlasmaWallet) -> CoinReport {
         let (history, status) = (wallet.book.histories[coin.id], wallet.book.status(of: coin))
-        let exit: JSONValue? = wallet.book.ledger.states[coin.id]?.exit.map {
-            [
-                "claimant": party($0.claim.owner), "block": .integer($0.claim.block),
-                "challenger": party($0.challenger),
-                "deadlineBlock": .integer($0.deadline.block), "deadlineTime": .integer($0.deadline.second),
-            ]
+        let exit: CoinExitReport? = wallet.book.ledger.states[coin.id]?.exit.map {
+            CoinExitReport(
+                claimant: name(of: $0.claim.owner), block: $0.claim.block, challenger: $0.challenger.map(name(of:)),
+                deadlineBlock: $0.deadline.block, deadlineTime: $0.deadline.second)
         }
         let obstacle: String? =
             status == .sending
             ? wallet.responses[coin.id].map { "the operator responds \($0.rawValue)" }
             : status == .sent ? objections[coin.id] : nil
-        return [
-            "id": .string(coin.id.coinText), "amount": .peb(coin.amount), "status": .string(status.rawValue),
-            "receivedAt": .integer(coin.receivedAt), "checkpoint": history.map { .integer($0.start) } ?? .null,
-            "historyBlocks": .integer(history.map { $0.end - $0.start } ?? 0),
-            "missingBlock": history?.gap.map { .integer($0) } ?? .null, "target": party(coin.outgoing?.owner),
-            "exit": exit ?? .null, "obstacle": obstacle.map(JSONValue.string) ?? .null,
-        ]
+        return CoinReport(
+            id: coin.id, amount: coin.amount, status: status, receivedAt: coin.receivedAt, checkpoint: history?.start,
+            historyBlocks: history.map { $0.end - $0.start } ?? 0, missingBlock: history?.gap,
+            target: coin.outgoing.map { name(of: $0.owner) }, exit: exit, obstacle: obstacle)
     }
 
-    func history(of coin: WalletCoin, in wallet: PlasmaWallet) throws -> JSONValue {
-        var (fields, bytes) = (fields(coin, of: wallet), 0)
-        var (owners, skipped): ([JSONValue], [JSONValue]) = ([], [])
-        if let history = wallet.book.histories[coin.id] {
-            owners = history.holdings.map {
-                [
-                    "owner": party($0.owner), "block": .integer($0.block),
-                    "verified": .bool($0.block <= history.completeThrough),
-                ]
-            }
-            let valid = Set(history.holdings.map(\.block))
-            for block in stride(from: history.start + 1, through: history.end, by: 1) {
-                guard let entry = try wallet.book.entry(of: coin.id, in: block) else { continue }
-                bytes += entry.bytes.count
-                if let transfer = entry.transfer, !valid.contains(block) {
-                    skipped.append(["owner": party(transfer.owner), "block": .integer(block)])
-                }
+    func history(of coin: WalletCoin, in wallet: PlasmaWallet) throws -> CoinHistoryReport {
+        var report: CoinHistoryReport = .init(coin: self.coin(coin, of: wallet))
+        guard let history = wallet.book.histories[coin.id] else { return report }
+        report.owners = history.holdings.map { (name(of: $0.owner), $0.block, $0.block <= history.completeThrough) }
+        let valid = Set(history.holdings.map(\.block))
+        for block in stride(from: history.start + 1, through: history.end, by: 1) {
+            guard let entry = try wallet.book.entry(of: coin.id, in: block) else { continue }
+            report.proofBytes += entry.bytes.count
+            if let transfer = entry.transfer, !valid.contains(block) {
+                report.skipped.append((name(of: transfer.owner), block, nil))
             }
         }
-        (fields["owners"], fields["skipped"], fields["proofBytes"]) = (.array(owners), .array(skipped), .integer(bytes))
-        return .object(fields)
+        return report
     }
 
-    func status(of wallet: PlasmaWallet) -> [String: JSONValue] {
+    func status(of wallet: PlasmaWallet) -> WalletStatus {
         let book = wallet.book
         let held: [WalletCoin] = book.coins.values.filter { book.ledger.states[$0.id]?.isPaidOut != true }
         let owned: [WalletCoin] = held.filter { book.status(of: $0) == .owned }
         func rank(_ coin: WalletCoin) -> (Int, CoinID) { (book.ledger.states[coin.id]?.exit == nil ? 1 : 0, coin.id) }
         let listed = held.sorted { rank($0) < rank($1) }.prefix(Self.coinsListedMax)
         let deadlines: [ChainInstant] = held.compactMap { book.ledger.states[$0.id]?.exit?.deadline }
-        return [
-            "blocksNeeded": .integer(deadlines.map(book.ledger.now.blocks(until:)).max() ?? 0),
-            "balance": .peb(book.ledger.balance), "owned": .peb(owned.reduce(0) { $0 + $1.amount }),
-            "coinCount": .integer(held.count), "coins": .array(listed.map { json($0, of: wallet) }),
-            "blocks": .integer(book.ledger.blockCount), "downloadedBytes": .integer(wallet.downloadedBytes),
-            "events": .array(notable), "lastEvent": .integer(latest.last?.id ?? 0),
-        ]
+        return WalletStatus(
+            blocksNeeded: deadlines.map(book.ledger.now.blocks(until:)).max() ?? 0, balance: book.ledger.balance,
+            owned: owned.reduce(0) { $0 + $1.amount }, coinCount: held.count,
+            coins: listed.map { coin($0, of: wallet) },
+            blocks: book.ledger.blockCount, downloadedBytes: wallet.downloadedBytes, events: notable,
+            lastEvent: latest.last?.id ?? 0)
     }
 
-    func findings(of wallet: PlasmaWallet) -> [JSONValue] {
+    func findings(of wallet: PlasmaWallet) -> [ServiceFinding] {
         let book = wallet.book
-        var findings: [JSONValue] = []
+        var findings: [ServiceFinding] = []
         func report(_ code: String, _ advice: String, where holds: (WalletCoin) -> Bool, _ text: (String) -> String) {
             let count: Int = book.coins.values.count(where: holds)
-            if count > 0 { findings.append(.finding("plasma.\(code)", text(count.counted("coin")), advice)) }
+            if count > 0 { findings.append(ServiceFinding("plasma.\(code)", text(count.counted("coin")), advice)) }
         }
         if let block = wallet.withheldBlock {
             report(
@@ -164,14 +143,14 @@ struct WalletReports {
             { "another account was paid for \($0) of the wallet" })
         if book.pendingDeposits > book.ledger.balance {
             findings.append(
-                .finding(
+                ServiceFinding(
                     "plasma.depositUnfunded",
                     "the wallet must deposit \(book.pendingDeposits.formattedKLAY), and has \(book.ledger.balance.formattedKLAY)",
                     "Add KLAY with `firetower fund \(book.account) AMOUNT`."))
         }
         if wallet.hasLostStore {
             findings.append(
-                .finding(
+                ServiceFinding(
                     "plasma.storeLost", WalletRefusal.storeLost.description,
                     "Restore a snapshot, or stop the node and put its \(PlasmaNodeConfiguration.recordsFile) back."))
         }

@@ -38,8 +38,8 @@ struct WalletRole: PlasmaRole {
 
     var isReady: Bool { wallet.hasReadChain && !wallet.hasLostStore }
     var work: PlasmaWork { (wallet.isSending, wallet.awaitsPeers, wallet.blocksAllowed) }
-    var status: [String: JSONValue] { reports.status(of: wallet) }
-    var findings: [JSONValue] {
+    var details: WalletStatus { reports.status(of: wallet) }
+    var findings: [ServiceFinding] {
         reports.findings(of: wallet)
             + ServiceKind.plasma.findings(blockedBy: wallet.problems, account: wallet.book.account)
     }
@@ -65,7 +65,7 @@ struct WalletRole: PlasmaRole {
         }
     }
 
-    private mutating func publishEvents() {
+    mutating func publishEvents() {
         for event in wallet.takeEvents() {
             if let line = reports.record(event) { log(line) }
         }
@@ -104,51 +104,49 @@ struct WalletRole: PlasmaRole {
 
     /// - Returns: Nil if the peer has accepted the coin.
     private static func send(_ offer: CoinOffer, to peer: ServiceFolder) async throws(ChainError) -> String? {
-        let answer = try await ServiceClient(peer, timeout: requestTimeout).request("/v1/offers", offer.json)
-        return answer["accepted"] == true ? nil : "\(peer.name) objects: \(answer["message"]?.string ?? "no reason")"
+        let answer = try await ServiceClient(peer, timeout: requestTimeout).request(WalletAPI.offer(offer))
+        return answer.isAccepted ? nil : "\(peer.name) objects: \(answer.message ?? "no reason")"
     }
 
-    mutating func answer(_ route: [String], _ body: JSONField, on chain: ChainClient) async throws -> JSONValue? {
-        defer { publishEvents() }
-        func coins(besides fields: String...) throws -> [CoinID] {
-            try body.object(fields + ["coins"])
-            return try body["coins"].array(max: PlasmaLimits.coinsMax).map { try $0.coin() }
-        }
-        switch route {
-        case ["GET", "coins"]: return ["coins": .array(wallet.book.sortedCoins.map { reports.json($0, of: wallet) })]
-        case ["POST", "deposits"]:
-            try body.object(["amount", "coins"])
-            let count: Int = try body["coins"].present?.integer(1...PlasmaLimits.coinsMax) ?? 1
-            try await refreshBalance(on: chain)
-            let new = try wallet.deposit(body["amount"].amount(), coins: count, salt: .random(in: 0 ... .max))
-            return ["coins": .array(new.map { .string($0.coinText) })]
-        case ["POST", "payments"]:
-            let (target, paid): (Address, [CoinID])
-            target = try body["target"].address()
-            if let amount = body["amount"].present {
-                try body.object(["target", "amount"])
-                paid = try wallet.pay(amount: amount.amount(), to: target)
-            } else {
-                paid = try coins(besides: "target")
-                try wallet.pay(paid, to: target)
-            }
-            // The recipient's wallet may be new.
-            steps = 0
-            return ["coins": .array(paid.compactMap { wallet.book.coins[$0] }.map { reports.json($0, of: wallet) })]
-        case ["POST", "exits"]:
-            if wallet.book.ledger.balance <= PlasmaContract.bond { try await refreshBalance(on: chain) }
-            try wallet.exit(coins(besides: "force"), force: body["force"].present?.bool() ?? false)
-        case ["POST", "truncations"]: try wallet.truncate(coins())
-        case ["POST", "offers"]:
-            guard let objection = try await wallet.receive(CoinOffer(body), on: chain) else {
-                return ["accepted": true]
-            }
-            return ["accepted": false, "reason": .string(objection.code), "message": .string(objection.description)]
+    static let statusRoute: Route<Void, PlasmaStatus<WalletStatus>> = WalletAPI.status
+    static let handlers: [PlasmaHandler<WalletRole>] = [
+        .init(WalletAPI.coins) { role, _, _ in
+            role.wallet.book.sortedCoins.map { role.reports.coin($0, of: role.wallet) }
+        },
+        .init(WalletAPI.coin) { role, id, _ in try role.lookUp(id) },
+        .init(WalletAPI.events) { role, id, _ in role.reports.events(after: id) },
+        .init(WalletAPI.deposit) { role, deposit, chain in
+            try await role.refreshBalance(on: chain)
+            return try role.wallet.deposit(deposit.amount, coins: deposit.coins, salt: .random(in: 0 ... .max))
+        },
+        .init(WalletAPI.pay) { role, payment, _ in try role.pay(payment) },
+        .init(WalletAPI.exit) { role, exit, chain in
+            if role.wallet.book.ledger.balance <= PlasmaContract.bond { try await role.refreshBalance(on: chain) }
+            try role.wallet.exit(exit.coins, force: exit.force)
+        },
+        .init(WalletAPI.truncate) { role, coins, _ in try role.wallet.truncate(coins) },
+        .init(WalletAPI.offer) { role, offer, chain in
+            let objection: OfferObjection? = try await role.wallet.receive(offer, on: chain)
+            return (objection == nil, objection?.code, objection?.description)
+        },
         // A wallet has no fault of its own to end.
-        case ["POST", "faults"] where try body["fault"].string() == "none": break
-        default: return try lookUp(route)
+        .init(ServiceAPI.namedFault) { _, fault, _ in
+            guard fault == ServiceAPI.noFault else { throw ServiceRefusal.unknownPlasmaOperation }
+        },
+    ]
+
+    private mutating func pay(_ payment: WalletAPI.Payment) throws -> [CoinReport] {
+        let paid: [CoinID]
+        switch (payment.amount, payment.coins) {
+        case (let amount?, nil): paid = try wallet.pay(amount: amount, to: payment.target)
+        case (nil, let coins?):
+            try wallet.pay(coins, to: payment.target)
+            paid = coins
+        default: throw JSONMismatch("expected either an amount or coins")
         }
-        return [:]
+        // The recipient's wallet may be new.
+        steps = 0
+        return paid.compactMap { wallet.book.coins[$0] }.map { reports.coin($0, of: wallet) }
     }
 
     /// The account may have been funded since the last step, and through another node.
@@ -157,17 +155,9 @@ struct WalletRole: PlasmaRole {
         _ = try await step(on: chain)
     }
 
-    private func lookUp(_ route: [String]) throws -> JSONValue? {
-        guard route.count == 3, route[0] == "GET" else { return nil }
-        let field = JSONField(.string(route[2]), file: "the path")
-        switch route[1] {
-        case "events": return UInt64(route[2]).map { ["events": .array(reports.events(after: $0))] }
-        case "coins":
-            let id: CoinID = try field.coin()
-            if let coin = wallet.book.coins[id] { return try reports.history(of: coin, in: wallet) }
-            guard try wallet.book.delivery(of: id) != nil else { throw WalletRefusal.unknownCoin(id) }
-            return ["id": .string(id.coinText), "status": .string(CoinStatus.delivered.rawValue)]
-        default: return nil
-        }
+    private func lookUp(_ id: CoinID) throws -> CoinLookup {
+        let history: CoinHistoryReport? = try wallet.book.coins[id].map { try reports.history(of: $0, in: wallet) }
+        guard try history != nil || wallet.book.delivery(of: id) != nil else { throw WalletRefusal.unknownCoin(id) }
+        return CoinLookup(id: id, status: history?.coin.status ?? .delivered, history: history)
     }
 }
