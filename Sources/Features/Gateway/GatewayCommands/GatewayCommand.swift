@@ -7,7 +7,6 @@ import GatewayService
 import JSON
 import Launcher
 import Primitives
-import ServiceHost
 import Waiting
 
 struct GatewayCommand: AsyncParsableCommand {
@@ -57,7 +56,7 @@ struct GatewayRunCommand: AsyncParsableCommand {
 
     func run() async throws {
         let (rules, seed, settings) = (try faults.rules(), faults.chosenSeed(), try settings())
-        if let network = settings.network, let url = try await GatewayFile(in: network).status()?["url"]?.string {
+        if let network = settings.network, let url = try await GatewayFile(in: network).status()?.url {
             throw TestnetError.operation(
                 "this network has a gateway at \(url)",
                 reason: "change its faults with `firetower gateway set`, or use --upstream")
@@ -116,10 +115,8 @@ struct GatewayRunCommand: AsyncParsableCommand {
     }
 }
 
-private func faultLines(of status: JSONValue) -> [String] {
-    let faults: [String] = (status["faults"]?.array ?? []).compactMap(\.string)
-    return faults.isEmpty
-        ? ["no faults"] : ["faults, with seed \(status["seed"]?.string ?? ""):"] + faults.map { "  \($0)" }
+private func faultLines(of status: GatewayStatus) -> [String] {
+    status.faults.isEmpty ? ["no faults"] : ["faults, with seed \(status.seed):"] + status.faults.map { "  \($0)" }
 }
 
 struct GatewayStatusCommand: AsyncParsableCommand {
@@ -129,21 +126,18 @@ struct GatewayStatusCommand: AsyncParsableCommand {
     @OptionGroup var options: RunningGatewayOptions
 
     func run() async throws {
-        let status: JSONValue = try await options.ask(.status)
+        let status: GatewayStatus = try await options.ask(GatewayAPI.status())
         var table = Table("UPSTREAM", "HEIGHT", "STATE")
-        for node in status["upstreams"]?.array ?? [] {
-            let height: UInt64? = node["height"]?.unsigned
+        for node in status.upstreams {
             let use: String =
-                node["isOtherChain"] == true
-                ? "another chain" : node["isServing"] == true ? "serving" : height == nil ? "not responding" : "standby"
-            table.add(
-                node["name"]?.string ?? "", height.map(String.init) ?? "-",
-                use + (node["hasStopped"] == true ? ", stopped at a fault" : ""))
+                node.isOtherChain == true
+                ? "another chain" : node.isServing ? "serving" : node.height == nil ? "not responding" : "standby"
+            table.add(node.name, node.height?.description ?? "-", use + (node.hasStopped ? ", stopped at a fault" : ""))
         }
         let counts: String =
-            "\(status.counted("requests", as: "request")), \(status.counted("disturbed", as: "fault")) injected"
+            "\(status.requestCount.counted("request")), \(status.disturbanceCount.counted("fault")) injected"
         options.service.print(
-            status, or: (table.lines + ["", counts] + faultLines(of: status)).joined(separator: "\n"))
+            status.json, or: (table.lines + ["", counts] + faultLines(of: status)).joined(separator: "\n"))
     }
 }
 
@@ -157,8 +151,8 @@ struct GatewaySetCommand: AsyncParsableCommand {
 
     func run() async throws {
         let text: String = try faults.rules().map(\.description).joined(separator: "\n")
-        let status: JSONValue = try await options.ask(.setFaults, .string(text), .string(String(faults.chosenSeed())))
-        options.service.print(status, or: faultLines(of: status).joined(separator: "\n"))
+        let status: GatewayStatus = try await options.ask(GatewayAPI.setFaults(text, faults.chosenSeed()))
+        options.service.print(status.json, or: faultLines(of: status).joined(separator: "\n"))
     }
 }
 
@@ -169,9 +163,9 @@ struct GatewayLogCommand: AsyncParsableCommand {
     @OptionGroup var options: RunningGatewayOptions
 
     func run() async throws {
-        let log: JSONValue = try await options.ask(.log)
-        let lines: [String] = (log.array ?? []).compactMap { $0["text"]?.string }
-        options.service.print(log, or: lines.isEmpty ? "no request was disturbed" : lines.joined(separator: "\n"))
+        let log: [GatewayDisturbance] = try await options.ask(GatewayAPI.log(nil))
+        let text: String = log.isEmpty ? "no request was disturbed" : log.map(\.line).joined(separator: "\n")
+        options.service.print(.array(log.map(\.json)), or: text)
     }
 }
 
@@ -186,8 +180,8 @@ struct GatewayReorgCommand: AsyncParsableCommand {
 
     func run() async throws {
         try checkOption(depth, 1...GatewayRule.depthMax, "depth")
-        let effect: JSONValue = try await options.ask(.reorg, .integer(depth), .string(transactions.rawValue))
-        options.service.print(["effect": effect], or: effect.string ?? "")
+        let effect: String = try await options.ask(GatewayAPI.reorg(String(depth), transactions.rawValue))
+        options.service.print(["effect": .string(effect)], or: effect)
     }
 }
 
@@ -203,8 +197,8 @@ struct GatewayFeeSpikeCommand: AsyncParsableCommand {
     @OptionGroup var options: RunningGatewayOptions
 
     func run() async throws {
-        let effect: JSONValue = try await options.ask(.feeSpike, .integer(factor), .string(delay))
-        options.service.print(["effect": effect], or: effect.string ?? "")
+        let effect: String = try await options.ask(GatewayAPI.feeSpike(String(factor), delay))
+        options.service.print(["effect": .string(effect)], or: effect)
     }
 }
 

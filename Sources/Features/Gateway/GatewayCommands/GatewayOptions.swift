@@ -60,9 +60,9 @@ struct RunningGatewayOptions: ParsableArguments {
     /// A reorganization rolls back a whole network.
     private static let timeout: Duration = .seconds(120)
 
-    func ask(_ method: GatewayMethod, _ parameters: JSONValue...) async throws -> JSONValue {
+    func ask<Value>(_ request: RPCRequest<Value>) async throws -> Value {
         let found: String? =
-            if let url { url } else { try await GatewayFile(in: service.folder.folder.path).status()?["url"]?.string }
+            if let url { url } else { try await GatewayFile(in: service.folder.folder.path).status()?.url }
         guard let found else {
             throw TestnetError.operation(
                 "no gateway is running for \(service.folder.folder.path)",
@@ -70,8 +70,7 @@ struct RunningGatewayOptions: ParsableArguments {
         }
         var options = RPCClientOptions()
         options.timeout = Self.timeout
-        return try await RPCClient(RPCAddress(parsing: found), options).call(
-            RawRequest(method.rawValue, parameters: parameters))
+        return try await RPCClient(RPCAddress(parsing: found), options).call(request)
     }
 }
 

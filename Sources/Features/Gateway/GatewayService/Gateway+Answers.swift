@@ -69,9 +69,9 @@ extension Gateway {
         if let hash = call.transactionHash { return hash }
         guard let given = call[0] else { return nil }
         // Signing needs the nonce and the fees, which sending would fill in.
-        let filled: JSONValue? = try? await upstreams.call("eth_fillTransaction", given)["tx"]
-        let fields: JSONValue = given["from"].flatMap { filled?.setting("from", $0) } ?? given
-        guard let signed = try? await upstreams.call("eth_signTransaction", fields) else { return nil }
+        let filled: JSONValue? = try? await upstreams.call(RawRequest("eth_fillTransaction", given))["tx"]
+        let fields: JSONValue = given["from"].flatMap { filled?.setting(["from": $0]) } ?? given
+        guard let signed = try? await upstreams.call(RawRequest("eth_signTransaction", fields)) else { return nil }
         return (try? dataArgument(signed["raw"] ?? signed)).map { keccak256($0) }
     }
 
@@ -114,7 +114,7 @@ extension Gateway {
             let first: Height = view.range(ofLogs: call)?.first ?? logs[0]["blockNumber"]?.quantity ?? 0
             let last: Height = max(first + 1, logs[limit]["blockNumber"]?.quantity ?? 0) - 1
             let advice: String = "Try with this block range [\(UInt256(first).quantity), \(UInt256(last).quantity)]."
-            let data: JSONValue = .fields(["from": .quantity(first), "limit": .integer(limit), "to": .quantity(last)])
+            let data: JSONValue = ["from": .quantity(first), "limit": .integer(limit), "to": .quantity(last)]
             return .failure(
                 RPCError(code: -32005, message: "query returned more than \(limit) results. \(advice)", data: data))
         }

@@ -1,7 +1,10 @@
+import Chain
+import ChainAccess
 import ChainClient
 import Configuration
 import GatewayAgents
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 import Waiting
@@ -19,9 +22,9 @@ struct ChainFaultState {
     /// Requests and reorganizations wait for each other.
     fileprivate let turns: ChangeSignal = ChangeSignal()
     /// The base fee before the spike, and when it returns. That is not known until the spike's block is mined.
-    fileprivate var spike: (baseFee: JSONValue, end: ContinuousClock.Instant?)?
+    fileprivate var spike: (baseFee: UInt256, end: ContinuousClock.Instant?)?
     /// The base fee with which the last spike has ended, and a block that has it.
-    fileprivate var restored: (baseFee: JSONValue, height: Height)?
+    fileprivate var restored: (baseFee: UInt256, height: Height)?
 }
 
 /// A signed transaction that a rollback is about to drop.
@@ -44,7 +47,7 @@ extension Gateway {
 
     func requireSupport(for rules: [GatewayRule]) async throws(RPCError) {
         guard let rule = rules.first(where: { $0.fault.occasion == .block }) else { return }
-        do { _ = try await upstreams.call("anvil_getAutomine") } catch {
+        do { _ = try await upstreams.call(RawRequest("anvil_getAutomine")) } catch {
             throw .server("\(rule.fault.rawValue) needs a chain with cheat codes: \(error.message)")
         }
     }
@@ -115,7 +118,7 @@ extension Gateway {
         guard depths.contains(depth) else { return nil }
         var blocks: [[SavedTransaction]] = []
         for height in head - depth + 1...head {
-            let block: JSONValue = try await upstreams.call("eth_getBlockByNumber", .quantity(height), .bool(true))
+            let block: JSONValue = try await upstreams.call(EthAPI.fullBlock(.height(height)).raw)
             blocks.append(try await save(block["transactions"]?.array ?? []))
         }
         let mined: [SavedTransaction] = Array(blocks.joined())
@@ -127,8 +130,8 @@ extension Gateway {
         } else {
             if handling == .reorder { blocks = Self.reordered(blocks, &generator) }
             if handling == .delay || handling == .drop { blocks = blocks.map { _ in [] } }
-            let cheatCodes: [Height: JSONValue] = try await cheatCodes(after: head - depth + 1...head)
-            _ = try await upstreams.call("anvil_rollback", .integer(Int(depth)))
+            let cheatCodes: [Height: [Override.Change]] = try await cheatCodes(after: head - depth + 1...head)
+            _ = try await upstreams.call(RawRequest("anvil_rollback", .integer(Int(depth))))
             refused = try await rebuild(blocks, cheatCodes: cheatCodes, after: head - depth)
             let unmined: [SavedTransaction] = pending.filter { entry in !mined.contains { $0.raw == entry.raw } }
             refused += try await resend((handling == .delay ? mined : []) + unmined)
@@ -144,42 +147,41 @@ extension Gateway {
     ///
     /// - Returns: False if the upstream has refused, as any but a Firetower node does.
     private func rollBackKeepingTransactions(to height: Height) async throws(RPCError) -> Bool {
-        try await upstreams.callUnlessRefused(
-            "testnet_goOn", .fields(["block": .quantity(height), "keepTransactions": .bool(true)])) != nil
+        let order: RollbackOrder = .init(to: .height(height), keepsTransactions: true)
+        return try await upstreams.callUnlessRefused(RollbackAPI.rollBack(order).raw) != nil
     }
 
     /// By block: the cheat codes that were used after it. Only a Firetower node can tell.
-    private func cheatCodes(after heights: ClosedRange<Height>) async throws(RPCError) -> [Height: JSONValue] {
-        var found: [Height: JSONValue] = [:]
+    private func cheatCodes(after heights: ClosedRange<Height>) async throws(RPCError) -> [Height: [Override.Change]] {
+        var found: [Height: [Override.Change]] = [:]
         for height in heights {
-            guard let codes = try await upstreams.callUnlessRefused("testnet_cheatCodes", .quantity(height)) else {
-                break
-            }
-            if codes.array?.isEmpty == false { found[height] = codes }
+            let request: RPCRequest<[Override.Change]> = CheatCodeAPI.cheatCodes(height)
+            guard let result = try await upstreams.callUnlessRefused(request.raw) else { break }
+            if result.array?.isEmpty == false { found[height] = try UpstreamPool.read(result, as: request) }
         }
         return found
     }
 
     /// Mines these blocks and an empty one, and returns how many transactions the node has refused.
-    private func rebuild(_ blocks: [[SavedTransaction]], cheatCodes: [Height: JSONValue], after base: Height)
+    private func rebuild(_ blocks: [[SavedTransaction]], cheatCodes: [Height: [Override.Change]], after base: Height)
         async throws(RPCError) -> Int
     {
         // Otherwise a spike would return with the rollback, and the next one would multiply it.
         if let (baseFee, height) = chain.restored, base < height, chain.spike == nil {
-            _ = try await upstreams.call("anvil_setNextBlockBaseFeePerGas", baseFee)
+            try await upstreams.call(CheatCodeAPI.setNextBaseFee(baseFee))
             chain.restored = (baseFee, try await upstreams.height() + 1)
         }
         var refused: Int = 0
         for (height, block) in zip((base + 1)..., blocks + [[]]) {
-            if let codes = cheatCodes[height - 1] { _ = try await upstreams.call("testnet_repeatCheatCodes", codes) }
+            if let codes = cheatCodes[height - 1] { try await upstreams.call(CheatCodeAPI.repeatCheatCodes(codes)) }
             let count: Int = try await resend(block)
             refused += count
             // An order for a block would race with the one that the transactions cause.
             let minesAtOnce: Bool =
-                count < block.count ? try await upstreams.call("anvil_getAutomine") == .bool(true) : false
+                count < block.count ? try await upstreams.call(RawRequest("anvil_getAutomine")) == .bool(true) : false
             let poll: Poll = Poll(every: Self.waitInterval, atMost: minesAtOnce ? Self.blockTimeout : .zero)
             if try await !poll.until({ () throws(RPCError) in try await upstreams.height() >= height }) {
-                _ = try await upstreams.call("evm_mine")
+                _ = try await upstreams.call(CheatCodeAPI.mine(nil).raw)
             }
         }
         return refused
@@ -189,7 +191,7 @@ extension Gateway {
         // By state, sender and nonce.
         func values(_ object: JSONValue) -> [JSONValue] { object.object?.members.map(\.value) ?? [] }
         func nonce(_ transaction: JSONValue) -> UInt64 { transaction["nonce"]?.quantity ?? 0 }
-        return values(try await upstreams.call("txpool_content")).flatMap(values).flatMap(values).sorted {
+        return values(try await upstreams.call(RawRequest("txpool_content"))).flatMap(values).flatMap(values).sorted {
             nonce($0) < nonce($1)
         }
     }
@@ -201,7 +203,8 @@ extension Gateway {
         }
         var saved: [SavedTransaction] = []
         for transaction in transactions {
-            let raw: JSONValue = try await upstreams.call("eth_getRawTransactionByHash", transaction["hash"] ?? .null)
+            let raw: JSONValue = try await upstreams.call(
+                RawRequest("eth_getRawTransactionByHash", transaction["hash"] ?? .null))
             if !raw.isNull { saved.append(SavedTransaction(sender: transaction["from"]?.string, raw: raw)) }
         }
         return saved
@@ -223,7 +226,8 @@ extension Gateway {
     private func resend(_ transactions: [SavedTransaction]) async throws(RPCError) -> Int {
         var refused: Int = 0
         for transaction in transactions
-        where try await upstreams.callUnlessRefused("eth_sendRawTransaction", transaction.raw) == nil {
+        where try await upstreams.callUnlessRefused(RawRequest(EthAPI.sendRawTransaction.name, transaction.raw)) == nil
+        {
             refused += 1
         }
         return refused
@@ -232,13 +236,13 @@ extension Gateway {
     // MARK: Fee spikes
 
     func raiseBaseFee(by factor: UInt64, for duration: Duration) async throws(RPCError) -> String {
-        let block: JSONValue = try await upstreams.call("eth_getBlockByNumber", .string("latest"), .bool(false))
-        guard let usual = chain.spike?.baseFee ?? block["baseFeePerGas"], let fee = try? wideQuantityArgument(usual)
+        let block: JSONValue = try await upstreams.call(EthAPI.block(.latest).raw)
+        guard let fee = chain.spike?.baseFee ?? (try? block["baseFeePerGas"].map(wideQuantityArgument))
         else { throw .server("the chain has no base fee") }
         let raised: UInt256 = max(fee, Self.spikeBaseFeeMin) &* UInt256(factor)
-        chain.spike = (usual, nil)
+        chain.spike = (fee, nil)
         defer { chain.spike?.end = .now + duration }
-        _ = try await setBaseFee(.string(raised.quantity))
+        _ = try await setBaseFee(raised)
         return "raised the base fee from \(fee) to \(raised) peb for \(duration.text)"
     }
 
@@ -250,10 +254,10 @@ extension Gateway {
     }
 
     /// - Returns: The height afterwards.
-    private func setBaseFee(_ fee: JSONValue) async throws(RPCError) -> Height {
+    private func setBaseFee(_ fee: UInt256) async throws(RPCError) -> Height {
         try await betweenReorgs { () throws(RPCError) in
-            _ = try await upstreams.call("anvil_setNextBlockBaseFeePerGas", fee)
-            _ = try await upstreams.call("evm_mine")
+            try await upstreams.call(CheatCodeAPI.setNextBaseFee(fee))
+            _ = try await upstreams.call(CheatCodeAPI.mine(nil).raw)
             let height: Height = try await upstreams.height()
             chain.decidedAt = height
             return height

@@ -4,20 +4,8 @@ import Coordination
 import GatewayAgents
 import JSON
 import NodeAPI
-import NodeHost
 import Primitives
 import RPCServer
-import ServiceHost
-
-/// The gateway's own JSON-RPC methods. No fault applies to them.
-package enum GatewayMethod: String, Sendable {
-    case status = "gateway_status"
-    case log = "gateway_log"
-    case setFaults = "gateway_setFaults"
-    case position = "gateway_position"
-    case reorg = "gateway_reorg"
-    case feeSpike = "gateway_feeSpike"
-}
 
 extension Gateway {
     private static let recentCount: Int = 100
@@ -35,56 +23,61 @@ extension Gateway {
 
     private func perform(_ call: GatewayCall) async throws(RPCError) -> JSONValue {
         let arguments = Arguments(values: call.parameters)
-        func number(_ index: Int) throws(RPCError) -> UInt64? {
-            guard let value = arguments[index] else { return nil }
-            guard let number = value.unsigned else {
-                throw .invalidArgument(index, "expected a whole number")
-            }
-            return number
+        func serve<Parameters, Value>(
+            _ method: MethodDeclaration<Parameters, Value>, _ body: (Parameters) async throws(RPCError) -> Value
+        ) async throws(RPCError) -> JSONValue {
+            if method.description.parameters.first?.isRequired == true { _ = try arguments.required(0) }
+            return method.result.write(try await body(arguments.parameters(of: method)))
         }
-        func rule(_ fault: GatewayFault, _ names: String...) throws(RPCError) -> GatewayRule {
-            let words: [String] = zip(names, call.parameters).compactMap { name, value in
-                value.isNull ? nil : "\(name)=\(value.string ?? String(decoding: value.encoded, as: UTF8.self))"
-            }
-            do { return try GatewayRule(([fault.rawValue] + words).joined(separator: " ")) } catch {
-                throw .invalidParameters(error.description)
-            }
-        }
-        switch GatewayMethod(rawValue: call.method) {
-        case nil: throw .methodNotFound(call.method)
-        case .status: return status
-        case .position:
-            let report: PositionReport = try await upstreams.report(
-                on: arguments.parameters(of: CoordinationAPI.position) ?? PositionRequest())
-            // Its own reorganization waits for this response, and updates the feed afterwards.
-            if report.progress == .reached, !chain.isReorganizing { try await feed.update() }
-            return report.json
-        case .log:
-            let known: UInt64 = try number(0) ?? 0
-            return .array(disturbances.filter { $0.number > known }.map(\.json))
-        case .setFaults:
-            try await setFaults(arguments.read(0, textArgument), seed: number(1) ?? schedule.seed)
-            return status
-        case .reorg: return try await reorganizeOnDemand(rule(.reorg, "depth", "transactions"))
-        case .feeSpike:
-            let rule: GatewayRule = try rule(.feeSpike, "factor", "delay")
-            try await requireSupport(for: [rule])
-            return recordOnDemand(rule, try await raiseBaseFee(by: rule.amount, for: rule.delay))
+        return switch call.method {
+        case GatewayAPI.status.name: try await serve(GatewayAPI.status) { _ in status }
+        case GatewayAPI.position.name: try await serve(GatewayAPI.position, report)
+        case GatewayAPI.log.name:
+            try await serve(GatewayAPI.log) { known in disturbances.filter { $0.number > known ?? 0 } }
+        case GatewayAPI.setFaults.name: try await serve(GatewayAPI.setFaults, setFaults)
+        case GatewayAPI.reorg.name: try await serve(GatewayAPI.reorg, reorganizeOnDemand)
+        case GatewayAPI.feeSpike.name: try await serve(GatewayAPI.feeSpike, raiseBaseFeeOnDemand)
+        default: throw .methodNotFound(call.method)
         }
     }
 
-    private func setFaults(_ text: String, seed: UInt64) async throws(RPCError) {
+    private func report(on request: PositionRequest?) async throws(RPCError) -> PositionReport {
+        let report: PositionReport = try await upstreams.report(on: request ?? PositionRequest())
+        // Its own reorganization waits for this response, and updates the feed afterwards.
+        if report.progress == .reached, !chain.isReorganizing { try await feed.update() }
+        return report
+    }
+
+    private func setFaults(_ text: String, seed: UInt64?) async throws(RPCError) -> GatewayStatus {
         let rules: [GatewayRule]
         do { rules = try GatewayProfile.rules(in: GatewayProfile.text(ofProfile: text) ?? text) } catch {
             throw .invalidArgument(0, error.description)
         }
         try await requireSupport(for: rules)
-        replaceSchedule(by: rules, seed: seed)
+        replaceSchedule(by: rules, seed: seed ?? schedule.seed)
         await disturbChain()
+        return status
     }
 
-    private func reorganizeOnDemand(_ rule: GatewayRule) async throws(RPCError) -> JSONValue {
+    private func supportedRule(_ fault: GatewayFault, _ settings: KeyValuePairs<String, String?>) async throws(RPCError)
+        -> GatewayRule
+    {
+        let words: [String] = settings.compactMap { name, value in value.map { "\(name)=\($0)" } }
+        let rule: GatewayRule
+        do { rule = try GatewayRule(([fault.rawValue] + words).joined(separator: " ")) } catch {
+            throw .invalidParameters(error.description)
+        }
         try await requireSupport(for: [rule])
+        return rule
+    }
+
+    private func raiseBaseFeeOnDemand(factor: String?, delay: String?) async throws(RPCError) -> String {
+        let rule: GatewayRule = try await supportedRule(.feeSpike, ["factor": factor, "delay": delay])
+        return recordOnDemand(rule, try await raiseBaseFee(by: rule.amount, for: rule.delay))
+    }
+
+    private func reorganizeOnDemand(depth: String?, transactions: String?) async throws(RPCError) -> String {
+        let rule: GatewayRule = try await supportedRule(.reorg, ["depth": depth, "transactions": transactions])
         var generator = SeededGenerator(seed: schedule.seed &+ (disturbances.last?.number ?? 0))
         guard let effect = try await reorganize(rule.amount...rule.amount, rule.handling, &generator) else {
             let head: Height = try await upstreams.height()
@@ -96,17 +89,15 @@ extension Gateway {
         return recordOnDemand(rule, effect)
     }
 
-    private func recordOnDemand(_ rule: GatewayRule, _ effect: String) -> JSONValue {
+    private func recordOnDemand(_ rule: GatewayRule, _ effect: String) -> String {
         record(rule.fault, position: nil, FaultSchedule.blockMethod, 0, "", effect)
-        return .string(effect)
+        return effect
     }
 
-    private var status: JSONValue {
-        [
-            "network": settings.network.map(JSONValue.string) ?? .null, "upstreams": upstreams.json,
-            "seed": .string(String(schedule.seed)), "faults": .array(schedule.rules.map { .string($0.description) }),
-            "requests": .integer(requestCount), "disturbed": .integer(disturbances.last?.number ?? 0),
-            "recent": .array(disturbances.suffix(Self.recentCount).map(\.json)),
-        ]
+    private var status: GatewayStatus {
+        GatewayStatus(
+            network: settings.network, upstreams: upstreams.statuses, seed: schedule.seed,
+            faults: schedule.rules.map(\.description), requestCount: requestCount,
+            disturbanceCount: disturbances.last?.number ?? 0, recent: disturbances.suffix(Self.recentCount))
     }
 }

@@ -2,6 +2,7 @@ import ChainClient
 import Configuration
 import GatewayAgents
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 import Waiting
@@ -156,13 +157,13 @@ extension Gateway {
                 let isSigned: Bool = call.name == "eth_sendRawTransaction"
                 // A provider without this method cannot be replicated, and the transaction was accepted all the same.
                 let raw: JSONValue? =
-                    isSigned ? call[0] : try? await upstreams.call("eth_getRawTransactionByHash", result)
+                    isSigned ? call[0] : try? await upstreams.call(RawRequest("eth_getRawTransactionByHash", result))
                 if let raw, !raw.isNull { accepted.append(raw) }
-            } else if isRepeated, let hash = call.transactionHash.map({ JSONValue.string($0.hex) }),
-                try await !upstreams.call("eth_getTransactionByHash", hash).isNull
+            } else if isRepeated, let hash = call.transactionHash,
+                try await !upstreams.call(EthAPI.transaction(hash).raw).isNull
             {
                 // The node that has failed had passed it on, so this one calls it known.
-                responses[index] = call.response(.success(hash))
+                responses[index] = call.response(.success(.string(hash.hex)))
                 reply.body = request.reply(responses).body
             }
         }

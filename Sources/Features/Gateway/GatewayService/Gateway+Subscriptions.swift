@@ -17,7 +17,7 @@ extension Gateway {
             return try feed.filters.takeQueue(of: arguments.read(0, wideQuantityArgument))
         case "eth_getFilterLogs":
             let filter: JSONValue = try feed.filters.logFilter(arguments.read(0, wideQuantityArgument)).json
-            let query = GatewayCall(call.replacing(0, with: filter).json.setting("method", .string("eth_getLogs")))
+            let query = GatewayCall(call.replacing(0, with: filter).json.setting(["method": "eth_getLogs"]))
             let response: JSONValue = try await answer(query, with: [], in: GatewayRequest(query)).response
             guard let logs = response["result"] else {
                 throw response.error ?? .server("the upstream has returned no logs")

@@ -1,4 +1,5 @@
 import ChainClient
+import Configuration
 package import GatewayAgents
 import JSON
 import NIOCore
@@ -157,9 +158,14 @@ package actor Gateway {
         _ fault: GatewayFault, position: Int?, _ method: String, _ ordinal: UInt64, _ parameters: String,
         _ effect: String
     ) {
+        let time: Duration = .now - start
+        let subject: String =
+            (position == nil ? "on demand" : "\(method) #\(ordinal)") + (parameters.isEmpty ? "" : " \(parameters)")
         let disturbance = GatewayDisturbance(
-            number: (disturbances.last?.number ?? 0) + 1, time: .now - start, fault: fault, position: position,
-            method: method, ordinal: ordinal, parameters: parameters, effect: effect)
+            number: (disturbances.last?.number ?? 0) + 1, milliseconds: time.milliseconds, fault: fault,
+            position: position,
+            method: method, ordinal: ordinal, parameters: parameters, effect: effect,
+            line: "\(time.seconds(digits: 3)) s  \(fault.rawValue)  \(subject): \(effect)")
         if disturbances.count == GatewayDisturbance.countMax { disturbances.removeFirst() }
         disturbances.append(disturbance)
         log(disturbance.line)

@@ -56,16 +56,17 @@ struct GatewayCall: Sendable {
     /// - Precondition: The call has all parameters before this one.
     func replacing(_ index: Int, with value: JSONValue) -> GatewayCall {
         let replaced: [JSONValue] = parameters.prefix(index) + [value] + parameters.dropFirst(index + 1)
-        return GatewayCall(json.setting("params", .array(replaced)))
+        return GatewayCall(json.setting(["params": .array(replaced)]))
     }
 
     func response(_ outcome: Result<JSONValue, RPCError>) -> JSONValue {
-        let frame: JSONValue = .fields(["jsonrpc": .string("2.0"), "id": id ?? .null])
         switch outcome {
-        case .success(let result): return frame.setting("result", result)
+        case .success(let result): return ["jsonrpc": "2.0", "id": id ?? .null, "result": result]
         case .failure(let error):
-            let fields: JSONValue = .fields(["code": .integer(error.code), "message": .string(error.message)])
-            return frame.setting("error", error.data.map { fields.setting("data", $0) } ?? fields)
+            let fields: JSONValue = ["code": .integer(error.code), "message": .string(error.message)]
+            return [
+                "jsonrpc": "2.0", "id": id ?? .null, "error": error.data.map { fields.setting(["data": $0]) } ?? fields,
+            ]
         }
     }
 }
@@ -171,11 +172,6 @@ struct GatewayReply: Sendable {
 }
 
 extension JSONValue {
-
-    static func fields(_ members: KeyValuePairs<String, JSONValue>) -> JSONValue {
-        .object(JSONObject(members.map { JSONObject.Member($0.key, $0.value) }))
-    }
-
     var quantity: UInt64? { try? quantityArgument(self) }
 
     /// Nil unless it is a response with an error.
@@ -194,10 +190,5 @@ extension JSONValue {
         var writer = JSONWriter()
         writer.value(self)
         return Bytes(writer.finish().readableBytesView)
-    }
-
-    func setting(_ name: String, _ value: JSONValue) -> JSONValue {
-        guard let object else { return self }
-        return .object(JSONObject(object.members.filter { $0.name != name } + [JSONObject.Member(name, value)]))
     }
 }

@@ -5,6 +5,7 @@ import EthRPC
 import GatewayAgents
 import JSON
 import NIOCore
+import NodeAPI
 import Primitives
 import RPCServer
 import Waiting
@@ -116,25 +117,22 @@ final class GatewayFeed {
 
     private func pendingHashes() async throws(RPCError) -> [JSONValue] {
         // After a failover the new node does not know the filter.
-        if let id = pendingFilter, let hashes = try await upstreams.callUnlessRefused("eth_getFilterChanges", id)?.array
+        if let id = pendingFilter,
+            let hashes = try await upstreams.callUnlessRefused(RawRequest("eth_getFilterChanges", id))?.array
         {
             return hashes
         }
-        pendingFilter = try await upstreams.call("eth_newPendingTransactionFilter")
+        pendingFilter = try await upstreams.call(RawRequest("eth_newPendingTransactionFilter"))
         return []
     }
 
     private func followChain(wantsLogs: Bool) async throws(RPCError) {
-        let head: Tracker.Block = try Self.block(
-            await upstreams.call("eth_getBlockByNumber", .string("latest"), .bool(false)))
+        let head: Tracker.Block = try Self.block(await upstreams.call(EthAPI.block(.latest).raw))
         tracker.see(head: head, mayShrink: !upstreams.isHosted)
         while let step = tracker.next(wantsLogs: wantsLogs) {
             switch step {
             case .fetchBlock(let hash):
-                guard
-                    tracker.add(
-                        try Self.block(await upstreams.call("eth_getBlockByHash", .string(hash.hex), .bool(false))))
-                else {
+                guard tracker.add(try Self.block(await upstreams.call(EthAPI.block(.hash(hash)).raw))) else {
                     throw .server("the upstream has returned another block than \(hash.hex)")
                 }
             case .fetchLogs(let hash): try await fetchLogs(of: hash)
@@ -146,7 +144,7 @@ final class GatewayFeed {
             }
         }
         let heights: [Height] = tracker.missingAncestors(countMax: ancestorBatch)
-        let found: [JSONValue] = await upstreams.results(ofOptional: heights.map { .block(.height($0)) })
+        let found: [JSONValue] = await upstreams.results(ofOptional: heights.map { EthAPI.block(.height($0)).raw })
         if found.count(where: { (try? Self.block($0)).map { tracker.add(ancestor: $0) } == true }) < heights.count {
             ancestorBatch /= 2
         }
@@ -154,9 +152,9 @@ final class GatewayFeed {
 
     private func fetchLogs(of block: Hash32) async throws(RPCError) {
         let found: [JSONValue] =
-            (try await upstreams.call("eth_getLogs", .fields(["blockHash": .string(block.hex)])).array ?? [])
+            try await upstreams.call(RawRequest(EthAPI.logs.name, ["blockHash": .string(block.hex)])).array ?? []
         let logs: [(log: Log, content: JSONValue)] = found.compactMap { json in
-            (try? json.chainLog()).map { ($0.log, json) }
+            (try? ChainLog(json: json)).map { ($0.log, json) }
         }
         if logs.count == found.count, tracker.accept(logs, indexes: found.compactMap { $0["logIndex"]?.unsigned }) {
             return
@@ -166,13 +164,12 @@ final class GatewayFeed {
         throw RPCError(code: RPCError.busy.code, message: problem)
     }
 
-    private static func block(_ value: JSONValue) throws(RPCError) -> Tracker.Block {
-        let json: JSONValue = value
+    private static func block(_ json: JSONValue) throws(RPCError) -> Tracker.Block {
         guard case .object(let fields) = json, let height = json["number"]?.unsigned,
             let hash = try? Hash32(hex: json["hash"]?.string ?? ""),
             let parent = try? Hash32(hex: json["parentHash"]?.string ?? ""),
             let bloom = try? Bytes(hex: json["logsBloom"]?.string ?? ""), bloom.count == LogsBloom.byteCount
-        else { throw .server(value.isNull ? "a block is gone" : "the upstream has returned an invalid block") }
+        else { throw .server(json.isNull ? "a block is gone" : "the upstream has returned an invalid block") }
         return Tracker.Block(
             height: height, hash: hash, parent: parent, bloom: LogsBloom(bloom),
             content: .object(fields.dictionary.filter { !bodyFields.contains($0.key) }))

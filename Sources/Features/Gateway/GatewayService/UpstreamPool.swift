@@ -3,10 +3,10 @@ package import ChainClient
 import Coordination
 import JSON
 import NIOCore
+import NodeAPI
 import Primitives
 import Providers
 import RPCServer
-import ServiceHost
 import Waiting
 
 /// A node or provider behind the gateway.
@@ -73,16 +73,13 @@ final class UpstreamPool {
     /// How much longer the current upstream wants to be left alone.
     var restTime: Duration { max(.zero, choice.members[choice.current].restsUntil - nodes.now) }
 
-    var json: JSONValue {
-        .array(
-            zip(upstreams, choice.members).enumerated().map { index, entry in
-                [
-                    "name": .string(entry.0.name), "url": .string(entry.0.address.description),
-                    "isServing": .bool(index == current), "height": entry.1.health.map { .integer($0.height) } ?? .null,
-                    "hasStopped": .bool(entry.1.health?.hasProvenFault == true),
-                    "isOtherChain": .bool(strangers.contains(index)),
-                ]
-            })
+    var statuses: [UpstreamStatus] {
+        choice.members.enumerated().map { index, member in
+            UpstreamStatus(
+                name: upstreams[index].name, url: upstreams[index].address.description, isServing: index == current,
+                height: member.health?.height, hasStopped: member.health?.hasProvenFault == true,
+                isOtherChain: strangers.contains(index))
+        }
     }
 
     /// Throws unless some upstream responds, and all that do have the same chain.
@@ -187,13 +184,22 @@ final class UpstreamPool {
     }
 
     /// For the gateway's own calls. Throttling has the code of `RPCError.busy`.
-    func call(_ method: String, _ parameters: JSONValue...) async throws(RPCError) -> JSONValue {
-        try await outcome(of: method, parameters).mapError { RPCError.server($0.message) }.get()
+    func call<Value>(_ request: RPCRequest<Value>) async throws(RPCError) -> Value {
+        try Self.read(await call(request.raw), as: request)
+    }
+
+    /// For a result that is only passed on or ignored, and so may have any provider's form.
+    func call(_ request: RawRequest) async throws(RPCError) -> JSONValue {
+        try await outcome(of: request).mapError { RPCError.server($0.message) }.get()
+    }
+
+    static func read<Value>(_ result: JSONValue, as request: RPCRequest<Value>) throws(RPCError) -> Value {
+        do { return try request.value(of: result) } catch { throw .server(error.description) }
     }
 
     /// Nil if the upstream has refused the call, so that nothing has changed.
-    func callUnlessRefused(_ method: String, _ parameters: JSONValue...) async throws(RPCError) -> JSONValue? {
-        switch try await outcome(of: method, parameters) {
+    func callUnlessRefused(_ request: RawRequest) async throws(RPCError) -> JSONValue? {
+        switch try await outcome(of: request) {
         case .success(let result): return result
         case .failure(let error):
             guard error.data != .string("incomplete"), error.code != RPCError.timeout.code else { throw error }
@@ -201,13 +207,11 @@ final class UpstreamPool {
         }
     }
 
-    private func outcome(of method: String, _ parameters: [JSONValue]) async throws(RPCError) -> Result<
-        JSONValue, RPCError
-    > {
-        let call = GatewayCall(
-            .fields([
-                "jsonrpc": .string("2.0"), "id": .integer(1), "method": .string(method), "params": .array(parameters),
-            ]))
+    private func outcome(of request: RawRequest) async throws(RPCError) -> Result<JSONValue, RPCError> {
+        let method: String = request.method
+        let call = GatewayCall([
+            "jsonrpc": "2.0", "id": 1, "method": .string(method), "params": .array(request.parameters),
+        ])
         let reply: GatewayReply = try await post(call.json.encoded, isRepeatable: call.isRepeatable).reply
         let response: JSONValue? = reply.responses.first
         if let result = response?["result"] {
@@ -243,12 +247,7 @@ final class UpstreamPool {
         return PositionReport(report.progress)
     }
 
-    func height() async throws(RPCError) -> Height {
-        guard let height = try await call("eth_blockNumber").quantity else {
-            throw .server("eth_blockNumber: the upstream has returned no number")
-        }
-        return height
-    }
+    func height() async throws(RPCError) -> Height { try await call(EthAPI.blockNumber().reading(.quantityArgument)) }
 
     /// No later node may be behind the blocks that this result shows.
     func observe(_ result: JSONValue, of call: GatewayCall, in reply: GatewayReply) {
@@ -261,7 +260,7 @@ final class UpstreamPool {
     /// Gives transactions to a second node, because the first could die before it has passed them on. Its verdict does
     /// not matter: it may have them already.
     func replicate(_ transactions: [JSONValue]) async {
-        let calls: [RawRequest] = transactions.map { RawRequest("eth_sendRawTransaction", $0) }
+        let calls: [RawRequest] = transactions.map { RawRequest(EthAPI.sendRawTransaction.name, $0) }
         for index in upstreams.indices.reversed()
         where index != current && choice.members[index].health != nil && choice.hasSameChain(index) {
             do {

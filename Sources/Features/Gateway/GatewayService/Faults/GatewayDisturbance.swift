@@ -1,38 +1,31 @@
-import Configuration
 import GatewayAgents
 package import JSON
-import Primitives
-import ServiceHost
 
 /// A request, notification or block that a fault has changed.
-package struct GatewayDisturbance: Sendable {
-    /// Counts from 1.
-    package let number: UInt64
-    /// Since the gateway has started.
-    let time: Duration
-    let fault: GatewayFault
-    /// The index of its rule. Nil if it was injected on demand.
-    package let position: Int?
-    package let method: String
-    package let ordinal: UInt64
-    let parameters: String
-    let effect: String
+package struct GatewayDisturbance: JSONDocument {
+    package var number: UInt64 = 0
+    var milliseconds: Int64 = 0
+    var fault: GatewayFault = .lag
+    /// The index of its rule. Nil if it was injected on demand. It is not in the document.
+    package var position: Int?
+    package var method: String = ""
+    package var ordinal: UInt64 = 0
+    var parameters: String = ""
+    var effect: String = ""
+    package var line: String = ""
 
     /// So many are kept.
     static let countMax: Int = 1_000
     static let parameterBytesMax: Int = 160
 
-    package var json: JSONValue {
-        [
-            "number": .integer(number), "milliseconds": .integer(time.milliseconds), "fault": .string(fault.rawValue),
-            "method": .string(method), "at": .integer(ordinal), "parameters": .string(parameters),
-            "effect": .string(effect), "text": .string(line),
-        ]
-    }
-
-    package var line: String {
-        let subject: String = position == nil ? "on demand" : "\(method) #\(ordinal)"
-        return
-            "\(time.seconds(digits: 3)) s  \(fault.rawValue)  \(subject)\(parameters.isEmpty ? "" : " ")\(parameters): \(effect)"
+    package static let format: JSONFormat<Self> = .object("GatewayDisturbance", blank: .init()) { fields in
+        fields.required("number", \.number, .integer, "Counts from 1.")
+        fields.required("milliseconds", \.milliseconds, .integer, "The time since the gateway has started.")
+        fields.required("fault", \.fault, .choice)
+        fields.required("method", \.method, .string)
+        fields.required("at", \.ordinal, .integer, "How often the rule had met the method. 0 for a fault on demand.")
+        fields.required("parameters", \.parameters, .string)
+        fields.required("effect", \.effect, .string)
+        fields.required("text", \.line, .string, "The line in the gateway's log.")
     }
 }

@@ -84,8 +84,7 @@ struct LaggingView {
             return .forward(call)
         }
         guard first <= head else { return .answer(.success(.array([]))) }
-        let cut: JSONValue = filter.setting("fromBlock", .quantity(first)).setting(
-            "toBlock", .quantity(min(last, head)))
+        let cut: JSONValue = filter.setting(["fromBlock": .quantity(first), "toBlock": .quantity(min(last, head))])
         return .forward(call.replacing(0, with: cut))
     }
 
@@ -106,7 +105,7 @@ struct LaggingView {
         switch call.name {
         case "eth_getLogs": return .failure(.server("unknown block"))
         case "eth_getTransactionByHash":
-            return .success(["blockHash", "blockNumber", "transactionIndex"].reduce(result) { $0.setting($1, .null) })
+            return .success(result.setting(["blockHash": .null, "blockNumber": .null, "transactionIndex": .null]))
         default: return .success(.null)
         }
     }
