@@ -4,6 +4,7 @@ import Configuration
 import EthRPC
 import Health
 import JSON
+import NodeAPI
 package import NodeHost
 import Primitives
 import RPCServer
@@ -28,37 +29,27 @@ package func forkExtension(in node: NodeContext) -> NodeExtension {
 }
 
 private func statusMethod(_ origin: NodeOrigin, _ genesis: Genesis) -> RPCMethod {
-    RPCMethod(
-        "fork_status",
-        "Returns the origin of a fork: origin, chainId, number, hash, cachedValues, problem; and its genesisHash.",
-        result: "object",
-        .reading { _, writer throws(RPCError) in
-            let pinned: Origin = origin.pinned
-            writer.value([
-                "origin": .string(origin.name), "chainId": .string(pinned.chainID.quantity),
-                "number": .string(pinned.pin.number.quantity), "hash": .string(pinned.pin.hash.hex),
-                "cachedValues": .string(origin.fetchCount.quantity), "genesisHash": .string(genesis.hash.hex),
-                "problem": origin.healthFinding(of: "").map { .string($0.message) } ?? .null,
-            ])
-        })
+    .reading(ForkAPI.status) { _ in
+        var status: ForkStatus = .init()
+        (status.origin, status.chainID) = (origin.name, origin.pinned.chainID)
+        (status.number, status.hash) = (origin.pinned.pin.number, origin.pinned.pin.hash)
+        (status.cachedValues, status.genesisHash) = (origin.fetchCount, genesis.hash)
+        status.problem = origin.healthFinding(of: "")?.message
+        return status
+    }
 }
 
 private func urlMethod(_ origin: NodeOrigin, _ node: NodeConfiguration) -> RPCMethod {
-    RPCMethod(
-        "anvil_setRpcUrl", "Makes all nodes of a fork use another URL. It must have the pinned block.",
-        [.required("url", Parameter.Kind("string"))], result: "null",
-        .asking { arguments, writer throws(RPCError) in
-            let url: String = try arguments.read(0, textArgument)
-            do {
-                let settings: ForkSettings = try ForkSettings(network: node.networkDirectory).moved(to: url)
-                guard let client = try OriginClient(settings) else { throw OriginUnavailable("the fork is offline") }
-                try origin.fetcher.requirePin(await client.ask(.originBlock(origin.pinned.pin.number)), at: client)
-                try settings.write(to: "\(node.networkDirectory)/\(ForkSettings.fileName)")
-            } catch {
-                throw .server(error.readableDescription)
-            }
-            writer.null()
-        })
+    .asking(ForkAPI.setURL) { url throws(RPCError) in
+        do {
+            let settings: ForkSettings = try ForkSettings(network: node.networkDirectory).moved(to: url)
+            guard let client = try OriginClient(settings) else { throw OriginUnavailable("the fork is offline") }
+            try origin.fetcher.requirePin(await client.block(.height(origin.pinned.pin.number)), at: client)
+            try settings.write(to: "\(node.networkDirectory)/\(ForkSettings.fileName)")
+        } catch {
+            throw .server(error.readableDescription)
+        }
+    }
 }
 
 extension ForkSettings {

@@ -153,16 +153,11 @@ private struct Route: Sendable {
         let next: JSONValue = .string(try context.nextBaseFee(after: header).quantity)
         if let percentiles = arguments[2], percentiles.array?.isEmpty == false {
             let parameters: [JSONValue] = [try arguments.required(0), .string(pin.number.quantity), percentiles]
-            let members: [JSONObject.Member] = try origin.history(method, parameters).object?.members ?? []
-            return .object(
-                JSONObject(
-                    members.map {
-                        $0.name == "baseFeePerGas"
-                            ? .init($0.name, .array(($0.value.array ?? []).dropLast() + [next])) : $0
-                    }))
+            let history: JSONValue = try origin.history(method, parameters)
+            guard let fees = history["baseFeePerGas"] else { return .object(history.object ?? JSONObject()) }
+            return history.setting(["baseFeePerGas": .array((fees.array ?? []).dropLast() + [next])])
         }
-        let block: JSONValue = try origin.history(
-            "eth_getBlockByHash", [.string(pin.hash.hex), false], isNamedByHash: true)
+        let block: JSONValue = try origin.block(withHash: pin.hash)
         let (used, limit): (UInt64?, UInt64?) = (block["gasUsed"]?.word?.asUInt64, block["gasLimit"]?.word?.asUInt64)
         return [
             "oldestBlock": .string(pin.number.quantity), "baseFeePerGas": [block["baseFeePerGas"] ?? "0x0", next],
@@ -176,11 +171,9 @@ private struct Route: Sendable {
             includingPin || height < pin.number
         else { return nil }
         func block(isWhole: Bool) throws(RPCError) -> JSONValue {
-            var hash: Hash32? = height == pin.number ? pin.hash : nil
-            if case .hash(let named) = reference { hash = named }
-            return try origin.history(
-                hash == nil ? "eth_getBlockByNumber" : "eth_getBlockByHash",
-                [.string(hash?.hex ?? height.quantity), .bool(isWhole)], isNamedByHash: hash != nil)
+            if case .hash(let hash) = reference { return try origin.block(withHash: hash, isWhole: isWhole) }
+            if height == pin.number { return try origin.block(withHash: pin.hash, isWhole: isWhole) }
+            return try origin.history(EthAPI.blockByNumber(.height(height), isWhole).raw)
         }
         if method.hasPrefix("eth_getBlockBy") { return try block(isWhole: arguments.flag(1) ?? false) }
         // These follow from the block, and many providers lack them.

@@ -1,6 +1,7 @@
 import ChainClient
 import Configuration
 import JSON
+import NodeAPI
 import Primitives
 import Providers
 import Synchronization
@@ -63,7 +64,9 @@ final class OriginClient: Sendable {
         return outcomes
     }
 
-    func ask(_ call: RawRequest, retries: Int? = nil) async throws(OriginUnavailable) -> JSONValue {
+    /// The block as the origin gives it, or null.
+    func block(_ block: BlockReference, retries: Int? = nil) async throws(OriginUnavailable) -> JSONValue {
+        let call: RawRequest = EthAPI.block(block).raw
         do { return try await ask([call], retries: retries)[0].get() } catch { throw failure(call.method, error) }
     }
 

@@ -4,6 +4,7 @@ import Configuration
 import Crypto
 import EVM
 import JSON
+import NodeAPI
 import Primitives
 import Providers
 import Storage
@@ -148,7 +149,7 @@ final class OriginFetcher: Sendable {
         async throws(OriginUnavailable) -> [OriginClient.Outcome]
     {
         var outcomes: [OriginClient.Outcome] = await client.ask(
-            requests + [.originBlock(pin.number)], otherErrorsAreFinal: otherErrorsAreFinal)
+            requests + [EthAPI.block(.height(pin.number)).raw], otherErrorsAreFinal: otherErrorsAreFinal)
         switch outcomes.removeLast() {
         case .failure(let error): throw client.failure("block \(pin.number)", error)
         case .success(let block): try requirePin(block, at: client)

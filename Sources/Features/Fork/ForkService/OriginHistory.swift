@@ -3,6 +3,7 @@ import ChainClient
 import Crypto
 import EthRPC
 import JSON
+import NodeAPI
 import Primitives
 import Providers
 import RPCServer
@@ -13,12 +14,21 @@ extension NodeOrigin {
     /// - Parameter isNamedByHash: Whether a reorganization of the origin cannot change the answer.
     func history(_ method: String, _ parameters: [JSONValue], isNamedByHash: Bool = false) throws(RPCError) -> JSONValue
     {
-        let (name, fetcher): (String, OriginFetcher) = (OriginHistory.name(method, parameters), fetcher)
+        try history(RawRequest(method, parameters: parameters), isNamedByHash: isNamedByHash)
+    }
+
+    /// The block as the origin gives it, or null.
+    func block(withHash hash: Hash32, isWhole: Bool = false) throws(RPCError) -> JSONValue {
+        try history(EthAPI.blockByHash(hash, isWhole).raw, isNamedByHash: true)
+    }
+
+    func history(_ request: RawRequest, isNamedByHash: Bool = false) throws(RPCError) -> JSONValue {
+        let (name, fetcher): (String, OriginFetcher) = (OriginHistory.name(of: request), fetcher)
         let outcome: OriginClient.Outcome
         do throws(OriginUnavailable) {
             if let known = try fetcher.cache.value(name).flatMap(JSONValue.init(encoded:)) { return known }
             outcome = try wait { () throws(OriginUnavailable) in
-                try await OriginHistory.fetch(.forwarded(method, parameters), name, isNamedByHash, by: fetcher)
+                try await OriginHistory.fetch(request, name, isNamedByHash, by: fetcher)
             }
         } catch {
             throw .server(error.description)
@@ -40,7 +50,7 @@ extension NodeOrigin {
         }
         let topics: [JSONValue] = filter.topics.map { $0.isEmpty ? .null : .array($0.map { .string($0.hex) }) }
         if !topics.isEmpty { fields.append(.init("topics", .array(topics))) }
-        let result: JSONValue = try history("eth_getLogs", [.object(JSONObject(fields))])
+        let result: JSONValue = try history(EthAPI.logs.name, [.object(JSONObject(fields))])
         guard let logs = result.array else { throw .server("the origin returned \(result.kind) instead of logs") }
         return logs
     }
@@ -48,21 +58,20 @@ extension NodeOrigin {
     /// The height of the origin's block with this hash. Nil if there is none up to the pinned one.
     func height(ofBlock hash: Hash32) throws(RPCError) -> Height? {
         guard hash != pinned.pin.hash else { return pinned.pin.number }
-        let block: JSONValue = try history("eth_getBlockByHash", [.string(hash.hex), false], isNamedByHash: true)
-        return block["number"]?.word?.asUInt64.flatMap { $0 <= pinned.pin.number ? $0 : nil }
+        return try block(withHash: hash)["number"]?.word?.asUInt64.flatMap { $0 <= pinned.pin.number ? $0 : nil }
     }
 
     /// Whether a block up to the pinned one has this transaction.
     func hasTransaction(_ hash: Hash32) throws(RPCError) -> Bool {
-        let found: JSONValue = try history("eth_getTransactionByHash", [.string(hash.hex)])
+        let found: JSONValue = try history(EthAPI.transaction(hash).raw)
         return found["blockNumber"]?.word.map { $0 <= UInt256(pinned.pin.number) } ?? false
     }
 }
 
 enum OriginHistory {
     /// The key of a result in the cache.
-    static func name(_ method: String, _ parameters: [JSONValue]) -> String {
-        "\(method) \(keccak256(JSONValue.array(parameters).encoded).hex)"
+    static func name(of request: RawRequest) -> String {
+        "\(request.method) \(keccak256(JSONValue.array(request.parameters).encoded).hex)"
     }
 
     /// - Returns: An error only if it is the origin's own answer to this call.

@@ -1,24 +1,8 @@
 import Chain
-import ChainClient
 import JSON
+import NodeAPI
 import Primitives
 import Validation
-
-// The requests that a fork sends to its origin.
-extension RawRequest {
-    static var originChainID: RawRequest { RawRequest("eth_chainId") }
-    static var originClient: RawRequest { RawRequest("web3_clientVersion") }
-
-    /// - Parameter number: Nil for the latest.
-    static func originBlock(_ number: Height?) -> RawRequest {
-        RawRequest("eth_getBlockByNumber", .string(number?.quantity ?? "latest"), false)
-    }
-
-    /// A client's request, passed on.
-    static func forwarded(_ method: String, _ parameters: [JSONValue]) -> RawRequest {
-        RawRequest(method, parameters: parameters)
-    }
-}
 
 /// What one request asks of the pinned state.
 enum OriginField: Hashable, Sendable {
@@ -50,12 +34,12 @@ enum OriginField: Hashable, Sendable {
         // EIP-1898
         let block: JSONValue = byHash ? ["blockHash": .string(pin.hash.hex)] : .string(pin.number.quantity)
         return switch self {
-        case .balance(let address): RawRequest("eth_getBalance", .string(address.hex), block)
-        case .nonce(let address): RawRequest("eth_getTransactionCount", .string(address.hex), block)
-        case .code(let address): RawRequest("eth_getCode", .string(address.hex), block)
+        case .balance(let address): RawRequest(EthAPI.balance.name, .string(address.hex), block)
+        case .nonce(let address): RawRequest(EthAPI.nonce.name, .string(address.hex), block)
+        case .code(let address): RawRequest(EthAPI.code.name, .string(address.hex), block)
         case .slot(let address, let slot):
-            RawRequest("eth_getStorageAt", .string(address.hex), .string(slot.hash.hex), block)
-        case .blockHash(let number): .originBlock(number)
+            RawRequest(EthAPI.storage.name, .string(address.hex), .string(slot.hash.hex), block)
+        case .blockHash(let number): EthAPI.block(.height(number)).raw
         }
     }
 
@@ -76,11 +60,22 @@ extension JSONValue {
     /// A hex number of up to 256 bits, with or without leading zeros.
     var word: UInt256? {
         guard let text = string, text.hasPrefix("0x"), (3...66).contains(text.utf8.count) else { return nil }
-        let digits: Substring = text.dropFirst(2)
-        return Bytes(hexText: "0x" + (digits.utf8.count % 2 == 0 ? "" : "0") + digits).map { UInt256(bigEndian: $0) }
+        return UInt256(hexText: text)
     }
 
-    var encoded: Bytes { self.json() }
+    /// The form of keys and values in the cache.
+    var encoded: Bytes { roundingWideNumbers.json() }
+
+    /// The cache stores a number beyond `Int64` as a floating-point number, whereas `json()` would quote it.
+    private var roundingWideNumbers: JSONValue {
+        switch self {
+        case .number where int64 == nil: double.map(JSONValue.fraction) ?? self
+        case .array(let items): .array(items.map(\.roundingWideNumbers))
+        case .object(let fields):
+            .object(JSONObject(fields.members.map { .init($0.name, $0.value.roundingWideNumbers) }))
+        default: self
+        }
+    }
 
     init?(encoded: Bytes) {
         var limits: JSONLimits = JSONLimits()

@@ -2,6 +2,7 @@ import Chain
 import ChainClient
 import Configuration
 import JSON
+import NodeAPI
 import Primitives
 import Validation
 
@@ -16,7 +17,18 @@ struct PinnedBlock: Sendable {
     /// In Unix seconds.
     let timestamp: UInt64
 
-    private static let cacheKey: String = "pin"
+    private struct CacheRecord: JSONDocument {
+        var chainID: UInt64 = 0
+        var clientVersion: String = ""
+        var block: JSONValue = .null
+
+        static let key: String = "pin"
+        static let format: JSONFormat<Self> = .object("CachedPin", blank: .init()) { fields in
+            fields.required("chainId", \.chainID, .quantity)
+            fields.defaulted("client", \.clientVersion, .string)
+            fields.required("block", \.block, .any)
+        }
+    }
 
     private init(chainID: UInt64, clientVersion: String, fields: JSONValue) throws(OriginUnavailable) {
         guard let number = fields["number"]?.word?.asUInt64, number <= Origin.numberMax,
@@ -70,9 +82,9 @@ struct PinnedBlock: Sendable {
     {
         var number: Height? = asked.flatMap { Height(exactly: $0) }
         async let version: [OriginClient.Outcome] = client.ask(
-            [.originClient], otherErrorsAreFinal: true, retries: retries)
+            [RawRequest("web3_clientVersion")], otherErrorsAreFinal: true, retries: retries)
         let outcomes: [OriginClient.Outcome] = await client.ask(
-            [.originChainID, .originBlock(number)], retries: retries)
+            [EthAPI.chainID().raw, EthAPI.block(number.map(BlockReference.height) ?? .latest).raw], retries: retries)
         var (chain, fields): (JSONValue, JSONValue)
         do { (chain, fields) = (try outcomes[0].get(), try outcomes[1].get()) } catch {
             throw client.failure(number.map { "block \($0)" } ?? "the latest block", error)
@@ -83,10 +95,10 @@ struct PinnedBlock: Sendable {
                     "cannot go \(asked.magnitude) blocks back: the origin's latest block is \(latest)")
             }
             number = latest - asked.magnitude
-            fields = try await client.ask(.originBlock(number), retries: retries)
+            fields = try await client.block(.height(latest - asked.magnitude), retries: retries)
         }
         guard !fields.isNull else {
-            let latest: UInt64? = try await client.ask(.originBlock(nil), retries: retries)["number"]?.word?.asUInt64
+            let latest: UInt64? = try await client.block(.latest, retries: retries)["number"]?.word?.asUInt64
             throw OriginUnavailable(
                 "the origin \(client.address) has no block \(number ?? 0)"
                     + (latest.map { ": its latest is \($0)" } ?? ""))
@@ -104,19 +116,18 @@ struct PinnedBlock: Sendable {
     }
 
     private static func read(from cache: OriginCache) throws(OriginUnavailable) -> PinnedBlock? {
-        guard let stored = try cache.value(cacheKey).flatMap(JSONValue.init(encoded:)),
-            let chainID = stored["chainId"]?.word?.asUInt64, let fields = stored["block"]
+        // A damaged record counts as missing, so the origin is asked again.
+        guard let json = try cache.value(CacheRecord.key).flatMap(JSONValue.init(encoded:)),
+            let stored = try? CacheRecord(json: json)
         else { return nil }
-        return try PinnedBlock(chainID: chainID, clientVersion: stored["client"]?.string ?? "", fields: fields)
+        return try PinnedBlock(chainID: stored.chainID, clientVersion: stored.clientVersion, fields: stored.block)
     }
 
     private func write(to cache: OriginCache) throws(OriginUnavailable) {
-        let stored: JSONValue = [
-            "chainId": .string(chainID.quantity), "client": .string(clientVersion), "block": fields,
-        ]
+        let stored: CacheRecord = .init(chainID: chainID, clientVersion: clientVersion, block: fields)
         var records: [(key: String, value: Bytes)] = [
-            (Self.cacheKey, stored.encoded),
-            (OriginHistory.name("eth_getBlockByHash", [.string(pin.hash.hex), false]), fields.encoded),
+            (CacheRecord.key, stored.json.encoded),
+            (OriginHistory.name(of: EthAPI.block(.hash(pin.hash)).raw), fields.encoded),
         ]
         if pin.number > 0, let parent = fields["parentHash"]?.word {
             records.append((OriginField.blockHash(pin.number - 1).name, parent.hash.bytes))
