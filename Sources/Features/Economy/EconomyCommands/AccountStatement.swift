@@ -2,7 +2,9 @@ import Chain
 import ChainAccess
 import ChainClient
 import EconomyContracts
+import EconomyService
 import JSON
+import NodeAPI
 import Primitives
 
 /// What accounts must have, reckoned from the chain's blocks alone: genesis, rewards, transactions, fees, and what
@@ -43,13 +45,8 @@ struct AccountStatement {
     }
 
     private mutating func addRewards(through head: Height) async throws(ChainError) {
-        let answer = try await chain.request(.rewards(through: head))
-        guard case .object(let rewards) = try answer.field("rewards") else {
-            throw .malformed("expected rewards by account, found \(answer.summary)")
-        }
-        for (account, amount) in rewards.sortedFields {
-            add(try amount.uint256(), to: try JSONValue.string(account).accountAddress())
-        }
+        let rewards = try await chain.request(KlaytnAPI.rewardsAccumulated(in: "klay")(.height(1), .height(head)))
+        for (account, amount) in rewards.sum.payments { add(amount, to: account) }
     }
 
     private mutating func add(_ event: EconomyEvent) {
@@ -61,16 +58,17 @@ struct AccountStatement {
     }
 
     private mutating func addTransactions(_ heights: ClosedRange<Height>) async throws(ChainError) {
-        let numbers = heights.map { BlockID.height($0) }
-        let blocks = try await chain.request(numbers.map { RawRequest.block($0, withTransactions: true) })
-        let receipts = try await chain.request(numbers.map { RawRequest.receipts(of: $0) })
+        let blocks = try await chain.request(heights.map { EthAPI.fullBlock(.height($0)) })
+        let receipts = try await chain.request(heights.map { EthAPI.blockReceipts(.height($0)) })
         for (block, receipts) in zip(blocks, receipts) {
-            for (transaction, json) in zip(try block.field("transactions").elements(), try receipts.elements()) {
-                let receipt = try json.chainReceipt()
+            guard let block, let receipts else {
+                throw .malformed("the node lacks a block up to \(heights.upperBound)")
+            }
+            for (transaction, receipt) in zip(block.transactions, receipts.map(\.receipt)) {
                 let fee = UInt256(receipt.gasUsed) &* receipt.gasPrice
-                let value = receipt.succeeded ? try transaction.field("value").uint256() : 0
-                add(0 &- fee &- value, to: try transaction.field("from").accountAddress())
-                add(value, to: try transaction["to"]?.nonNull?.accountAddress())
+                let value = receipt.succeeded ? transaction.value : 0
+                add(0 &- fee &- value, to: transaction.sender)
+                add(value, to: transaction.recipient)
             }
         }
     }

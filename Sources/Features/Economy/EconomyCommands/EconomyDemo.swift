@@ -5,6 +5,7 @@ import ChainClient
 import Configuration
 import Crypto
 import EconomyContracts
+import EconomyService
 import JSON
 import Launcher
 import Primitives

@@ -3,18 +3,13 @@ import ChainAccess
 import ChainClient
 import Configuration
 import EconomyContracts
+import EconomyService
 import JSON
 import Launcher
 import Primitives
 
 /// Who has what at stake on a network with an economy, what it has earned, and what was lost.
 struct EconomySurvey: Sendable {
-    struct Member: Sendable {
-        let name: String
-        /// In peb, as all amounts here.
-        let staking, unstaking, balance: UInt256
-    }
-
     /// An account that has lost what it had at stake, and who has found out why.
     struct Penalty: Sendable {
         let height: Height
@@ -25,9 +20,7 @@ struct EconomySurvey: Sendable {
         let toFinder: UInt256
     }
 
-    let epoch: UInt64
-    let lastBlock: Height
-    let members: [Member]
+    let status: EconomyStatus
     let penalties: [Penalty]
     private let network: LocalNetwork
 
@@ -47,15 +40,8 @@ struct EconomySurvey: Sendable {
     }
 
     private init(_ network: LocalNetwork, on chain: ChainClient) async throws(ChainError) {
-        let (status, head) = (try await chain.request(.economyStatus), try await chain.height())
-        self.network = network
-        (epoch, lastBlock) = try (status.field("epoch").uint64(), status.field("lastBlock").uint64())
-        members = try status.field("members").elements().map { (member) throws(ChainError) in
-            try Member(
-                name: network.record.name(of: member.field("node").accountAddress().hex),
-                staking: member.field("staking").uint256(), unstaking: member.field("unstaking").uint256(),
-                balance: member.field("balance").uint256())
-        }
+        (self.network, status) = (network, try await chain.request(EconomyAPI.status()))
+        let head: Height = try await chain.height()
         penalties = Self.penalties(in: try await chain.economyEvents(from: head - min(head, Self.blocksMax)))
     }
 
@@ -77,9 +63,10 @@ struct EconomySurvey: Sendable {
     /// A table for people, and below it who was punished.
     private var lines: [String] {
         var table = Table("VALIDATOR", "STAKED", "UNBONDING", "BALANCE")
-        for member in members {
+        for member in status.members {
             table.add(
-                member.name, member.staking.formattedKLAY, member.unstaking.formattedKLAY, member.balance.formattedKLAY)
+                network.record.name(of: member.node.hex), member.staking.formattedKLAY, member.unstaking.formattedKLAY,
+                member.balance.formattedKLAY)
         }
         let told = penalties.suffix(Self.penaltiesShown).map { penalty in
             let names = penalty.guilty.map { network.record.name(of: $0.hex) }.joined(separator: ", ")
@@ -88,7 +75,9 @@ struct EconomySurvey: Sendable {
                 "\(names): slashed by \(penalty.lost.formattedKLAY) for block \(penalty.height) (\(penalty.rule)); "
                 + "the reporter \(finder) received \(penalty.toFinder.formattedKLAY)."
         }
-        return table.lines + told + ["Epoch \(epoch) ends at block \(lastBlock), when contribution rewards are paid."]
+        return table.lines + told + [
+            "Epoch \(status.epoch) ends at block \(status.lastBlock), when contribution rewards are paid."
+        ]
     }
 
     private static let penaltiesShown = 5

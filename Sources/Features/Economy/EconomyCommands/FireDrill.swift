@@ -5,6 +5,7 @@ import Configuration
 import EconomyContracts
 import JSON
 import Launcher
+import NodeAPI
 import Primitives
 
 /// A drill that somebody orders, from the order to the last moment at which rangers can show that they had flagged it.
@@ -92,7 +93,7 @@ extension LocalNetwork {
     func requestDrill(from validator: NodeRecord) async throws(TestnetError) {
         let client = client(validator)
         defer { client.close() }
-        do throws(RPCClientError) { _ = try await client.call(.drill) } catch {
+        do throws(RPCClientError) { try await client.call(TestnetAPI.drill()) } catch {
             throw .unanswered(node: validator.name, error)
         }
     }

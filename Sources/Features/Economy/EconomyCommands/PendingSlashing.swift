@@ -7,6 +7,7 @@ import Crypto
 import EconomyContracts
 import JSON
 import Launcher
+import NodeAPI
 import Primitives
 
 /// Slashing that is proven but not yet on chain, such as directly after `recover`. A validator that joined the council
@@ -44,15 +45,12 @@ struct PendingSlashing {
     /// The node's faults that can be slashed. Another node answers if `ranger` does not.
     private func faults(knownTo ranger: NodeRecord?) async throws(TestnetError) -> [Fault] {
         let client = network.chainClient(preferring: ranger)
-        let answer = try await onChain { () throws(ChainError) in
-            try await client.request(.faults(from: 0))
+        let reports: [FaultReport] = try await onChain { () throws(ChainError) in
+            try await client.request(RangerAPI.faults(0, nil))
         }
-        return (answer.array ?? []).compactMap { fault in
-            let addresses = (fault["guilty"]?.array ?? []).compactMap(\.address)
-            guard addresses.contains(node.address), fault["drill"] != true, fault["undone"] != true,
-                let height = fault["height"]?.unsigned
-            else { return nil }
-            return (height, network.record.nodes.filter { addresses.contains($0.address) })
+        return reports.compactMap { fault in
+            guard fault.guilty.contains(node.address), fault.isDrill != true, fault.isUndone != true else { return nil }
+            return (fault.height, network.record.nodes.filter { fault.guilty.contains($0.address) })
         }
     }
 

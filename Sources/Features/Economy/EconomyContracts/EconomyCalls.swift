@@ -35,14 +35,16 @@ public struct EpochPayments: Sendable {
     }
 
     public struct Payment: Hashable, Sendable {
-        public let account: Address
+        public var account: Address
         /// Of operators seals that were called up, of services users, of rangers answers to what they were asked.
-        public let main: UInt256
+        public var main: UInt256
         /// Of operators blocks proposed at those heights, of services peb that users have paid for gas, of rangers finds
         /// and drills.
-        public let other: UInt256
+        public var other: UInt256
         /// In peb.
-        public let amount: UInt256
+        public var amount: UInt256
+
+        package static let blank: Payment = .init(account: .zero, main: 0, other: 0, amount: 0)
     }
 
     public let payments: [Payment]
