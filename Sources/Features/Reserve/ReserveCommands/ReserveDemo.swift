@@ -7,6 +7,7 @@ import Configuration
 import Crypto
 import JSON
 import Launcher
+import NodeAPI
 import Primitives
 
 /// A stablecoin's life, a token issuer that confiscates its backing, and a council that forges its storage.
@@ -85,13 +86,13 @@ struct ReserveDemo {
     /// The fault changes the first slot that a transaction of the block writes, so the block gets exactly one.
     private func forge() async throws {
         let (chain, lab) = (reserve.chain, FaultLab(network))
-        _ = try await chain.requestOnce(.setAutomine(false))
+        try await chain.requestOnce(CheatCodeAPI.setAutomine(false))
         let transfer = ContractCall(ReserveABI.transfer, (bob.address, Self.coins(10)), to: reserve.address)
         try await chain.submit(reserve.sponsored(transfer, from: alice, by: reserve.dealer))
         _ = try await lab.inject(
             FaultOrder(fault: "wrong-storage-write", level: "S", node: nil, height: .ahead(1), seed: 1))
         // The node that is asked may halt instead of responding. The rangers' proof shows that there was a block.
-        let mining = Task { try await chain.requestOnce(.mine) }
+        let mining = Task { try await chain.requestOnce(CheatCodeAPI.mine(nil)) }
         defer { mining.cancel() }
         var found: NetworkRollback.Fault?
         try await network.wait(
@@ -114,7 +115,7 @@ struct ReserveDemo {
     private func recover(from fault: NetworkRollback.Fault) async throws {
         _ = try await NetworkRollback(network).rollBack(
             from: fault.lastGood, without: fault.signers, keepsTransactions: true)
-        _ = try await reserve.chain.requestOnce(.setBlockInterval(milliseconds: 250))
+        try await reserve.chain.requestOnce(CheatCodeAPI.setIntervalMining(250))
         try await network.wait(
             within: Self.timeout, every: .milliseconds(50), orSay: "Alice's transfer was not included again",
             "see the logs"

@@ -15,6 +15,12 @@ import RPCServer
 import Validation
 import Waiting
 
+/// A client calls a method with `chain.request(HeartbeatAPI.count())`.
+enum HeartbeatAPI {
+    static let count: MethodDeclaration<Void, UInt64> = .init(
+        "heartbeat_count", "Returns the number of beats.", result: "quantity", .quantity)
+}
+
 /// Every node of a chain with the feature answers `heartbeat_count`, and its rangers run the agent.
 package func heartbeatService(_ node: NodeContext) throws -> NodeExtension {
     guard ChainFeature.heartbeat.isEnabled(node.chain.rules) else { return NodeExtension() }
@@ -27,17 +33,11 @@ package func heartbeatService(_ node: NodeContext) throws -> NodeExtension {
 
 private func methods(_ context: RPCContext) -> [RPCMethod] {
     [
-        RPCMethod(
-            "heartbeat_count", "Returns the number of beats.", result: "quantity",
-            .reading { _, writer throws(RPCError) in
-                let status = HeartbeatABI.status
-                let output = try context.ask(HeartbeatABI.address, status.data(), at: context.chain.headHeight)
-                do throws(ABIError) {
-                    writer.quantity(try status.decode(output).0)
-                } catch {
-                    throw .internalError("\(error)")
-                }
-            })
+        .reading(HeartbeatAPI.count) { _ throws(RPCError) in
+            let status = HeartbeatABI.status
+            let output = try context.ask(HeartbeatABI.address, status.data(), at: context.chain.headHeight)
+            do throws(ABIError) { return try status.decode(output).0 } catch { throw .internalError("\(error)") }
+        }
     ]
 }
 
