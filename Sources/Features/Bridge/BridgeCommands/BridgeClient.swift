@@ -6,8 +6,8 @@ import ChildChainCommands
 import ChildChainService
 import Configuration
 import Crypto
-import JSON
 import Launcher
+import NodeAPI
 import Primitives
 
 /// The token bridge (contracts/TokenBridge.vy) between a local network and one of its child chains.
@@ -117,7 +117,7 @@ struct BridgeClient: Sendable {
     }
 
     /// What the child's nodes report about a relayer that is stopped or behind; nil if they report nothing.
-    func relayerProblem() async -> String? { await FamilySurvey.above(child.network)?["trouble"]?.string }
+    func relayerProblem() async -> String? { await FamilySurvey.above(child.network)?.problem }
 
     // MARK: Deployment
 

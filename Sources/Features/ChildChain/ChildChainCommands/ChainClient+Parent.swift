@@ -7,6 +7,7 @@ import Configuration
 import Crypto
 import JSON
 package import Launcher
+import NodeAPI
 import Primitives
 
 extension ChainClient {
@@ -57,11 +58,11 @@ extension ChainClient {
 
     /// The chain ids of all descendants, as far as their nodes respond: a stopped child must not prevent a new one.
     private func descendantIDs(levels: Int) async -> Set<UInt64> {
-        guard levels > 0, let children = try? await request(.childChains).array else { return [] }
+        guard levels > 0, let children = try? await request(ChildChainAPI.children()) else { return [] }
         var found: Set<UInt64> = []
         for child in children {
-            if let id = child["chainId"]?.unsigned { found.insert(id) }
-            guard let url = child["url"]?.string, let address = try? RPCAddress(parsing: url),
+            found.insert(child.chainID)
+            guard let url = child.url, let address = try? RPCAddress(parsing: url),
                 let client = try? await ChainClient([address])
             else { continue }
             found.formUnion(await client.descendantIDs(levels: levels - 1))

@@ -7,7 +7,9 @@ import ChildChainService
 import ChildChainSimulator
 package import Commands
 import Configuration
+import JSON
 import Launcher
+import NodeAPI
 import NodeHost
 import Simulator
 
@@ -57,7 +59,7 @@ extension Feature {
         feature.scenarioConditions = [BalanceCondition.self, RefutedCheckpointCondition.self]
         feature.healthChecks = { FamilySurvey.healthChecks(of: $0) }
         feature.statusLines = { await FamilySurvey.lines(of: $0) }
-        feature.statusFields = { await FamilySurvey.above($0).map { ["parent": $0] } ?? [:] }
+        feature.statusFields = { await FamilySurvey.above($0).map { ["parent": $0.json] } ?? [:] }
         feature.addDashboardFiles()
         feature.simulations["child-chains"] = { { await Simulation.runChildChains(seed: $0, keepsTrace: $1) } }
         feature.simulations["combined"] = {

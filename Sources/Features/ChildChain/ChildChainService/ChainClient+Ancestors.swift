@@ -4,6 +4,7 @@ package import ChainClient
 package import ChildChainAgents
 import Coordination
 import JSON
+import NodeAPI
 import Primitives
 
 extension ChainClient {
@@ -26,15 +27,14 @@ extension ChainClient {
     ) async throws(ChainError) -> [ChainClient] {
         var chains = [self]
         while chains.count <= ParentTerms.lineMax + 1,
-            let parent = try await chains[0].request(.parentChain).nonNull
+            let parent = try await chains[0].request(ChildChainAPI.parent())
         {
-            guard let url = parent["node"]?.string, let reported = try? RPCAddress(parsing: url) else {
+            guard let url = parent.nodeURL, let reported = try? RPCAddress(parsing: url) else {
                 throw .failed(
                     "\(chains[0].address.endpoint) does not report the URL of its parent chain",
                     reason: "its configuration has no \"parentNode\"")
             }
-            let id = try parent.field("chainId").uint64()
-            let others = known.filter { $0.chainID == id }.flatMap(\.addresses).filter { $0 != reported }
+            let others = known.filter { $0.chainID == parent.chainID }.flatMap(\.addresses).filter { $0 != reported }
             chains.insert(try await .ofNetwork(at: [reported] + others, options), at: 0)
         }
         return chains

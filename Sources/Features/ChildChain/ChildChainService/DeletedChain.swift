@@ -9,42 +9,39 @@ package import Primitives
 /// descendant's parent knows about it, and that may be stopped when the root rolls back.
 package struct DeletedChain: Sendable {
     /// As `--child` takes it, such as "shop/till".
-    let name: String
-    package let chainID: UInt64
+    var name: String
+    package var chainID: UInt64
     /// A rollback of the root to one of these blocks keeps the chain's registration and undoes the withdrawals.
-    let heights: Range<Height>
+    var heights: Range<Height> { min(first, end)..<end }
+    private var first: Height
+    private var end: Height
     /// Of the root's block after `heights`. The entry is void once that block is discarded.
-    let endHash: Hash32
+    var endHash: Hash32
 
     package init(name: String, chainID: UInt64, heights: Range<Height>, endHash: Hash32) {
-        (self.name, self.chainID, self.heights, self.endHash) = (name, chainID, heights, endHash)
+        (self.name, self.chainID, self.endHash) = (name, chainID, endHash)
+        (first, end) = (heights.lowerBound, heights.upperBound)
     }
 
     /// Empty if there is no such file.
     package static func all(in path: String) throws(ChainError) -> [DeletedChain] {
         guard unsafe access(path, F_OK) == 0 else { return [] }
-        do {
-            guard let entries = try JSONValue(file: path).array else { throw ChainError.malformed("not an array") }
-            return try entries.map { entry in
-                let (first, end) = try (entry.field("firstBlock").uint64(), entry.field("endBlock").uint64())
-                return try DeletedChain(
-                    name: entry["name"]?.string ?? "", chainID: entry.field("chainId").uint64(),
-                    heights: min(first, end)..<end, endHash: entry.field("endHash").hash32())
-            }
-        } catch {
+        do { return try list.load(file: path) } catch {
             throw .failed("cannot read \(path)", reason: "it is damaged. Delete it to roll back without this check")
         }
     }
 
     /// The caller must exclude other writers.
     package func append(to path: String) throws {
-        try SettingsFile.write(JSONValue.array((Self.all(in: path) + [self]).map(\.json)).json(pretty: true), to: path)
+        try SettingsFile.write(Self.list.write(Self.all(in: path) + [self]).json(pretty: true), to: path)
     }
 
-    private var json: JSONValue {
-        [
-            "name": .string(name), "chainId": .string(chainID.quantity), "endHash": .string(endHash.hex),
-            "firstBlock": .string(heights.lowerBound.quantity), "endBlock": .string(heights.upperBound.quantity),
-        ]
-    }
+    private static let list: JSONFormat<[Self]> = .array(
+        .object("DeletedChain", blank: Self(name: "", chainID: 0, heights: 0..<0, endHash: .zero)) { fields in
+            fields.defaulted("name", \.name, .string)
+            fields.required("chainId", \.chainID, .quantity)
+            fields.required("firstBlock", \.first, .quantity)
+            fields.required("endBlock", \.end, .quantity)
+            fields.required("endHash", \.endHash, .hash)
+        })
 }

@@ -9,6 +9,7 @@ import Configuration
 package import EthRPC
 package import Health
 import JSON
+import NodeAPI
 package import NodeHost
 import Primitives
 package import RPCServer
@@ -18,73 +19,29 @@ import Validation
 ///
 /// - Parameter parent: Nil if this server knows no node of a parent chain.
 package func childChainMethods(_ context: RPCContext, parent: (any ParentService)?) -> [RPCMethod] {
-    guard case .own = context.profile.rules else { return [] }
-    return familyMethods(context, link: parent) + [followParentMethod(parent)] + subbridgeMethods(parent: parent)
-}
-
-let followParentMethodName = "council_followParent"
-
-private func followParentMethod(_ parent: (any ParentService)?) -> RPCMethod {
-    RPCMethod(
-        followParentMethodName,
-        "Discards the blocks of this node that depend on messages that a rollback of the root chain has discarded, "
-            + "and returns the last block kept. Null if there are none. Nodes also do this by themselves.",
-        result: "quantity or null",
-        .asking { _, writer throws(RPCError) in
-            do {
-                writer.optionalQuantity(try await parent?.followRollback())
-            } catch {
-                throw .server("\(error)")
+    guard case .own(let chain) = context.profile.rules else { return [] }
+    return [
+        .reading(ChildChainAPI.parent) { _ throws(RPCError) in
+            guard let id = chain.rules.parent?.parentID else { return nil }
+            var report: ParentReport = .init(chainID: id)
+            (report.sent, report.received, _) = try context.letters(to: id, at: context.chain.headHeight)
+            (report.nodeURL, report.problem) = (parent?.node, parent?.trouble)
+            return report
+        },
+        .asking(ChildChainAPI.children) { _ throws(RPCError) in
+            guard chain.rules.canHaveChildren else { return [] }
+            let launched = await context.network?.children() ?? []
+            return try context.children(at: context.chain.headHeight, hasRangers: chain.rules.hasTreeRules).map {
+                var child: ChildReport = $0
+                let own: NetworkChild? = launched.first { $0.chainID == child.chainID }
+                (child.name, child.url) = (own?.name, own?.url)
+                return child
             }
-        })
-}
-
-/// council_parent and council_children: the chains above and below this one.
-private func familyMethods(_ context: RPCContext, link: (any ParentService)?) -> [RPCMethod] {
-    [
-        RPCMethod(
-            "council_parent",
-            "Returns the parent chain, the parent node that this node uses, the number of cross-chain messages sent "
-                + "and received, and any problem between the two chains. Null if there is no parent chain.",
-            result: "object or null",
-            .reading { _, writer throws(RPCError) in
-                guard case .own(let chain) = context.profile.rules, let parent = chain.rules.parent else {
-                    return writer.null()
-                }
-                let letters = try context.letters(to: parent.parentID, at: context.chain.headHeight)
-                writer.object { writer in
-                    writer.name("chainId")
-                    writer.quantity(parent.parentID)
-                    writer.name("node")
-                    if let node = link?.node { writer.string(node) } else { writer.null() }
-                    writer.name("trouble")
-                    if let trouble = link?.trouble { writer.string(trouble) } else { writer.null() }
-                    writer.quantities([("sent", UInt256(letters.sent)), ("received", UInt256(letters.received))])
-                }
-            }),
-        RPCMethod(
-            "council_children",
-            "Returns each child chain's last checkpointed and finalized blocks, the number of cross-chain messages "
-                + "sent and received, and its bond and user deposits in peb. If a block has been demanded, also "
-                + "returns the missing block and the deadline for publishing it, as a height of this chain. `rangers` "
-                + "lists the accounts that endorse checkpoints, and `unendorsed` the blocks that wait for that.",
-            result: "array of objects",
-            .asking { _, writer throws(RPCError) in
-                guard case .own(let chain) = context.profile.rules, chain.rules.canHaveChildren else {
-                    return writer.array([Int]()) { _, _ in }
-                }
-                let launched = await context.network?.children() ?? []
-                let height = context.chain.headHeight
-                let answer = try context.ask(SystemAddress.chainRegistry, RegistryCall.children, at: height)
-                writer.beginArray()
-                for id in RegistryCall.chainIDs(in: answer) {
-                    let child = try context.child(id, at: height, hasRangers: chain.rules.hasTreeRules)
-                    writer.child(child, launched.first { $0.chainID == id })
-                    try writer.checkSize()
-                }
-                writer.endArray()
-            }),
-    ]
+        },
+        .asking(ChildChainAPI.followParent) { _ throws(RPCError) in
+            do { return try await parent?.followRollback() } catch { throw .server("\(error)") }
+        },
+    ] + subbridgeMethods(parent: parent)
 }
 
 /// The health check of a chain's children: their records in the registry, and the reports of those that were launched
@@ -93,16 +50,14 @@ package func childHealthChecks(_ context: RPCContext, launched network: (any Lau
     guard case .own(let chain) = context.profile.rules, chain.rules.canHaveChildren else { return [] }
     let height = context.chain.headHeight
     let (registered, deleted): ([ChildReport], [DeletedChain])
+    var refuted: [UInt64: [Height]] = [:]
     do {
         deleted = try network.map { try DeletedChain.all(in: $0.deletedChainsPath) } ?? []
-        let answer = try context.ask(SystemAddress.chainRegistry, RegistryCall.children, at: height)
-        registered = try RegistryCall.chainIDs(in: answer).map { id in
-            var child = try context.child(id, at: height, hasRangers: false)
-            guard !chain.rules.hasTreeRules, child.standing.era > 0 || child.standing.isFrozen else { return child }
-            child.refuted = try RegistryCall.refutedCheckpoints(of: id) {
+        registered = try context.children(at: height, hasRangers: false)
+        for child in registered where !chain.rules.hasTreeRules && (child.era > 0 || child.isFrozen) {
+            refuted[child.chainID] = try RegistryCall.refutedCheckpoints(of: child.chainID) {
                 try context.word($0, of: SystemAddress.chainRegistry, at: height)
             }
-            return child
         }
     } catch {
         return [HealthCheck(ChildObservation.checkName, inconclusive: "cannot list the child chains: \(error)")]
@@ -113,12 +68,12 @@ package func childHealthChecks(_ context: RPCContext, launched network: (any Lau
     var checks: [HealthCheck] = []
     // What is left in the escrow of a deleted chain was burned.
     let gone = Set(deleted.map(\.chainID)).subtracting(asked.map(\.id))
-    let open = registered.filter { !$0.isClosed && !($0.standing.isFrozen && gone.contains($0.chainID)) }
+    let open = registered.filter { !$0.isClosed && !($0.isFrozen && gone.contains($0.chainID)) }
     for id in open.map(\.chainID) + unregistered {
         var child = ChildObservation(chainID: id, nodes: await asked.first { $0.id == id }?.nodes.value ?? .unknown)
         let record = registered.first { $0.chainID == id }
-        (child.isFrozen, child.missingBlock) = (record?.standing.isFrozen ?? false, record?.demanded?.height)
-        child.refutedBlock = record?.refuted.first
+        (child.isFrozen, child.missingBlock) = (record?.isFrozen ?? false, record?.missingBlock)
+        child.refutedBlock = refuted[id]?.first
         checks.append(child.check)
     }
     return checks
@@ -151,23 +106,6 @@ extension LaunchedChain {
     }
 }
 
-/// What the contracts of a chain say of one below it.
-private struct ChildReport {
-    let chainID: UInt64
-    let standing: RegistryCall.Standing
-    let committed, final: Height
-    let sent, received: UInt64
-    let held: UInt256
-    let demanded: RegistryCall.Demanded?
-    var rangers: [Address] = []
-    var unendorsed: [Height] = []
-    /// See `RegistryCall.refutedCheckpoints`.
-    var refuted: [Height] = []
-
-    /// Whether it has ended, and all funds have left it.
-    var isClosed: Bool { standing.isFrozen && held.isZero && standing.bond.isZero }
-}
-
 extension RPCContext {
     fileprivate func letters(
         to neighbour: UInt64, at height: Height
@@ -179,20 +117,29 @@ extension RPCContext {
         return counts
     }
 
-    fileprivate func child(_ id: UInt64, at height: Height, hasRangers: Bool) throws(RPCError) -> ChildReport {
+    fileprivate func children(at height: Height, hasRangers: Bool) throws(RPCError) -> [ChildReport] {
+        try RegistryCall.chainIDs(in: ask(SystemAddress.chainRegistry, RegistryCall.children, at: height)).map {
+            id throws(RPCError) in try child(id, at: height, hasRangers: hasRangers)
+        }
+    }
+
+    private func child(_ id: UInt64, at height: Height, hasRangers: Bool) throws(RPCError) -> ChildReport {
         func registry(_ question: Bytes) throws(RPCError) -> Bytes {
             try ask(SystemAddress.chainRegistry, question, at: height)
         }
-        let counts = try letters(to: id, at: height)
+        var report: ChildReport = .init(chainID: id)
+        (report.sent, report.received, report.deposits) = try letters(to: id, at: height)
         guard let standing = RegistryCall.standing(in: try registry(RegistryCall.child(id))) else {
             throw .server("the registry contract returned no data for chain \(id)")
         }
-        var report = ChildReport(
-            chainID: id, standing: standing,
-            committed: RegistryCall.height(in: try registry(RegistryCall.latest(id))) ?? 0,
-            final: RegistryCall.height(in: try registry(RegistryCall.finalized(id))) ?? 0,
-            sent: counts.sent, received: counts.received, held: counts.held,
-            demanded: RegistryCall.demanded(in: try registry(RegistryCall.demanded(id))))
+        (report.era, report.isFrozen, report.bond) = (standing.era, standing.isFrozen, standing.bond)
+        report.checkpointed = RegistryCall.height(in: try registry(RegistryCall.latest(id))) ?? 0
+        report.finalized = RegistryCall.height(in: try registry(RegistryCall.finalized(id))) ?? 0
+        if let demanded = RegistryCall.demanded(in: try registry(RegistryCall.demanded(id))) {
+            report.missingBlock = demanded.height
+            report.missingBlockDeadline = demanded.since + RegistryCall.demandBlocks
+        }
+        report.rangers = []
         guard hasRangers else { return report }
         let outputs = try (registry(RegistryABI.rangers.data(id)), registry(RegistryABI.unendorsed.data(id)))
         do throws(ABIError) {
@@ -202,35 +149,5 @@ extension RPCContext {
             throw .server("the registry contract returned invalid data for chain \(id): \(error)")
         }
         return report
-    }
-}
-
-extension JSONWriter {
-    fileprivate mutating func child(_ child: ChildReport, _ launched: NetworkChild?) {
-        object { writer in
-            writer.name("chainId")
-            writer.quantity(child.chainID)
-            writer.name("name")
-            if let launched { writer.string(launched.name) } else { writer.null() }
-            writer.name("url")
-            if let launched { writer.string(launched.url) } else { writer.null() }
-            writer.name("era")
-            writer.quantity(child.standing.era)
-            writer.name("frozen")
-            writer.bool(child.standing.isFrozen)
-            writer.quantities([
-                ("committed", UInt256(child.committed)), ("final", UInt256(child.final)),
-                ("sent", UInt256(child.sent)), ("received", UInt256(child.received)),
-                ("bond", child.standing.bond), ("held", child.held),
-            ])
-            writer.name("missing")
-            writer.optionalQuantity(child.demanded?.height)
-            writer.name("shownUntil")
-            writer.optionalQuantity(child.demanded.map { $0.since + RegistryCall.demandBlocks })
-            writer.name("rangers")
-            writer.array(child.rangers) { writer, ranger in writer.hex(ranger) }
-            writer.name("unendorsed")
-            writer.array(child.unendorsed) { writer, height in writer.quantity(height) }
-        }
     }
 }

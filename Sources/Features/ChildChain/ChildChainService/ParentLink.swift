@@ -8,6 +8,7 @@ import Crypto
 package import Health
 import JSON
 import Logging
+import NodeAPI
 package import NodeHost
 package import Primitives
 import Synchronization
@@ -154,9 +155,7 @@ package final class ParentLink: Sendable {
     private func followClock(of root: ChainClient) async throws(ChainError) {
         let era: Hash32 = await host.position().eraID
         // Nodes of version 0.1.0 do not report it.
-        guard let offset = try await root.councilStatus()["clock"]?["pendingOffsetMilliseconds"]?.int64 else {
-            return
-        }
+        guard let offset = try await root.request(CouncilAPI.status()).clock.pendingOffset else { return }
         await host.followRootClock(offset: offset, readIn: era)
     }
 
