@@ -23,19 +23,19 @@ struct BridgeOutput {
     }
 
     func json(created: [BridgeSide.Role]) -> JSONValue {
-        .object(summary(.open) { ["created": .bool(created.contains($0))] })
+        summary(.open) { ["created": .bool(created.contains($0))] }
     }
 
-    private func summary(
-        _ stage: BridgeClient.Stage, adding more: (BridgeSide.Role) -> [String: JSONValue]
-    ) -> [String: JSONValue] {
-        var fields: [String: JSONValue] = ["address": Self.json(bridge.address), "state": .string(stage.rawValue)]
+    private func summary(_ stage: BridgeClient.Stage, adding more: (BridgeSide.Role) -> JSONValue) -> JSONValue {
+        var fields: [String: JSONValue] = [
+            "address": .string(bridge.address.checksummed), "state": .string(stage.rawValue),
+        ]
         for side in sides {
-            var chain = more(side.role)
-            (chain["chainId"], chain["rpcUrl"]) = (Self.json(side.chainID), .string(side.url))
-            fields[side.role.rawValue] = .object(chain)
+            fields[side.role.rawValue] = more(side.role).setting([
+                "chainId": .integer(side.chainID), "rpcUrl": .string(side.url),
+            ])
         }
-        return fields
+        return .object(fields)
     }
 
     // MARK: Transfers
@@ -68,29 +68,31 @@ struct BridgeOutput {
     }
 
     func json(of transfer: BridgeTransfer, problem: String?) -> JSONValue {
-        var fields = Self.fields(of: transfer)
-        fields["problem"] = problem.map(JSONValue.string) ?? .null
-        return .object(fields)
+        Self.transfer.write(transfer).setting(["problem": problem.map(JSONValue.string) ?? .null])
     }
 
-    private static func fields(of transfer: BridgeTransfer) -> [String: JSONValue] {
-        var fields = fields(of: transfer.token)
-        fields[transfer.token.standard == .erc721 ? "id" : "amount"] = .string(transfer.valueOrID.description)
-        fields["to"] = .string(transfer.destination.rawValue)
-        fields["message"] = json(transfer.number)
-        fields["sender"] = json(transfer.sender)
-        fields["recipient"] = json(transfer.recipient)
-        fields["transaction"] = .string(transfer.transaction.hex)
-        fields["state"] = .string(names(of: transfer.state).json)
-        switch transfer.state {
-        case .delivered(let token, let transaction):
-            fields["destinationToken"] = json(token)
-            fields["destinationTransaction"] = .string(transaction.hex)
-        case .refunding(let reason), .refunded(let reason), .refundFailed(let reason):
-            fields["reason"] = .string(reason)
-        case .inFlight, .discarded: break
+    private static let transfer: JSONFormat<BridgeTransfer> = .output("BridgeTransfer") { fields in
+        fields.inline(token) { $0.token }
+        fields.computed("id", .decimal) { $0.token.standard == .erc721 ? $0.valueOrID : nil }
+        fields.computed("amount", .decimal) { $0.token.standard == .erc721 ? nil : $0.valueOrID }
+        fields.derived("to", .string) { $0.destination.rawValue }
+        fields.derived("message", .integer) { $0.number }
+        fields.derived("sender", .checksummedAddress) { $0.sender }
+        fields.derived("recipient", .checksummedAddress) { $0.recipient }
+        fields.derived("transaction", .hash) { $0.transaction }
+        fields.derived("state", .string) { names(of: $0.state).json }
+        fields.computed("destinationToken", .checksummedAddress) {
+            if case .delivered(let token, _) = $0.state { token } else { nil }
         }
-        return fields
+        fields.computed("destinationTransaction", .hash) {
+            if case .delivered(_, let transaction) = $0.state { transaction } else { nil }
+        }
+        fields.computed("reason", .string) {
+            switch $0.state {
+            case .refunding(let reason), .refunded(let reason), .refundFailed(let reason): reason
+            case .inFlight, .delivered, .discarded: nil
+            }
+        }
     }
 
     private static func names(of state: BridgeTransfer.State) -> (json: String, text: String) {
@@ -150,40 +152,30 @@ struct BridgeOutput {
     }
 
     func json(of status: BridgeStatus) -> JSONValue {
-        var fields = summary(status.stage) { role in
+        summary(status.stage) { role in
             [
                 "deployed": .bool(status.deployedOn.contains(role)),
-                "incomingMessages": Self.json(status.messagesInFlight[role] ?? 0),
+                "incomingMessages": .integer(status.messagesInFlight[role] ?? 0),
             ]
-        }
-        fields["problem"] = status.problem.map(JSONValue.string) ?? .null
-        fields["tokens"] = .array(status.tokens.map(Self.json))
-        fields["transfers"] = .array(status.unsettled.map { .object(Self.fields(of: $0)) })
-        return .object(fields)
+        }.setting([
+            "problem": status.problem.map(JSONValue.string) ?? .null,
+            "tokens": .array(status.tokens.map(Self.listing.write)),
+            "transfers": .array(status.unsettled.map(Self.transfer.write)),
+        ])
     }
 
-    private static func json(_ listing: BridgeStatus.Listing) -> JSONValue {
-        var fields = fields(of: listing.token)
-        fields["origin"] = .string(listing.origin.rawValue)
-        fields["wrappedToken"] = listing.wrapped.map(json) ?? .null
-        if listing.token.standard == .erc721 {
-            fields["lockedIds"] = .array(listing.lockedIDs.map { .string($0.description) })
-        } else {
-            fields["locked"] = .string(listing.lockedAmount.description)
-        }
-        return .object(fields)
+    private static let listing: JSONFormat<BridgeStatus.Listing> = .output("BridgeListing") { fields in
+        fields.inline(token) { $0.token }
+        fields.derived("origin", .string) { $0.origin.rawValue }
+        fields.derived("wrappedToken", .nullable(.checksummedAddress)) { $0.wrapped }
+        fields.computed("lockedIds", .array(.decimal)) { $0.token.standard == .erc721 ? $0.lockedIDs : nil }
+        fields.computed("locked", .decimal) { $0.token.standard == .erc721 ? nil : $0.lockedAmount }
     }
 
-    private static func fields(of token: BridgeToken) -> [String: JSONValue] {
-        [
-            "token": json(token.address), "standard": .string(token.standard.rawValue), "symbol": .string(token.symbol),
-            "decimals": .integer(Int64(token.decimals)),
-        ]
-    }
-
-    private static func json(_ address: Address) -> JSONValue { .string(address.checksummed) }
-
-    private static func json(_ number: UInt64) -> JSONValue {
-        .integer(number)
+    private static let token: JSONFormat<BridgeToken> = .output("BridgeToken") { fields in
+        fields.derived("token", .checksummedAddress) { $0.address }
+        fields.derived("standard", .string) { $0.standard.rawValue }
+        fields.derived("symbol", .string) { $0.symbol }
+        fields.derived("decimals", .integer) { $0.decimals }
     }
 }
