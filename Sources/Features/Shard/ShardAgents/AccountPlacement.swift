@@ -11,12 +11,14 @@ package struct AccountPlacement: Sendable {
     }
 
     package struct Move: Sendable {
-        package let owner: Address
-        package let contracts: Int
-        package let from: UInt8
-        package let to: UInt8
-        package let departedAt: Height
-        package fileprivate(set) var arrivedAt: Height?
+        package var owner: Address
+        package var contracts: Int
+        package var from: UInt8
+        package var to: UInt8
+        package var departedAt: Height
+        package var arrivedAt: Height?
+
+        package static let blank: Move = .init(owner: .zero, contracts: 0, from: 0, to: 0, departedAt: 0)
     }
 
     private struct Stay {

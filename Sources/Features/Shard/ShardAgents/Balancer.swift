@@ -3,10 +3,10 @@ package import Primitives
 /// Chooses the groups that move at the end of an epoch.
 package enum Balancer {
     package struct Group: Hashable, Sendable {
-        package let owner: Address
+        package var owner: Address
         package var shard: UInt8
         /// Transactions that it has sent or received as a contract in the last epoch.
-        package let load: Int
+        package var load: Int
 
         package init(owner: Address, shard: UInt8, load: Int) {
             (self.owner, self.shard, self.load) = (owner, shard, load)

@@ -4,13 +4,13 @@ package import Primitives
 /// The load and the traffic of the shards, counted in their final blocks. Arrays are by shard, starting with shard 1.
 package struct ShardStatistics: Sendable {
     package struct Epoch: Sendable {
-        package let number: UInt64
+        package var number: UInt64
         /// Transactions sent from a shard, plus those that its contracts have received.
-        package fileprivate(set) var loads: [Int]
+        package var loads: [Int]
         /// Messages by source and target.
-        package fileprivate(set) var traffic: [[Int]]
+        package var traffic: [[Int]]
 
-        fileprivate init(_ number: UInt64, shards: Int) {
+        package init(_ number: UInt64, shards: Int) {
             (self.number, loads) = (number, Array(repeating: 0, count: shards))
             traffic = Array(repeating: loads, count: shards)
         }

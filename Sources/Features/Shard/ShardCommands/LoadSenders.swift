@@ -5,8 +5,10 @@ import Crypto
 import JSON
 import Launcher
 import Load
+import NodeAPI
 import Platform
 import Primitives
+import ShardAgents
 import ShardService
 
 /// The accounts of a load on shards: who sends next, and to whom.
@@ -51,28 +53,22 @@ struct LoadSenders {
                     return sum
                 }
             } ?? []
-        _ = try await network.ask(.blockNumber)
-        let calls = addresses.map { RawRequest.nonce(of: $0, at: .pending) }
-        nonces = try await network.router.request(calls).map { try $0.uint64() }
+        _ = try await network.ask(EthAPI.blockNumber())
+        nonces = try await network.router.request(addresses.map { EthAPI.nonce($0, .pending) })
         try await locate(addresses, in: network)
     }
 
     private mutating func locate(_ accounts: [Address], in network: ShardNetwork) async throws {
-        let found = try await network.router.request(accounts.map { RawRequest.shardLocation($0) })
+        let found = try await network.router.request(accounts.map { ShardAPI.locate($0) })
         let known: [Address: UInt8] = homes
-        for (account, place) in zip(accounts, found) {
-            homes[account] = UInt8(clamping: try place.field("shard").uint64())
-        }
+        for (account, place) in zip(accounts, found) { homes[account] = place.shard }
         if homes != known { residents = Dictionary(grouping: addresses.indices) { homes[addresses[$0]] ?? 0 } }
     }
 
     /// Follows the moves. If the router does not respond, the share of crossing transfers is off for a moment.
     mutating func refreshHomes(in network: ShardNetwork) async {
-        let moves: [JSONValue] = (try? await network.ask(.shardStatus))?["moves"]?.array ?? []
-        let moved: [Address] = moves.compactMap { move in
-            guard let owner = try? move.field("owner").accountAddress(), let home = homes[owner] else { return nil }
-            return move["to"]?.unsigned == UInt64(home) ? nil : owner
-        }
+        let moves: [AccountPlacement.Move] = (try? await network.ask(ShardAPI.status()))?.moves ?? []
+        let moved: [Address] = moves.filter { homes[$0.owner] != nil && homes[$0.owner] != $0.to }.map(\.owner)
         try? await locate(moved + contracts, in: network)
     }
 

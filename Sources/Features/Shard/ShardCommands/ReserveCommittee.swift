@@ -15,6 +15,8 @@ struct ReserveCommittee {
     private let number: UInt8
     private let network: ShardNetwork
 
+    private static let privateKeys: JSONFormat<[Hash32]> = .array(.hash)
+
     init(of number: UInt8, in network: ShardNetwork) { (self.number, self.network) = (number, network) }
 
     private var path: String { network.routerFolder.path("reserve-\(number).json") }
@@ -33,7 +35,7 @@ struct ReserveCommittee {
             return council.hash == current ? nil : council
         }
         if System.exists(path) {
-            let keys: [NodeKey] = try JSONValue(file: path).elements().map { try NodeKey($0.hash32()) }
+            let keys: [NodeKey] = try Self.privateKeys.load(file: path).map { try NodeKey($0) }
             guard try council(of: keys).hash == current else { return try council(of: keys) }
             // The shard is being stopped, or is down. Its reserve starts when it is back.
             guard shard.record.rangers.contains(where: shard.isRunning) else { return try council(of: keys) }
@@ -42,8 +44,7 @@ struct ReserveCommittee {
             try await membership.replaceValidators(by: keys)
         }
         let keys: [NodeKey] = (0..<Provision.shardValidators).map { _ in NodeKey() }
-        try SettingsFile.write(
-            JSONValue.array(keys.map { .string($0.secret.hex) }).json(pretty: true), to: path, mode: 0o600)
+        try SettingsFile.write(Self.privateKeys.write(keys.map(\.secret)).json(pretty: true), to: path, mode: 0o600)
         return try council(of: keys)
     }
 

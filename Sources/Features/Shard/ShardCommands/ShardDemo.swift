@@ -9,6 +9,7 @@ import JSON
 import Launcher
 import Load
 import Primitives
+import ShardAgents
 import ShardService
 
 /// Four shards carry a load, even it out when a contract gets hot, and replace a committee that forges KLAY.
@@ -58,15 +59,13 @@ struct ShardDemo {
     private func heat() async throws {
         _ = try await load(
             LoadOptions(transfersPerSecond: 100, duration: Self.blockTime * 44, kind: .erc20, senders: 16))
-        var status: JSONValue = .null
+        var lines: [String] = []
         try await network.wait(for: "the balancer's moves") {
-            status = try await network.ask(.shardStatus)
-            let moves: [JSONValue] = status["moves"]?.array ?? []
-            return !moves.isEmpty && moves.allSatisfy { $0["arrivedAt"]?.unsigned != nil }
+            let status: RouterStatus = try await network.ask(ShardAPI.status())
+            lines = ShardOverview(status, in: network).groupLines
+            return !status.moves.isEmpty && status.moves.allSatisfy { $0.arrivedAt != nil }
         }
-        narrator.say(
-            ShardOverview(status, in: network).lines.filter { $0.hasPrefix("move") || $0.hasPrefix("busy") }.joined(
-                separator: "\n"))
+        narrator.say(lines.joined(separator: "\n"))
         narrator.say(
             "No transfer failed meanwhile. The token's own load stays on one shard: sharding cannot split a contract.")
     }
@@ -76,9 +75,8 @@ struct ShardDemo {
         let order = FaultOrder(fault: "hidden-mint", level: "S", node: nil, height: .ahead(4), round: nil, seed: 1)
         let height: Height = try await FaultLab(shard).inject(order).height
         try await network.wait(for: "the standby committee to take over") {
-            let shards: [JSONValue] = try await network.ask(.shardStatus)["shards"]?.array ?? []
-            return shards.dropFirst(Int(Self.attackedShard) - 1).first?["finalHeight"]?.unsigned.map { $0 > height }
-                == true
+            let shards: [IndexReport.Shard] = try await network.ask(ShardAPI.status()).index?.shards ?? []
+            return shards.dropFirst(Int(Self.attackedShard) - 1).first.map { $0.finalHeight > height } == true
         }
         let verdict = try await root.verdict(
             on: shard.record.chainID, ending: shard.record.genesisHash, through: root.height())

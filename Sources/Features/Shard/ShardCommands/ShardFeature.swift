@@ -1,5 +1,6 @@
 import Chain
 package import Commands
+import JSON
 import Launcher
 import Load
 import NativeCalls
@@ -49,7 +50,7 @@ extension Feature {
         }
         feature.statusLines = { network in
             guard let shards = try? ShardNetwork(around: network), shards.root.folder.path == network.folder.path,
-                let status = try? await shards.ask(.shardStatus)
+                let status = try? await shards.ask(ShardAPI.status())
             else { return [] }
             let overview = ShardOverview(status, in: shards)
             return [overview.headline] + overview.table

@@ -7,7 +7,9 @@ import Crypto
 import JSON
 import Launcher
 import Load
+import NodeAPI
 import Primitives
+import ShardAgents
 import ShardService
 import Waiting
 
@@ -85,9 +87,8 @@ struct ShardLoad {
     private func balances(of accounts: [Address]) async throws -> [UInt256] {
         // A read waits for a moving account, and on a busy machine that takes longer than a request may.
         try await network.wait(for: "moving accounts to arrive") {
-            let moves: [JSONValue] = try await network.ask(.shardStatus)["moves"]?.array ?? []
-            let moving: [JSONValue] = moves.filter { $0["arrivedAt"]?.unsigned == nil }
-            return try !moving.contains { accounts.contains(try $0.field("owner").accountAddress()) }
+            let moves: [AccountPlacement.Move] = try await network.ask(ShardAPI.status()).moves
+            return !moves.contains { $0.arrivedAt == nil && accounts.contains($0.owner) }
         }
         return try await router.balances(of: accounts)
     }
@@ -192,7 +193,7 @@ struct ShardLoad {
     private func offer(_ transactions: [Transaction], noting report: inout Report) async throws(ChainError)
         -> [Transaction]
     {
-        let calls = transactions.map { RawRequest.send($0.envelope) }
+        let calls = transactions.map { EthAPI.sendRawTransaction($0.envelope).raw }
         var left: [Transaction] = []
         for (transaction, rejection) in zip(transactions, try await router.rejections(of: calls)) {
             switch rejection?.kind {
@@ -208,15 +209,15 @@ struct ShardLoad {
     private func transactions(
         in height: Height, noting report: inout Report, if isOwn: (Hash32) -> Bool
     ) async throws(ChainError) -> [Hash32] {
-        let number: BlockID = .height(height)
+        let missing: ChainError = .malformed("the router has no block \(height)")
         // A transfer between accounts without code cannot fail, and the balances are compared at the end.
         guard options.kind != .transfer else {
-            return try await router.request(.block(number)).field("transactions")
-                .elements()
-                .map { (hash) throws(ChainError) in try hash.hash32() }
+            guard let block = try await router.request(EthAPI.block(.height(height))) else { throw missing }
+            return block.transactions
         }
-        let receipts = try await router.request(.receipts(of: number)).elements()
-            .map { (receipt) throws(ChainError) in try receipt.chainReceipt() }
+        guard let receipts = try await router.request(EthAPI.blockReceipts(.height(height)))?.map(\.receipt) else {
+            throw missing
+        }
         report.failed += receipts.count { !$0.succeeded && isOwn($0.transaction) }
         return receipts.map(\.transaction)
     }

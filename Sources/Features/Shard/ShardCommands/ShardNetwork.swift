@@ -8,6 +8,7 @@ import Configuration
 import Crypto
 import JSON
 import Launcher
+import NodeAPI
 import Primitives
 import ServiceHost
 import ShardContracts
@@ -55,8 +56,9 @@ struct ShardNetwork: Sendable {
     var routerEndpoint: Endpoint { root.routerEndpoint }
     var routerURL: String { "http://\(routerEndpoint)" }
     var router: ChainClient { ChainClient([RPCAddress(routerEndpoint)], chainID: rules.chainID) }
+    var routerConfigPath: String { routerFolder.path("config.json") }
 
-    func isBalancing() throws -> Bool { try routerFolder.document()["balancer"].bool() }
+    func isBalancing() throws -> Bool { try RouterConfiguration.format.load(file: routerConfigPath).isBalancing }
 
     func startRouter(executable: String) async throws {
         try root.requireOwnProcesses(to: "start the router")
@@ -72,8 +74,8 @@ struct ShardNetwork: Sendable {
             let id: UInt64 = rules.chainID(ofShard: number)
             guard try await chain.registration(of: id) != nil else { return false }
             // Not `/ready`, which also fails while the root has halted.
-            let status: JSONValue? = try? await RPCClient(routerEndpoint).call(.shardStatus)
-            return status?["findings"]?.array?.allSatisfy { $0["code"]?.string != "shard.routerBehind" } == true
+            let status: RouterStatus? = try? await RPCClient(routerEndpoint).call(ShardAPI.status())
+            return status?.lagReasons.isEmpty == true
         }
     }
 
@@ -93,7 +95,7 @@ struct ShardNetwork: Sendable {
         }
     }
 
-    func ask(_ request: RawRequest) async throws -> JSONValue {
+    func ask<Value>(_ request: RPCRequest<Value>) async throws -> Value {
         do throws(ChainError) { return try await router.request(request) } catch {
             guard error.isUnavailable else { throw error }
             throw TestnetError.operation(
@@ -103,18 +105,7 @@ struct ShardNetwork: Sendable {
 
     // MARK: Accounts
 
-    struct Location {
-        let shard: UInt8
-        let owner: Address
-        let isMoving: Bool
-    }
-
-    func locate(_ account: Address) async throws -> Location {
-        let found: JSONValue = try await ask(.shardLocation(account))
-        return Location(
-            shard: UInt8(clamping: try found.field("shard").uint64()), owner: try found.field("owner").accountAddress(),
-            isMoving: found["isMoving"] == true)
-    }
+    func locate(_ account: Address) async throws -> AccountLocation { try await ask(ShardAPI.locate(account)) }
 
     /// Why the group of `owner` cannot leave this shard. Nil if it can.
     func obstacle(toMoving owner: Address, from number: UInt8) async throws -> String? {
@@ -130,14 +121,13 @@ struct ShardNetwork: Sendable {
         guard contracts.count <= ShardABI.groupContractsMax else {
             return "its group has more than \(ShardABI.groupContractsMax) contracts"
         }
-        let counts = try await chain.request(contracts.map { RawRequest.slotCount($0) })
-        let slots: UInt64 = try counts.reduce(0) { try $0 + $1.uint64() }
+        let slots: UInt64 = try await chain.request(contracts.map { ShardAPI.slotCount($0) }).reduce(0, +)
         guard slots > ShardABI.groupSlotsMax else { return nil }
         return "its group has \(slots.grouped) storage slots, and at most \(ShardABI.groupSlotsMax.grouped) can move"
     }
 
     /// Moves a group, and returns when the router finds it on its new shard.
-    func move(_ location: Location, to target: UInt8) async throws {
+    func move(_ location: AccountLocation, to target: UInt8) async throws {
         let (owner, chain) = (location.owner, root.chainClient())
         if let reason = try await obstacle(toMoving: owner, from: location.shard) {
             throw TestnetError.operation("cannot move \(owner)", reason: reason)
@@ -149,7 +139,7 @@ struct ShardNetwork: Sendable {
             if let reason = try await chain.refusal(ofOrderIn: receipt) {
                 throw TestnetError.operation("shard \(location.shard) has refused to move \(owner)", reason: reason)
             }
-            let now: Location = try await locate(owner)
+            let now: AccountLocation = try await locate(owner)
             return now.shard == target && !now.isMoving
         }
     }

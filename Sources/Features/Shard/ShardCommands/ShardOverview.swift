@@ -1,66 +1,63 @@
 import Chain
-import JSON
+import Health
 import Launcher
 import Primitives
+import ShardAgents
+import ShardService
 
 /// The router's status as text.
 struct ShardOverview {
-    private let status: JSONValue
+    private let status: RouterStatus
     private let network: ShardNetwork
 
     private static let listedMax: Int = 5
 
-    init(_ status: JSONValue, in network: ShardNetwork) { (self.status, self.network) = (status, network) }
+    init(_ status: RouterStatus, in network: ShardNetwork) { (self.status, self.network) = (status, network) }
 
     /// The last epoch that has ended, or else the first.
-    private var epoch: JSONValue? { status["epochs"]?.array?.suffix(2).first }
-    var loads: [UInt64] { epoch?["loads"]?.array?.compactMap(\.unsigned) ?? [] }
+    private var epoch: ShardStatistics.Epoch? { status.index?.epochs.suffix(2).first }
+    var loads: [Int] { epoch?.loads ?? [] }
 
     /// The load of the busiest shard, in percent of the mean. Nil without load.
-    var imbalance: UInt64? {
-        let total: UInt64 = loads.reduce(0, +)
-        return total == 0 ? nil : 100 * (loads.max() ?? 0) * UInt64(loads.count) / total
+    var imbalance: Int? {
+        let total: Int = loads.reduce(0, +)
+        return total == 0 ? nil : 100 * (loads.max() ?? 0) * loads.count / total
     }
 
     var headline: String {
         "router: \(network.routerURL), chain id \(network.rules.chainID), \(Int(network.rules.count).counted("shard"))"
-            + (status["head"]?.unsigned.map { ", block \($0)" } ?? "")
+            + (status.index.map { ", block \($0.head)" } ?? "")
     }
 
     var table: [String] {
         var table = Table("shard", "final block", "load", "messages out", "waiting")
-        for (index, shard) in (status["shards"]?.array ?? []).enumerated() {
-            let sent: UInt64 = epoch?["traffic"]?.array?[index].array?.compactMap(\.unsigned).reduce(0, +) ?? 0
+        for (index, shard) in (status.index?.shards ?? []).enumerated() {
+            let sent: Int = epoch?.traffic[index].reduce(0, +) ?? 0
             table.add(
-                "shard\(index + 1)", shard.figure("finalHeight"), loads[index].grouped, sent.grouped,
-                shard.figure("waiting"))
+                "shard\(index + 1)", shard.finalHeight.grouped, loads[index].grouped, sent.grouped,
+                shard.waiting < 0 ? "-" : shard.waiting.grouped)
         }
         return table.lines
     }
 
-    var lines: [String] {
+    /// The busiest groups and the latest moves.
+    var groupLines: [String] {
+        let busiest: [String] = (status.index?.busiest ?? []).prefix(Self.listedMax).map {
+            "busy: \($0.owner.hex) on shard \($0.shard), load \($0.load.grouped)"
+        }
+        let moves: [String] = status.moves.suffix(Self.listedMax).map { move in
+            let state: String = move.arrivedAt.map { "arrived in block \($0)" } ?? "in transit"
+            return "move: \(move.owner.hex) from shard \(move.from) to \(move.to), \(state)"
+        }
+        return busiest + moves
+    }
+
+    func lines(isBalancing: Bool) -> [String] {
         var lines: [String] = [headline, ""] + table + [""]
         lines.append(
-            "Load and messages are of epoch \(epoch?.figure("number") ?? "0"). "
+            "Load and messages are of epoch \(epoch?.number.grouped ?? "0"). "
                 + (imbalance.map { "The busiest shard had \($0)% of the mean. " } ?? "")
-                + "The balancer is \(status["balancer"] == true ? "on" : "off").")
-        for group in (status["busiest"]?.array ?? []).prefix(Self.listedMax) {
-            lines.append(
-                "busy: \(group["owner"]?.string ?? "") on shard \(group.figure("shard")), load \(group.figure("load"))")
-        }
-        for move in (status["moves"]?.array ?? []).suffix(Self.listedMax) {
-            let state: String = move["arrivedAt"]?.unsigned.map { "arrived in block \($0)" } ?? "in transit"
-            lines.append(
-                "move: \(move["owner"]?.string ?? "") from shard \(move.figure("from")) to \(move.figure("to")), \(state)"
-            )
-        }
-        return lines
-            + (status["findings"]?.array ?? []).map {
-                "warning: \($0["subject"]?.string ?? ""): \($0["message"]?.string ?? "")"
-            }
+                + "The balancer is \(isBalancing ? "on" : "off").")
+        return lines + groupLines + status.findings.map { "warning: \($0.subject): \($0.message)" }
     }
-}
-
-extension JSONValue {
-    fileprivate func figure(_ name: String) -> String { self[name]?.unsigned?.grouped ?? "-" }
 }

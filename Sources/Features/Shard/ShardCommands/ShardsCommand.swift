@@ -8,6 +8,7 @@ import Configuration
 import Crypto
 import JSON
 import Launcher
+import NodeAPI
 import NodeHost
 import Primitives
 import ServiceHost
@@ -31,9 +32,10 @@ struct ShardsStatusCommand: AsyncParsableCommand {
 
     func run() async throws {
         let network = try ShardNetwork(options.folder)
-        guard case .object(var status) = try await network.ask(.shardStatus) else { return }
-        (status["url"], status["balancer"]) = (.string(network.routerURL), .bool(try network.isBalancing()))
-        options.print(.object(status), or: ShardOverview(.object(status), in: network).lines.joined(separator: "\n"))
+        let (status, isBalancing) = try await (network.ask(ShardAPI.status()), network.isBalancing())
+        options.print(
+            status.json.setting(["url": .string(network.routerURL), "balancer": .bool(isBalancing)]),
+            or: ShardOverview(status, in: network).lines(isBalancing: isBalancing).joined(separator: "\n"))
     }
 }
 
@@ -43,14 +45,14 @@ struct ShardAccountOptions: ParsableArguments {
     var account: AccountArgument
     @OptionGroup var service: ServiceOptions
 
-    func resolve() async throws -> (network: ShardNetwork, location: ShardNetwork.Location) {
+    func resolve() async throws -> (network: ShardNetwork, location: AccountLocation) {
         let network = try ShardNetwork(service.folder)
         return (network, try await network.locate(account.address(in: network.root)))
     }
 
     /// Prints where the group is now.
     func report(on owner: Address, in network: ShardNetwork) async throws {
-        let location: ShardNetwork.Location = try await network.locate(owner)
+        let location: AccountLocation = try await network.locate(owner)
         let isPinned: Bool = try await network.root.chainClient().read(
             ShardOrdersABI.isPinned, owner, of: SystemAddress.shards)
         service.print(
@@ -93,7 +95,7 @@ struct ShardsMoveCommand: AsyncParsableCommand {
         try await interruptible {
             if pins { try await network.setPinned(true, found.owner) }
             try await network.wait(for: "an earlier move to end") { try await !network.locate(found.owner).isMoving }
-            let location: ShardNetwork.Location = try await network.locate(found.owner)
+            let location: AccountLocation = try await network.locate(found.owner)
             if location.shard != target { try await network.move(location, to: target) }
         }
         try await options.report(on: found.owner, in: network)
@@ -125,9 +127,8 @@ struct ShardsBalancerCommand: AsyncParsableCommand {
     @OptionGroup var options: ServiceOptions
 
     func run() throws {
-        let settings: JSONValue = ["balancer": .bool(setting == .on)]
-        try SettingsFile.write(
-            settings.json(pretty: true), to: ShardNetwork(options.folder).routerFolder.path("config.json"))
+        let settings: JSONValue = RouterConfiguration(isBalancing: setting == .on).json
+        try SettingsFile.write(settings.json(pretty: true), to: ShardNetwork(options.folder).routerConfigPath)
         options.print(settings, or: "the balancer is \(setting.rawValue)")
     }
 }

@@ -6,6 +6,7 @@ import EthRPC
 import Health
 import JSON
 import Logging
+import NodeAPI
 import NodeHost
 import Primitives
 import RPCServer
@@ -30,7 +31,6 @@ extension HealthFinding.Code {
 struct RootMonitor: Sendable {
     private let node: NodeContext
 
-    static let nodesMethodName: String = "shard_nodes"
     private static let timeout: Duration = .seconds(2)
 
     init(_ node: NodeContext) { self.node = node }
@@ -57,30 +57,19 @@ struct RootMonitor: Sendable {
     }
 
     private var nodesMethod: RPCMethod {
-        RPCMethod(
-            Self.nodesMethodName, "Returns the JSON-RPC URLs of each shard's nodes, validators first.",
-            result: "array of objects",
-            .reading { _, writer in
-                let shards: [JSONValue] = (node.network?.descendants ?? []).compactMap { chain in
-                    chain.rules.shard.map {
-                        [
-                            "shard": .integer(Int64($0.number)),
-                            "nodes": .array(chain.nodes.map { .string("http://\($0)") }),
-                        ]
-                    }
-                }
-                writer.value(.array(shards))
-            })
+        .reading(ShardAPI.nodes) { _ in
+            (node.network?.descendants ?? []).compactMap { chain in
+                chain.rules.shard.map { ShardNodes(shard: $0.number, urls: chain.nodes.map { "http://\($0)" }) }
+            }
+        }
     }
 
     private var statusMethod: RPCMethod {
-        RPCMethod(
-            ShardRouter.statusMethodName, ShardRouter.statusSummary, result: "object",
-            .asking { _, writer throws(RPCError) in
-                do { writer.value(try await router().call(ShardRouter.statusMethodName)) } catch {
-                    throw .server("the router is not responding: \(error.readableDescription)")
-                }
-            })
+        .asking(ShardAPI.status) { _ throws(RPCError) in
+            do { return try await router().call(ShardAPI.status()) } catch {
+                throw .server("the router is not responding: \(error.readableDescription)")
+            }
+        }
     }
 
     private func router() throws -> RPCClient {
@@ -91,21 +80,11 @@ struct RootMonitor: Sendable {
     }
 
     private func healthCheck() async -> HealthCheck {
-        guard let status = try? await router().call(ShardRouter.statusMethodName) else {
+        guard let status = try? await router().call(ShardAPI.status()) else {
             let finding = HealthFinding(
                 .routerDown, .warning, subject: "router", "the router is not responding", advice: "Run `firetower up`.")
             return HealthCheck("shards", [finding])
         }
-        return HealthCheck("shards", (status["findings"]?.array ?? []).map(HealthFinding.init(reported:)))
-    }
-
-}
-
-extension HealthFinding {
-    fileprivate init(reported json: JSONValue) {
-        self.init(
-            Code(json["code"]?.string ?? ""), .warning, subject: json["subject"]?.string ?? "",
-            json["message"]?.string ?? "",
-            advice: json["advice"]?.string)
+        return HealthCheck("shards", status.findings)
     }
 }

@@ -11,6 +11,7 @@ import EthRPC
 import Health
 import JSON
 import Logging
+import NodeAPI
 package import NodeHost
 import Primitives
 import RPCServer
@@ -34,15 +35,11 @@ package func shardExtension(in node: NodeContext) throws -> NodeExtension {
 }
 
 private func slotCountMethod(of node: NodeContext) -> RPCMethod {
-    RPCMethod(
-        "shard_slotCount", "Returns the number of storage slots that a contract has on this shard.",
-        [.required("contract", .address)], result: "quantity",
-        .reading { arguments, writer throws(RPCError) in
-            let contract: Address = try arguments.address(0)
-            do throws(ChainError) { writer.quantity(UInt64(try node.usedSlots(of: contract).count)) } catch {
-                throw .server(error.description)
-            }
-        })
+    .reading(ShardAPI.slotCount) { contract throws(RPCError) in
+        do throws(ChainError) { return UInt64(try node.usedSlots(of: contract).count) } catch {
+            throw .server(error.description)
+        }
+    }
 }
 
 extension NodeContext {
@@ -143,15 +140,14 @@ private final class ShardRanger: Sendable {
     ) async throws(ChainError) -> [ChainClient?] {
         let path: String = node.settings.genesisPath.dropLast("genesis.json".count) + ShardRules.nodesFileName
         // Only a shard on several machines has the file.
-        let document: JSONValue =
-            if let own = try? JSONValue(file: path) { own } else {
-                try await root.request(RawRequest(RootMonitor.nodesMethodName))
+        let listed: [ShardNodes] =
+            if let own = try? JSONValue(file: path) { try ShardAPI.nodes().result(from: own) } else {
+                try await root.request(ShardAPI.nodes())
             }
-        let listed: [JSONValue] = try document.elements()
         return zip(shard.rules.numbers, known).map { number, known in
             guard number != shard.number else { return own }
-            let urls: [JSONValue] = listed.first { $0["shard"]?.unsigned == UInt64(number) }?["nodes"]?.array ?? []
-            let addresses: [RPCAddress] = urls.reversed().compactMap { try? RPCAddress(parsing: $0.string ?? "") }
+            let urls: [String] = listed.first { $0.shard == number }?.urls ?? []
+            let addresses: [RPCAddress] = urls.reversed().compactMap { try? RPCAddress(parsing: $0) }
             return addresses.isEmpty || addresses == known?.addresses ? known : client(addresses, of: number)
         }
     }

@@ -27,7 +27,7 @@ extension ShardRouter {
 
     /// - Parameter inFull: Nil leaves the transactions out.
     func json(of block: RouterBlock, transactions inFull: Bool?) async throws(RPCError) -> JSONValue {
-        let request = RawRequest.block(withHash: block.summary.hash)
+        let request: RawRequest = EthAPI.block(.hash(block.summary.hash)).raw
         guard case .object(var members) = try await ask(root, request) else { return .null }
         members["gasUsed"] = .quantity(block.gasUsed)
         members["gasLimit"] = .quantity(block.gasLimit)
@@ -41,12 +41,12 @@ extension ShardRouter {
     }
 
     /// What the senders' shards say about these transactions.
-    private func fetch(_ method: String, _ indices: [Int], of block: RouterBlock) async throws(RPCError)
-        -> [JSONValue]
-    {
+    private func fetch<Value>(
+        _ method: MethodDeclaration<Hash32, Value>, _ indices: [Int], of block: RouterBlock
+    ) async throws(RPCError) -> [JSONValue] {
         var results: [JSONValue] = indices.map { _ in .null }
         for (number, own) in Dictionary(grouping: indices.indices, by: { block.transactions[indices[$0]].shard }) {
-            let calls: [RawRequest] = own.map { RawRequest(method, .string(block.transactions[indices[$0]].hash.hex)) }
+            let calls: [RawRequest] = own.map { method(block.transactions[indices[$0]].hash).raw }
             let answers = try await relaying { () throws(ChainError) in try await shard(number).request(calls) }
             guard !answers.contains(.null) else { throw .server("a ranger of shard \(number) is behind: try again") }
             for (position, answer) in zip(own, answers) { results[position] = answer }
@@ -55,7 +55,7 @@ extension ShardRouter {
     }
 
     func transactions(_ indices: [Int], of block: RouterBlock) async throws(RPCError) -> [JSONValue] {
-        zip(indices, try await fetch("eth_getTransactionByHash", indices, of: block)).map {
+        zip(indices, try await fetch(EthAPI.transaction, indices, of: block)).map {
             $1.setting(block.inclusion(of: $0))
         }
     }
@@ -68,7 +68,7 @@ extension ShardRouter {
         let earlier: [RouterBlock] = try await indexed { index in
             heights.filter { $0 < min(block.summary.height, index.head + 1) }.map { index.blocks[Int($0)] }
         }
-        return zip(indices, try await fetch("eth_getTransactionReceipt", indices, of: block)).map { index, receipt in
+        return zip(indices, try await fetch(EthAPI.receipt, indices, of: block)).map { index, receipt in
             let entry: RoutedTransaction = block.transactions[index]
             gas = block.transactions[counted...index].reduce(gas) { $0 + $1.gasUsed }
             counted = index + 1
@@ -97,7 +97,7 @@ extension ShardRouter {
         } else if let pooled {
             writer.transaction(pooled.transaction, sender: pooled.sender, in: nil, at: nil)
         } else if let home {
-            let found: JSONValue = try await ask(shard(home), RawRequest.transaction(hash))
+            let found: JSONValue = try await ask(shard(home), EthAPI.transaction(hash).raw)
             guard found != .null else { throw .server("a ranger of shard \(home) is behind: try again") }
             writer.value(
                 found.setting(["blockHash": .null, "blockNumber": .null, "transactionIndex": .null]))

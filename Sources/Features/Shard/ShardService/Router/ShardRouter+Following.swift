@@ -4,6 +4,7 @@ import ChainClient
 import ChildChainAgents
 import Coordination
 import JSON
+import NodeAPI
 import Primitives
 import ShardAgents
 import Synchronization
@@ -136,9 +137,8 @@ extension ShardRouter {
         let block: Block = try await shard(number).sealedBlock(at: height).block
         var receipts: [Receipt] = []
         if !block.transactions.isEmpty {
-            let listed: JSONValue = try await shard(number).request(.rawReceipts(of: height))
-            for entry in try listed.elements() {
-                guard let receipt = try? Receipt(envelope: entry.hexData()) else { break }
+            for envelope in try await shard(number).request(DebugAPI.rawReceipts(.height(height))) ?? [] {
+                guard let receipt = try? Receipt(envelope: envelope) else { break }
                 receipts.append(receipt)
             }
         }

@@ -5,6 +5,7 @@ import Coordination
 import Crypto
 import EthRPC
 import JSON
+import NodeAPI
 import NodeHost
 import Primitives
 import RPCServer
@@ -153,9 +154,9 @@ extension ShardRouter {
 
     private var explorerMethods: [RPCMethod] {
         let relayed: [(name: String, summary: String, isForRoot: Bool)] = [
-            ("council_health", "Returns the root's health report, which covers the shards and the router.", true),
-            ("council_contracts", "Returns the system contracts that every shard has.", false),
-            ("debug_decodeConsoleLog", "Returns the message of a console.log call, given its input.", true),
+            (CouncilAPI.health.name, "Returns the root's health report, which covers the shards and the router.", true),
+            (CouncilAPI.contracts.name, "Returns the system contracts that every shard has.", false),
+            (DebugAPI.decodeConsoleLog.name, "Returns the message of a console.log call, given its input.", true),
         ]
         let search: RPCMethod = method(
             "ots_searchTransactionsBefore", "Returns a page of an account's transactions before a block, newest first.",
@@ -228,22 +229,19 @@ extension ShardRouter {
     }
 
     private var rollbackMethods: [RPCMethod] {
-        ["evm_snapshot", "council_decision", "testnet_wait"].map { name in
+        [RollbackAPI.snapshot.name, CouncilAPI.decision.name, CoordinationAPI.wait.name].map { name in
             method(name, "Asks the root, with which all shards roll back.", "argument?") { arguments throws(RPCError) in
                 let request = RawRequest(name, parameters: arguments.values)
                 return try await self.relaying { () throws(ChainError) in
-                    try await (name == "council_decision" ? self.root : self.coordinator).requestOnce(request)
+                    try await (name == CouncilAPI.decision.name ? self.root : self.coordinator).requestOnce(request)
                 }
             }
         } + [
-            method("evm_revert", "Rolls the root and all shards back.", "snapshot") { arguments throws(RPCError) in
-                try await self.revert(.revert(to: arguments.required(0)))
-            },
-            method(Self.followMethodName, "Returns once the router has followed the root's latest rollback.", "era?") {
+            method(RollbackAPI.revert.name, "Rolls the root and all shards back.", "snapshot") {
                 arguments throws(RPCError) in
-                try await self.followRoot(into: arguments[0].flatMap { $0.unsigned })
-                return true
+                try await self.revert(RawRequest(RollbackAPI.revert.name, arguments.required(0)))
             },
+            .asking(ShardAPI.followRoot) { era throws(RPCError) in try await self.followRoot(into: era?.unsigned) },
         ]
     }
 
@@ -273,20 +271,14 @@ extension ShardRouter {
 
     private var shardMethods: [RPCMethod] {
         [
-            method(Self.statusMethodName, Self.statusSummary) { _ in self.status },
-            method(
-                "shard_locate", "Returns an account's shard, the owner of its group, and whether it is moving.",
-                "account"
-            ) {
-                arguments throws(RPCError) in
-                let account: Address = try arguments.address(0)
+            .asking(ShardAPI.status) { _ in self.status },
+            .asking(ShardAPI.locate) { account throws(RPCError) in
                 let (home, owner) = try await self.indexed {
                     ($0.placement.home(of: account), $0.placement.owner(ofContract: account) ?? account)
                 }
-                return [
-                    "shard": .integer(home.shard), "owner": .string(owner.hex), "isMoving": .bool(home.isInTransit),
-                    "url": .string("http://\(self.shard(home.shard).address.endpoint)"),
-                ]
+                return AccountLocation(
+                    shard: home.shard, owner: owner, isMoving: home.isInTransit,
+                    url: "http://\(self.shard(home.shard).address.endpoint)")
             },
         ]
     }

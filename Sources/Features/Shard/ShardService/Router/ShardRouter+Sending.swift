@@ -7,6 +7,7 @@ import Crypto
 import EVM
 import EthRPC
 import JSON
+import NodeAPI
 import OffChain
 import Primitives
 import RPCServer
@@ -86,7 +87,7 @@ extension ShardRouter {
     private func offer(_ entries: [RouterPool.Entry], to number: UInt8, at head: Height) async -> [Hash32:
         NodeRejection]
     {
-        let calls = entries.map { RawRequest.send($0.transaction.envelope) }
+        let calls = entries.map { EthAPI.sendRawTransaction($0.transaction.envelope).raw }
         var (accepted, refused): ([Hash32], [(entry: RouterPool.Entry, rejection: NodeRejection)]) = ([], [])
         pool.noteOffer(of: entries.map(\.transaction.hash), acceptedBy: nil, at: head)
         do throws(ChainError) {
@@ -213,8 +214,10 @@ extension ShardRouter {
         }
         content.maxFeePerGas = call.maxFeePerGas ?? content.maxPriorityFeePerGas
         if call.gas == nil {
-            let estimate: JSONValue = try await execute("eth_estimateGas", [request])
-            content.gasLimit = try await relaying { () throws(ChainError) in try estimate.uint64() }
+            let estimate: JSONValue = try await execute(EthAPI.estimateGas.name, [request])
+            do { content.gasLimit = try EthAPI.estimateGas.result.read(estimate) } catch {
+                throw .server(error.description)
+            }
         }
         // Two requests must not get the same nonce.
         guard await signings.wait(until: { pool.beginSigning(for: key.address) }) else { throw .timeout }

@@ -39,7 +39,7 @@ extension ShardRouter {
         -> JSONValue
     {
         let (account, reference) = (try arguments.address(0), try arguments.blockOrHash(position))
-        if method == "eth_getTransactionCount", reference == .pending {
+        if method == EthAPI.nonce.name, reference == .pending {
             return .quantity(try await pendingNonce(of: account))
         }
         let parameters: [JSONValue] = Array(arguments.values.prefix(position))
@@ -56,10 +56,10 @@ extension ShardRouter {
     func execute(_ method: String, _ values: [JSONValue]) async throws(RPCError) -> JSONValue {
         let arguments = Arguments(values: values)
         let (from, to, value): (Address?, Address?, UInt256?) = try arguments.read(0) { call throws(JSONMismatch) in
-            let fields: JSONObject = try objectArgument(call)
+            let fields: JSONReader = try .init(call)
             return try (
-                member(fields, "from", addressArgument), member(fields, "to", addressArgument),
-                member(fields, "value", wideQuantityArgument)
+                fields.optional("from", .addressArgument), fields.optional("to", .addressArgument),
+                fields.optional("value", .quantityArgument)
             )
         }
         let (sender, reference) = (from ?? .zero, try arguments.blockOrHash(1))
@@ -80,18 +80,18 @@ extension ShardRouter {
             let isOverridden: Bool =
                 arguments[2]?.object?.members.contains { (try? Address(hex: $0.name)) == sender } ?? false
             if value?.isZero == false, !isOverridden {
-                let balance: JSONValue = try await readState("eth_getBalance", [.string(sender.hex)], at: origin)
+                let balance: JSONValue = try await readState(EthAPI.balance.name, [.string(sender.hex)], at: origin)
                 overrides = overrides.setting([sender.hex: ["balance": balance]])
             }
         }
         var parameters: [JSONValue] = [.object(call), block, overrides]
-        if method == "eth_estimateGas", reference == .latest || reference == .pending {
+        if method == EthAPI.estimateGas.name, reference == .latest || reference == .pending {
             // Contracts such as Uniswap's pools do more in their first call of each second.
             let head: BlockSummary = try await relaying { () throws(ChainError) in try await shard(number).head() }
             parameters.append(["time": .quantity(head.timestamp + 1)])
         }
         let result: JSONValue = try await askFinal(number, RawRequest(method, parameters: parameters))
-        guard isCrossing, method == "eth_estimateGas", let gas = result.unsigned else { return result }
+        guard isCrossing, method == EthAPI.estimateGas.name, let gas = result.unsigned else { return result }
         return .quantity(
             try await crossingGas(for: arguments.read(0, CallRequest.init).content, estimated: gas, on: number))
     }

@@ -2,7 +2,6 @@ import Chain
 import ChainAccess
 import ChainClient
 import Health
-import JSON
 package import Primitives
 package import RPCServer
 import ServiceHost
@@ -28,7 +27,7 @@ extension ShardRouter {
         }
     }
 
-    var status: JSONValue {
+    var status: RouterStatus {
         let (rootHead, problems) = state.withLock { ($0.rootHead, $0.problems) }
         var findings: [HealthFinding] = peek(Self.findings) ?? []
         if peek({ $0.head + Self.lagMax >= rootHead }) != true {
@@ -39,51 +38,23 @@ extension ShardRouter {
         if let problem = problems.operator {
             findings.append(HealthFinding(.shardOperatorFailing, .warning, subject: "router", problem))
         }
-        let listed: [JSONValue] = findings.map {
-            [
-                "code": .string($0.code.name), "subject": .string($0.subject), "message": .string($0.message),
-                "advice": $0.advice.map(JSONValue.string) ?? .null,
-            ]
-        }
-        let shardURLs: [JSONValue] = rules.numbers.map { .string("http://\(shard($0).address.endpoint)") }
-        return (peek(Self.figures) ?? [:]).setting([
-            "chainId": .integer(rules.chainID), "port": .integer(settings.listen.port), "pending": .integer(pool.count),
-            "epochBlocks": .integer(ShardStatistics.epochBlocks), "findings": .array(listed),
-            "rootUrl": .string("http://\(root.address.endpoint)"),
-            "shardUrls": .array(shardURLs),
-        ])
+        return RouterStatus(
+            index: peek(Self.report), chainID: rules.chainID, port: settings.listen.port, pending: pool.count,
+            findings: findings, rootURL: "http://\(root.address.endpoint)",
+            shardURLs: rules.numbers.map { "http://\(shard($0).address.endpoint)" })
     }
 
-    private static func figures(of index: RouterIndex) -> JSONValue {
+    private static func report(on index: RouterIndex) -> IndexReport {
         let (statistics, heights) = (index.statistics, index.blocks[Int(index.head)].heights)
-        let shards: [JSONValue] = heights.indices.map {
-            [
-                "shard": .integer($0 + 1), "chainId": .integer(index.rules.chainID(ofShard: UInt8($0 + 1))),
-                "finalHeight": .integer(heights[$0]), "delivered": .integer(statistics.delivered[$0]),
-                "waiting": .integer(statistics.sent[$0] - statistics.delivered[$0]),
-            ]
-        }
-        let epochs: [JSONValue] = statistics.epochs.map {
-            [
-                "number": .integer($0.number), "loads": .array($0.loads.map(JSONValue.integer)),
-                "traffic": .array($0.traffic.map { .array($0.map(JSONValue.integer)) }),
-            ]
+        let shards: [IndexReport.Shard] = zip(index.rules.numbers, heights.indices).map {
+            IndexReport.Shard(
+                number: $0, chainID: index.rules.chainID(ofShard: $0), finalHeight: heights[$1],
+                delivered: statistics.delivered[$1], waiting: statistics.sent[$1] - statistics.delivered[$1])
         }
         let busiest = index.groups.sorted { ($0.load, $0.owner) > ($1.load, $1.owner) }.prefix(groupsListedMax)
-        let moves: [JSONValue] = index.placement.moves.suffix(movesListedMax).map {
-            [
-                "owner": .string($0.owner.hex), "contracts": .integer($0.contracts), "from": .integer($0.from),
-                "to": .integer($0.to), "departedAt": .integer($0.departedAt),
-                "arrivedAt": $0.arrivedAt.map(JSONValue.integer) ?? .null,
-            ]
-        }
-        return [
-            "head": .integer(index.head), "shards": .array(shards), "epochs": .array(epochs), "moves": .array(moves),
-            "busiest": .array(
-                busiest.map {
-                    ["owner": .string($0.owner.hex), "shard": .integer($0.shard), "load": .integer($0.load)]
-                }),
-        ]
+        return IndexReport(
+            head: index.head, shards: shards, epochs: statistics.epochs,
+            moves: index.placement.moves.suffix(movesListedMax), busiest: Array(busiest))
     }
 
     private static func findings(of index: RouterIndex) -> [HealthFinding] {
@@ -130,9 +101,9 @@ extension ShardRouter: ServerStatus {
     package func health() -> UInt64 { peek { $0.head } ?? 0 }
 
     package func readiness() async -> (head: UInt64, reasons: [String]) {
-        let behind = status["findings"]?.array?.filter { $0["code"]?.string == HealthFinding.Code.routerBehind.name }
+        let behind: [String] = status.lagReasons
         let ofRoot: [String] = await follower.readiness().reasons
-        return (health(), ofRoot + (behind?.compactMap { $0["message"]?.string } ?? []))
+        return (health(), ofRoot + behind)
     }
 
     package func writeMetrics(to text: inout MetricsText) {

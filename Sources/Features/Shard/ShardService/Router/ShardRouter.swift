@@ -61,10 +61,6 @@ package final class ShardRouter: Sendable {
     let log: @Sendable (String) -> Void
     private let shards: Mutex<[ChainClient]>
 
-    package static let statusMethodName: String = "shard_status"
-    static let statusSummary: String =
-        "Returns each shard's load and last final block, the traffic between shards, recent moves and problems."
-    static let followMethodName: String = "shard_followRoot"
     /// Below the time after which the server gives up on a request.
     static let waitTimeout: Duration = .seconds(25)
     static let requestTimeout: Duration = .seconds(10)
