@@ -17,6 +17,9 @@ struct PinnedBlock: Sendable {
     /// In Unix seconds.
     let timestamp: UInt64
 
+    private static let versionMethod: MethodDeclaration<Void, String> = .init(
+        "web3_clientVersion", "Returns the name and version of the origin's software.", result: "text", .string)
+
     private struct CacheRecord: JSONDocument {
         var chainID: UInt64 = 0
         var clientVersion: String = ""
@@ -82,7 +85,7 @@ struct PinnedBlock: Sendable {
     {
         var number: Height? = asked.flatMap { Height(exactly: $0) }
         async let version: [OriginClient.Outcome] = client.ask(
-            [RawRequest("web3_clientVersion")], otherErrorsAreFinal: true, retries: retries)
+            [Self.versionMethod().raw], otherErrorsAreFinal: true, retries: retries)
         let outcomes: [OriginClient.Outcome] = await client.ask(
             [EthAPI.chainID().raw, EthAPI.block(number.map(BlockReference.height) ?? .latest).raw], retries: retries)
         var (chain, fields): (JSONValue, JSONValue)
