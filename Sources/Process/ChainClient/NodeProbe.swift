@@ -51,9 +51,9 @@ package struct NodeProbe: Sendable {
         let results: [JSONValue] = answers.map { (try? $0.get()) ?? .null }
         chainID = try client.read(results[0], as: id)
         health = NodeHealth(
-            era: (try? recovery.value(of: results[2]))?.recovery.era ?? 0,
+            era: try client.read(results[2], as: recovery)?.recovery.era ?? 0,
             height: try client.read(results[1], as: height),
-            hasProvenFault: (try? status.value(of: results[3]))?.stopped != nil)
+            hasProvenFault: results[3].isNull ? false : try client.read(results[3], as: status).stopped != nil)
         if forGenesis { genesis = (try? first.value(of: results[4])) ?? .zero }
     }
 }
