@@ -6,6 +6,7 @@ Markers in each page say which parts are written. The methods come from a tempor
 
 import argparse
 import difflib
+import functools
 import json
 import os
 import pathlib
@@ -24,6 +25,7 @@ Declaration = dict[str, Any]
 REPOSITORY = pathlib.Path(__file__).resolve().parents[1]
 MARKER = "<!-- scripts/references.py writes the rest of this page. -->\n"
 TABLE_MARKER = "<!-- scripts/references.py writes the next table. -->\n\n"
+DOCUMENTS_PAGE = "json-rpc-objects.md"
 TIMEOUT_SECONDS = 120
 # The long forms of other commands, and a command that only the program itself runs. Other hidden commands are listed.
 OMITTED_COMMANDS = ("testnet", "remove-after")
@@ -132,6 +134,7 @@ def command_reference(program: pathlib.Path) -> Iterator[str]:
         yield from command_blocks(commands[name])
 
 
+@functools.cache
 def discover(program: pathlib.Path) -> list[Declaration]:
     """The methods of a node's OpenRPC document."""
     with tempfile.TemporaryDirectory(prefix="firetower-references-") as temporary:
@@ -149,6 +152,62 @@ def discover(program: pathlib.Path) -> list[Declaration]:
                 run(program, "reset", "--force", "--dir", str(directory))
 
 
+def is_document(schema: Declaration) -> bool:
+    """A field table has a title in PascalCase. Ethereum's own objects have none, and are not described here."""
+    return "properties" in schema and schema.get("title", "")[:1].isupper()
+
+
+def type_text(schema: Declaration, page: str = "") -> str:
+    """The type of a value in words. `page` is the one that describes the documents."""
+    if is_document(schema):
+        return f"[{schema['title']}]({page}#{schema['title'].lower()})"
+    if "$ref" in schema:
+        return re.sub(r"(?<=.)([A-Z])", r" \1", schema["$ref"].rsplit("/", 1)[1]).lower()
+    if choices := schema.get("anyOf", schema.get("oneOf")):
+        return " or ".join(dict.fromkeys(type_text(choice, page) for choice in choices))
+    if "enum" in schema or "const" in schema:
+        return ", ".join(f"`{json.dumps(value)}`" for value in schema.get("enum", [schema.get("const")]))
+    for key, container in (("items", "array"), ("additionalProperties", "map")):
+        if isinstance(schema.get(key), dict):
+            return f"{container} of {type_text(schema[key], page)}"
+    kinds = schema.get("type", "any")
+    return kinds if isinstance(kinds, str) else " or ".join(kinds)
+
+
+def documents(value: object) -> Iterator[Declaration]:
+    if isinstance(value, dict):
+        if is_document(value):
+            yield value
+        yield from documents(list(value.values()))
+    elif isinstance(value, list):
+        for item in value:
+            yield from documents(item)
+
+
+def document_reference(program: pathlib.Path) -> Iterator[str]:
+    by_title: dict[str, Declaration] = {}
+    for document in documents(discover(program)):
+        if by_title.setdefault(document["title"], document)["properties"] != document["properties"]:
+            sys.exit(f"two different documents have the title {document['title']}")
+    for title, document in sorted(by_title.items()):
+        yield f"## {title}"
+        yield table(["Field", "Type", "Description"], [
+            [f"`{key}`" + ("" if key in document.get("required", []) else "?"), type_text(field), field.get("description", "")]
+            for key, field in document["properties"].items()
+        ])
+
+
+def result_text(result: Declaration) -> str:
+    has_document = any(documents(result["schema"]))
+    return type_text(result["schema"], DOCUMENTS_PAGE) if has_document else str(result["name"])
+
+
+def parameter_text(parameter: Declaration) -> str:
+    document = next(documents(parameter["schema"]), None)
+    name = f"[{parameter['name']}]({DOCUMENTS_PAGE}#{document['title'].lower()})" if document else parameter["name"]
+    return name + ("" if parameter["required"] else "?")
+
+
 def method_reference(program: pathlib.Path) -> Iterator[str]:
     methods = {method["name"]: method for method in discover(program)}
     # Methods that differ only in their names share a row.
@@ -158,11 +217,11 @@ def method_reference(program: pathlib.Path) -> Iterator[str]:
         if (prefix == "kaia" and f"klay_{rest}" in methods) or (prefix == "klay" and f"eth_{rest}" in methods):
             continue
         heading = next((heading for heading, prefixes in SECTIONS.items() if prefix in prefixes), OTHER_SECTION)
-        parameters = ", ".join(one["name"] + ("" if one["required"] else "?") for one in method["params"])
-        sections[heading][parameters, method["summary"]].append(f"`{name}`")
+        parameters = ", ".join(parameter_text(one) for one in method["params"])
+        sections[heading][parameters, result_text(method["result"]), method["summary"]].append(f"`{name}`")
     for heading, rows in sections.items():
         yield f"### {heading}"
-        yield table(["Method", "Parameters", "Description"], [[", ".join(names), *key] for key, names in rows.items()])
+        yield table(["Method", "Parameters", "Result", "Description"], [[", ".join(names), *key] for key, names in rows.items()])
 
 
 def setting_tables(program: pathlib.Path) -> Iterator[str]:
@@ -199,7 +258,10 @@ def main() -> None:
     if not options.program.is_file():
         parser.error(f"{options.program} does not exist; `scripts/testnet --version` builds the program")
     differences: list[str] = []
-    pages = {"commands.md": command_reference, "json-rpc.md": method_reference, "configuration.md": setting_tables}
+    pages = {
+        "commands.md": command_reference, "json-rpc.md": method_reference, DOCUMENTS_PAGE: document_reference,
+        "configuration.md": setting_tables,
+    }
     for name, generate in pages.items():
         page = REPOSITORY / "docs/reference" / name
         old = page.read_text(encoding="utf-8")
