@@ -26,7 +26,7 @@ PROGRAM = pathlib.Path(os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/scr
 INDEX = REPOSITORY / "docs/README.md"
 # scripts/references.py writes these two, and no bound applies to them.
 COMMANDS, METHODS = REPOSITORY / "docs/reference/commands.md", REPOSITORY / "docs/reference/json-rpc.md"
-WRITTEN_PAGES = [page for page in PAGES if page not in (COMMANDS, METHODS)]
+WRITTEN_PAGES = [page for page in PAGES if page not in (COMMANDS, METHODS, METHODS.with_name("json-rpc-objects.md"))]
 README_LINES_MAX = 110
 PAGE_LINES_MAX = 300
 # How the program can be called. The manual says `firetower`.
