@@ -102,6 +102,18 @@ class Tree(unittest.TestCase):
         result = run("prepare", "--validators", 2, "--rangers", 1, "--json", cwd=self.enterContext(tempfile.TemporaryDirectory()))
         self.assertEqual([node["name"] for node in json.loads(result.stdout)["nodes"]], ["cn1", "cn2", "rn1"])
 
+    def test_a_changed_setting_reaches_the_shards(self):
+        with tempfile.TemporaryDirectory() as folder:
+            configurations = []
+            for changes in ({}, {"unlockAccounts": False, "logLevel": "debug", "recoverByItself": True}):
+                Path(folder, "manifest.json").write_text(json.dumps({"shards": 2, **changes}))
+                result = run("prepare", "--manifest", "manifest.json", "--dir", "net", cwd=folder)
+                self.assertEqual(result.returncode, 0, result.stderr)
+                configurations.append(json.loads(Path(folder, "net/children/shard2/rn1/config.json").read_text()))
+        before, after = configurations
+        del before["developmentAccounts"]
+        self.assertEqual(after, {**before, "logLevel": "debug"})
+
     def test_several_nodes_join_the_council_unless_one_is_misspelled(self):
         with Network(validators=1, rangers=2) as network:
             self.assertEqual(network.exit_code("add", "validator", "rn1", "rn9"), 1)

@@ -77,6 +77,14 @@ extension LocalNetwork {
         guard !edits.isEmpty else { return self }
         let names = changedKeys.sorted().joined(separator: ", ")
         try refuseWhileRunning("cannot change \(names)")
+        // The shards go first, so that a repeated command completes a change that was interrupted.
+        if genesis.rules.parent == nil, let shards = genesis.rules.shards {
+            let inherited: Demand = .init(inheriting: changedKeys, from: demand.manifest)
+            for number in shards.numbers where !inherited.keys.isEmpty {
+                let shard: LocalNetwork = try .init(folder.shard(number))
+                _ = try shard.reconfigured(inherited, shard.genesis()) { _ in }
+            }
+        }
         try configured { () throws(ConfigurationError) in
             for (path, old, new) in edits { try new.write(changesSince: old, to: path) }
         }
@@ -142,6 +150,16 @@ struct Demand {
             newKeys.formUnion(implied)
         }
         (self.keys, self.newKeys, self.last) = (keys, newKeys, last)
+    }
+
+    /// What the shards must change if their root changes these keys. They keep producing blocks at a fixed interval.
+    fileprivate init(inheriting changed: Set<String>, from root: TestnetManifest) {
+        var manifest: TestnetManifest = root
+        manifest.blockTime = max(root.blockTime, Provision.shardBlockTimeMin)
+        let inherited: [any SettingDeclaration] = SettingTable.all.filter {
+            $0.isInheritedByShards && !$0.traits.contains(.needsCheatCodes)
+        }
+        (self.manifest, keys, newKeys, last) = (manifest, changed.intersection(inherited.map { $0.key }), [], [:])
     }
 
     /// What `record` and `genesis` have and cannot change, where that is not what was asked for; nil where it is.

@@ -322,7 +322,7 @@ public final class SettingTable: Sendable {
         "The parent chain of a child chain")
 
     public let parentNode: NodeSetting<String?> = .init(
-        "parentNode", .optional(.string), default: nil,
+        "parentNode", .optional(.string), default: nil, traits: [.rootOnly],
         "JSON-RPC URL of a node of the [parent chain](../features/child-chains.md)",
         option: .init(
             "parent", value: "url", help: "Create a child chain of the chain whose JSON-RPC endpoint is at this URL."))

@@ -34,7 +34,7 @@ extension Provision {
     /// For the shards' stakes, and for the gas of their rangers.
     private static let shardOperatorKLAY: UInt64 = 100_000
     private static let shardGasLimitMin: Gas = 4_000_000
-    private static let shardBlockTimeMin: Duration = .milliseconds(100)
+    static let shardBlockTimeMin: Duration = .milliseconds(100)
 
     package static func shardOperator(of wallet: HDWallet) throws(TestnetError) -> AccountKey {
         try account(shardOperatorAccount, of: wallet)
