@@ -39,7 +39,9 @@ func klaytnMethods(_ context: RPCContext, besides table: [RPCMethod]) -> [RPCMet
 extension RPCMethod {
     /// The same under another name.
     fileprivate func alias(_ name: String) -> RPCMethod {
-        RPCMethod(name, "Alias of \(self.name). \(summary)", parameters, result: result, body)
+        RPCMethod(
+            name, "Alias of \(self.name). \(summary)", parameters, result: result,
+            resultSchema: description.resultSchema, body)
     }
 }
 
