@@ -30,11 +30,6 @@ package func debugBlockMethods(_ context: RPCContext) -> [RPCMethod] {
     ]
 }
 
-/// The reasons, which Ethereum's form of a bad block has no room for.
-package func badBlockMethods(_ context: RPCContext) -> [RPCMethod] {
-    [.asking(RangerAPI.badBlocks) { await context.node.badBlocks() }]
-}
-
 extension RPCContext {
     fileprivate func witness(_ reference: BlockReference, to writer: inout JSONWriter) throws(RPCError) {
         guard let height = try height(of: reference) else { throw .blockNotFound(reference) }
@@ -83,5 +78,4 @@ extension JSONWriter {
         hex(report.block.rlp)
         endObject()
     }
-
 }
