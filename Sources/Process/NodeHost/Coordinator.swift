@@ -174,7 +174,7 @@ final class Coordinator: BarrierService {
 extension OperationResult {
     /// - Parameter state: What is true if the operation is incomplete.
     func confirmed(_ state: String) throws(RPCError) -> OperationReceipt {
-        let code: Int = RPCError.server("").code
+        let code: Int = RPCError.serverCode
         switch self {
         case .done(let confirmation): return confirmation
         case .refused(let reason): throw RPCError(code: code, message: reason, data: .string("refused"))

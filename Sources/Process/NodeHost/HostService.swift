@@ -25,7 +25,9 @@ struct HostService: NodeService {
             let entries = accounts.entries(for: transactions)
             // Where the chain has gone back meanwhile, the senders' accounts are others: they are read again.
             guard let fates = await host.submit(entries.compactMap(\.self), readAfter: rollbackCount) else { continue }
-            return outcomes(refused: entries.map { $0 == nil ? unreadable : nil }, others: fates.map(\.asRefusal))
+            return outcomes(
+                refused: entries.map { $0 == nil ? unreadable : nil },
+                others: fates.map { $0.mapError(TransactionRefusal.init(pool:)) })
         }
     }
 
@@ -154,13 +156,6 @@ struct HostService: NodeService {
             BadBlockReport(
                 block: EthereumBlock(bad.block), reason: bad.why, proposer: bad.proposer, round: bad.round)
         }
-    }
-}
-
-extension Result<Hash32, PoolRefusal> {
-    /// With the pool's words, which are geth's.
-    fileprivate var asRefusal: Result<Hash32, TransactionRefusal> {
-        mapError { TransactionRefusal($0.description) }
     }
 }
 

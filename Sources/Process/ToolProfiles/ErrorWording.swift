@@ -1,58 +1,46 @@
 import EVM
-public import Primitives
+import Primitives
 
 /// A tool's codes and messages for the errors that nodes word as geth does. Client libraries match on them.
 public struct ErrorWording: Sendable {
     public typealias Wording = (code: Int, message: String)
-    /// A part of geth's message, and the tool's error. `$0`, `$1`, … are the decimal numbers after that part.
-    private typealias Row = (geth: String, code: Int, message: String)
 
     /// Whether `data` is an object with the message, the return data and the transaction's hash.
     public let nestsData: Bool
-    /// The error of a call that has reverted with this output.
-    public let revert: @Sendable (Bytes) -> Wording
-    private let rows: [Row]
-
-    /// Nil if the tool has no wording of its own for this message of geth.
-    public func translation(of message: String) -> Wording? {
-        for row in rows {
-            guard let found = message.firstRange(of: row.geth) else { continue }
-            let numbers: [Substring] = message[found.upperBound...].split { !$0.isLetter && !$0.isNumber }
-                .filter { $0.allSatisfy(\.isNumber) }
-            var text: String = row.message
-            for (index, number) in numbers.enumerated() { text.replace("$\(index)", with: number) }
-            return (row.code, text)
-        }
-        return nil
-    }
+    /// Returns nil if the tool has no wording of its own for the cause.
+    public let wording: @Sendable (ErrorCause) -> Wording?
 }
 
 extension ErrorWording {
-    static let anvil: ErrorWording = ErrorWording(
-        nestsData: false, revert: { (3, "execution reverted" + (anvilReason($0).map { ": \($0)" } ?? "")) },
-        rows: [
-            ("nonce too low", -32003, "nonce too low"),
-            ("insufficient funds for", -32003, "Insufficient funds for gas * price + value"),
-            ("max fee per gas less than block base fee", -32003, "max fee per gas less than block base fee"),
-            ("max priority fee per gas higher", -32003, "max priority fee per gas higher than max fee per gas"),
-            ("replacement transaction underpriced", -32003, "replacement transaction underpriced"),
-            ("already known", -32003, "transaction already imported"),
-            ("invalid chain id for signer", -32003, "invalid chain id for signer"),
-            ("max initcode size exceeded", -32003, "max initcode size exceeded"),
-            ("exceeds block gas limit", -32000, anvilGasTooHigh),
-            ("transaction gas limit too high", -32000, anvilGasTooHigh),
-            ("gas required exceeds allowance", -32003, "Out of gas: gas required exceeds allowance: $0"),
-            ("out of gas", -32003, "EVM error OutOfGas"),
-            ("invalid opcode: INVALID", -32003, "EVM error InvalidFEOpcode"),
-            ("invalid opcode", -32003, "EVM error OpcodeNotFound"),
-            ("invalid jump destination", -32003, "EVM error InvalidJump"),
-            ("stack underflow", -32003, "EVM error StackUnderflow"),
-            ("max code size exceeded", -32003, "EVM error CreateContractSizeLimit"),
-            ("unknown account", -32602, "No Signer available"),
-            ("too early a timestamp", -32602, "Timestamp error: $0 is lower than previous block's timestamp"),
-        ])
+    static let anvil: ErrorWording = .init(nestsData: false, wording: anvilWording)
+    static let hardhat: ErrorWording = .init(nestsData: true, wording: hardhatWording)
 
-    private static let anvilGasTooHigh: String = "intrinsic gas too high -- tx.gas_limit > env.block.gas_limit"
+    private static func anvilWording(_ cause: ErrorCause) -> Wording? {
+        switch cause {
+        case .nonceTooLow: (-32003, "nonce too low")
+        case .insufficientFunds, .valueAboveBalance: (-32003, "Insufficient funds for gas * price + value")
+        case .feeCapBelowBaseFee: (-32003, "max fee per gas less than block base fee")
+        case .tipAboveFeeCap: (-32003, "max priority fee per gas higher than max fee per gas")
+        case .replacementUnderpriced: (-32003, "replacement transaction underpriced")
+        case .alreadyKnown: (-32003, "transaction already imported")
+        case .wrongChain: (-32003, "invalid chain id for signer")
+        case .initCodeTooLarge: (-32003, "max initcode size exceeded")
+        case .aboveBlockGasLimit, .aboveTransactionGasLimit:
+            (-32000, "intrinsic gas too high -- tx.gas_limit > env.block.gas_limit")
+        case .reverted(let output): (3, "execution reverted" + (anvilReason(output).map { ": \($0)" } ?? ""))
+        case .gasAboveAllowance(let gas): (-32003, "Out of gas: gas required exceeds allowance: \(gas)")
+        case .outOfGas: (-32003, "EVM error OutOfGas")
+        case .invalidOpcode: (-32003, "EVM error InvalidFEOpcode")
+        case .undefinedOpcode: (-32003, "EVM error OpcodeNotFound")
+        case .invalidJump: (-32003, "EVM error InvalidJump")
+        case .stackUnderflow: (-32003, "EVM error StackUnderflow")
+        case .codeTooLarge: (-32003, "EVM error CreateContractSizeLimit")
+        case .unknownAccount: (-32602, "No Signer available")
+        case .timestampTooEarly(_, let found):
+            (-32602, "Timestamp error: \(found) is lower than previous block's timestamp")
+        case .nonceTooHigh, .intrinsicGas: nil
+        }
+    }
 
     private static func anvilReason(_ output: Bytes) -> String? {
         switch RevertReason(output) {
@@ -68,41 +56,43 @@ extension ErrorWording {
         }
     }
 
-    static let hardhat: ErrorWording = ErrorWording(
-        nestsData: true, revert: { (-32603, "Error: " + hardhatReason($0)) },
-        rows: [
-            ("nonce too low", -32000, "Nonce too low. Expected nonce to be $0 but got $1. \(noQueue)"),
-            ("nonce too high", -32000, "Nonce too high. Expected nonce to be $0 but got $1. \(noQueue)"),
+    private static func hardhatWording(_ cause: ErrorCause) -> Wording? {
+        switch cause {
+        case .nonceTooLow(let expected, let found):
+            (-32000, "Nonce too low. Expected nonce to be \(expected) but got \(found). \(noQueue)")
+        case .nonceTooHigh(let expected, let found):
+            (-32000, "Nonce too high. Expected nonce to be \(expected) but got \(found). \(noQueue)")
+        case .insufficientFunds(let balance, let cost):
+            (-32000, "\(noFunds) The max upfront cost is: \(cost) and the sender's balance is: \(balance).")
+        case .valueAboveBalance: (-32000, noFunds)
+        case .feeCapBelowBaseFee(let fee, let cap):
             (
-                "insufficient funds for gas", -32000,
-                "Sender doesn't have enough funds to send tx. The max upfront cost is: $1 and the sender's balance is: $0."
-            ),
-            ("insufficient funds for transfer", -32000, "Sender doesn't have enough funds to send tx."),
-            (
-                "max fee per gas less than block base fee", -32000,
-                "Transaction maxFeePerGas ($0) is too low for the next block, which has a baseFeePerGas of $1"
-            ),
-            ("max priority fee per gas higher", -32602, "maxPriorityFeePerGas ($0) is bigger than maxFeePerGas ($1)"),
-            ("replacement transaction underpriced", -32000, "Replacement transaction underpriced."),
-            ("already known", -32000, "Known transaction"),
-            (
-                "invalid chain id for signer", -32602,
-                "Trying to send a raw transaction with an invalid chainId. The expected chainId is $1"
-            ),
-            ("intrinsic gas too low", -32000, "Transaction requires at least $1 gas but got $0"),
-            ("exceeds block gas limit", -32000, "Transaction gas limit exceeds block gas limit of $0"),
-            ("transaction gas limit too high", -32000, "Transaction gas limit is $1 and exceeds block gas limit of $0"),
-            ("gas required exceeds allowance", -32000, "Transaction ran out of gas"),
-            ("out of gas", -32000, "Transaction ran out of gas"),
-            ("invalid opcode", -32603, "Error: \(exception)invalid opcode"),
-            (
-                "max code size exceeded", -32603,
-                "Error: Transaction reverted: trying to deploy a contract whose code is too large"
-            ),
-            ("unknown account", -32000, "Unknown account"),
-            ("too early a timestamp", -32000, "Timestamp $0 is lower than or equal to previous block's timestamp $1"),
-        ])
+                -32000,
+                "Transaction maxFeePerGas (\(cap)) is too low for the next block, which has a baseFeePerGas of \(fee)"
+            )
+        case .tipAboveFeeCap(let tip, let feeCap):
+            (-32602, "maxPriorityFeePerGas (\(tip)) is bigger than maxFeePerGas (\(feeCap))")
+        case .replacementUnderpriced: (-32000, "Replacement transaction underpriced.")
+        case .alreadyKnown: (-32000, "Known transaction")
+        case .wrongChain(let expected):
+            (-32602, "Trying to send a raw transaction with an invalid chainId. The expected chainId is \(expected)")
+        case .intrinsicGas(let required, let limit):
+            (-32000, "Transaction requires at least \(required) gas but got \(limit)")
+        case .aboveBlockGasLimit(let limit): (-32000, "Transaction gas limit exceeds block gas limit of \(limit)")
+        case .aboveTransactionGasLimit(let limit, let found):
+            (-32000, "Transaction gas limit is \(found) and exceeds block gas limit of \(limit)")
+        case .reverted(let output): (-32603, "Error: " + hardhatReason(output))
+        case .gasAboveAllowance, .outOfGas: (-32000, "Transaction ran out of gas")
+        case .invalidOpcode, .undefinedOpcode: (-32603, "Error: \(exception)invalid opcode")
+        case .codeTooLarge: (-32603, "Error: Transaction reverted: trying to deploy a contract whose code is too large")
+        case .unknownAccount: (-32000, "Unknown account")
+        case .timestampTooEarly(let latest, let found):
+            (-32000, "Timestamp \(found) is lower than or equal to previous block's timestamp \(latest)")
+        case .initCodeTooLarge, .invalidJump, .stackUnderflow: nil
+        }
+    }
 
+    private static let noFunds: String = "Sender doesn't have enough funds to send tx."
     private static let exception: String = "VM Exception while processing transaction: "
     private static let noQueue: String = "Note that transactions can't be queued when automining."
 

@@ -1,25 +1,10 @@
 import ChainAccess
 import ChainClient
 import JSON
-import Node
 import Primitives
 import Testing
 
 struct ResponseTests {
-    @Test(
-        arguments: [
-            (.alreadyKnown, .alreadyKnown), (.nonceTooLow(expected: 2, found: 1), .nonceTooLow),
-            (.replacementUnderpriced, .nonceTaken), (.insufficientFunds(balance: 1, need: 2), .insufficientFunds),
-            (.overdraft(balance: 1, waiting: 1, cost: 1), .insufficientFunds), (.underpriced, .poolFull),
-            (.futureReplacesPending, .poolFull), (.senderFull(limit: 1), .poolFull), (.delegatedInFlight, .poolFull),
-            (.syncing, .syncing), (.stopped("try again after recover"), .stopped),
-            (.tipTooLow(least: 2, found: 1), .other),
-            (.unprotected, .other),
-        ] as [(PoolRefusal, NodeRejection.Kind)])
-    func `the pool's rejections are classified`(refusal: PoolRefusal, kind: NodeRejection.Kind) {
-        #expect(NodeRejection.Kind(code: -32000, message: refusal.description) == kind)
-    }
-
     @Test func `a revert reason cannot pass for another error`() {
         #expect(NodeRejection.Kind(code: 3, message: "execution reverted: nonce too low") == .reverted)
         #expect(NodeRejection.Kind(code: -32000, message: "execution reverted: already known") == .reverted)

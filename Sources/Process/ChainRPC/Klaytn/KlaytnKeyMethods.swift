@@ -136,7 +136,7 @@ extension RPCContext {
             }
             if let chainID, chainID != profile.chainID { throw .wrongChain(expected: profile.chainID, found: chainID) }
         } catch {
-            throw .server(error.gethMessage)
+            throw error.inRPCTerms
         }
         let key = try key(of: sender, at: height)
         guard let fields else {

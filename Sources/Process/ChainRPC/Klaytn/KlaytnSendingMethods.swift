@@ -7,6 +7,7 @@ import JSON
 import NodeAPI
 import Primitives
 import RPCServer
+import ToolProfiles
 
 /// Signing and sending Klaytn's types with development accounts. An object of none of these types is Ethereum's affair.
 func klaytnSendingMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
@@ -93,7 +94,7 @@ extension RPCContext {
                 let transaction = try Transaction(signed)
                 return SentTransaction(transaction, from: try sender(of: transaction))
             } catch {
-                throw .server(error.gethMessage)
+                throw error.inRPCTerms
             }
         }
     }
@@ -141,13 +142,13 @@ extension RPCContext {
             guard impersonation.holds(account) else { throw error }
             throw .server(
                 "unknown account: \(account) is impersonated, but Klaytn transaction types need a real signature. Send "
-                    + "an Ethereum transaction type instead")
+                    + "an Ethereum transaction type instead", cause: .unknownAccount)
         }
     }
 
     func signers(of transaction: KlaytnTransaction) throws(RPCError) -> KlaytnSigners {
         do { return try KlaytnSigners(of: transaction, skippingClaims: cheatCodes.overrides != nil) } catch {
-            throw .server(error.gethMessage)
+            throw error.inRPCTerms
         }
     }
 

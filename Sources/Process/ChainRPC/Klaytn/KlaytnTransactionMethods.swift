@@ -70,7 +70,7 @@ extension RPCContext {
         for case (let index, .failure(let error)) in fates.enumerated() {
             throw RPCError(
                 code: error.code, message: "transaction \(index): \(error.message)",
-                data: .array(hashes.map { $0.map { .string($0.hex) } ?? .null }))
+                data: .array(hashes.map { $0.map { .string($0.hex) } ?? .null }), cause: error.cause)
         }
         return hashes.compactMap(\.self)
     }

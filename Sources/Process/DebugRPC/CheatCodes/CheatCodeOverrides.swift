@@ -84,7 +84,9 @@ extension RPCContext {
             guard case .failure(let refusal) = fate, try await envelope(of: hash) == nil else { continue }
             // Another client may have used the nonce since the rollback.
             guard try await nextNonce(of: entry.sender) <= entry.transaction.nonce else { continue }
-            throw .server("reverted, but the pending transaction \(hash) was not restored: \(refusal.message)")
+            throw .server(
+                "reverted, but the pending transaction \(hash) was not restored: \(refusal.message)",
+                cause: refusal.cause)
         }
         try await apply([])
     }

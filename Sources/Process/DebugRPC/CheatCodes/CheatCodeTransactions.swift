@@ -82,7 +82,7 @@ extension RPCContext {
             guard attempt == 3, case .failure(let refusal)? = fates.first(where: { (try? $0.get()) == nil }) else {
                 continue
             }
-            throw RPCError(code: refusal.code, message: refusal.message)
+            throw refusal.inRPCTerms
         }
         throw .internalError("no cheat code transaction was sent")
     }

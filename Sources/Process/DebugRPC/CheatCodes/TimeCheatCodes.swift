@@ -47,7 +47,9 @@ extension RPCContext {
     func nextTimestamp(_ seconds: UInt64, in dialect: ToolProfile) throws(RPCError) -> Override.Change {
         let latest = try head().header.timestamp
         guard seconds > latest || (seconds == latest && dialect.sharesTimestamps) else {
-            throw .server("too early a timestamp: \(seconds) is not after the last block's, \(latest)")
+            throw .server(
+                "too early a timestamp: \(seconds) is not after the last block's, \(latest)",
+                cause: .timestampTooEarly(latest: latest, found: seconds))
         }
         guard cheatCodes.overrides != nil || seconds - latest <= Override.secondsMax else {
             throw .server("that is too far ahead")

@@ -137,7 +137,7 @@ extension RPCContext {
     func tracedMessage(of run: CallRun) throws(RPCError) -> TracedMessage {
         let gas = run.gas(atMost: limits.callGasMax)
         let obstacle = try answering(limits) { () throws(CallError) in try run.obstacle(gas: gas) }
-        if let obstacle { throw .server("tracing failed: \(obstacle.gethMessage)") }
+        if let obstacle { throw .server("tracing failed: \(obstacle.gethMessage)", cause: obstacle.reason.cause) }
         return run.message(gas: gas)
     }
 

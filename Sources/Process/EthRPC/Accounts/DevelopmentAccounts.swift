@@ -2,6 +2,7 @@ package import Chain
 package import Crypto
 package import Primitives
 package import RPCServer
+import ToolProfiles
 
 /// The accounts that this node signs for: those of a test network's public mnemonic, if it was told them.
 package struct DevelopmentAccounts: Sendable {
@@ -21,7 +22,9 @@ package struct DevelopmentAccounts: Sendable {
     }
 
     package func key(of address: Address) throws(RPCError) -> AccountKey {
-        guard let key = keys[address] ?? serviceKey(address) else { throw .server("unknown account") }
+        guard let key = keys[address] ?? serviceKey(address) else {
+            throw .server("unknown account", cause: .unknownAccount)
+        }
         return key
     }
 
@@ -39,7 +42,7 @@ package struct DevelopmentAccounts: Sendable {
         guard !own.isEmpty else {
             throw .server(
                 "unknown account: \(account) has changed its account key, and this node has no private key for that "
-                    + "role")
+                    + "role", cause: .unknownAccount)
         }
         var chosen: [AccountKey] = []
         for next in own where !signed.contains(next.signer) {

@@ -21,8 +21,8 @@ extension CallFailure {
             RPCError(
                 code: RPCError.revertedCode,
                 message: "execution reverted" + (RevertReason(output).map { ": \($0)" } ?? ""),
-                data: .string(output.hex))
-        case .halted(let halt, let point): .server(halt.gethMessage(point))
+                data: .string(output.hex), cause: cause)
+        case .halted(let halt, let point): .server(halt.gethMessage(point), cause: cause)
         }
     }
 }
@@ -75,7 +75,7 @@ extension CallError {
         case .noBlock: .headerNotFound
         case .failed(let failure): failure.inRPCTerms
         case .simulation(let fault): .simulation(fault)
-        default: .server(reason)
+        default: .server(reason, cause: cause)
         }
     }
 
@@ -85,7 +85,7 @@ extension CallError {
         case .chain(let error): error.inRPCTerms
         case .outOfTime: .traceTimeout
         case .invalid: .server("tracing failed: \(reason)")
-        default: .server(reason)
+        default: .server(reason, cause: cause)
         }
     }
 

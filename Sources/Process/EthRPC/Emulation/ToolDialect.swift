@@ -1,7 +1,7 @@
 import Calls
 import JSON
 import NodeAPI
-import Primitives
+package import Primitives
 package import RPCServer
 package import ToolProfiles
 
@@ -76,15 +76,10 @@ extension JSONValue {
 
 extension ErrorWording {
     /// - Parameter transaction: The one that was mined and has failed.
-    func translate(_ error: RPCError, of transaction: Hash32? = nil) -> RPCError {
+    package func translate(_ error: RPCError, of transaction: Hash32? = nil) -> RPCError {
         // It has been translated already.
         guard error.data?.object == nil else { return error }
-        var wording: Wording = (error.code, error.message)
-        if error.code == RPCError.revertedCode, let output = error.data?.string.flatMap(Bytes.init(hexText:)) {
-            wording = revert(output)
-        } else if error.code == RPCError.server("").code {
-            wording = translation(of: error.message) ?? wording
-        }
+        let wording: Wording = error.toolCause.flatMap(self.wording) ?? (error.code, error.message)
         guard nestsData else { return RPCError(code: wording.code, message: wording.message, data: error.data) }
         var fields: [JSONObject.Member] = [JSONObject.Member("message", .string(wording.message))]
         if let transaction { fields.append(JSONObject.Member("txHash", .string(transaction.hex))) }

@@ -32,13 +32,14 @@ extension RPCContext {
         if try applies(tool.refusesNonceGap), case let next = try await nextNonce(of: sent.sender),
             sent.transaction.nonce > next
         {
-            throw .server("nonce too high: next nonce \(next), tx nonce \(sent.transaction.nonce)")
+            throw .server(
+                "nonce too high: next nonce \(next), tx nonce \(sent.transaction.nonce)",
+                cause: .nonceTooHigh(expected: next, found: sent.transaction.nonce))
         }
         if try applies(tool.refusesLowFeeCap), case let fee = try nextBaseFee(after: head().header),
             sent.transaction.maxFeePerGas < fee
         {
-            throw .server(
-                TransactionError.feeCapBelowBaseFee(baseFee: fee, feeCap: sent.transaction.maxFeePerGas).gethMessage)
+            throw TransactionError.feeCapBelowBaseFee(baseFee: fee, feeCap: sent.transaction.maxFeePerGas).inRPCTerms
         }
     }
 

@@ -128,7 +128,7 @@ extension RPCContext {
         do {
             try profile.check(transaction, after: header)
         } catch {
-            throw .server(error.gethMessage)
+            throw error.inRPCTerms
         }
     }
 
@@ -158,7 +158,7 @@ extension RPCContext {
             try await checkAdmission(of: sent, as: tool)
             let fates = await node.submit([sent])
             guard let fate = fates.first else { throw .internalError("the node is shutting down") }
-            outcome = fate.mapError { RPCError(code: $0.code, message: $0.message) }
+            outcome = fate.mapError(\.inRPCTerms)
         } catch {
             outcome = .failure(error)
         }

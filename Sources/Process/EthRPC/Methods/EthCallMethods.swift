@@ -50,7 +50,9 @@ private func answering<Answer>(
     do {
         return try body()
     } catch {
-        if case .obstacle(let obstacle, let gas) = error { throw .server(beginning + obstacle.told(gas: gas)) }
+        if case .obstacle(let obstacle, let gas) = error {
+            throw .server(beginning + obstacle.told(gas: gas), cause: error.cause)
+        }
         throw error.inRPCTerms(limits)
     }
 }

@@ -165,7 +165,7 @@ extension RPCContext {
             guard let fate = next.next() else {
                 return .failure(.internalError("the transaction pool did not respond"))
             }
-            return fate.mapError { RPCError(code: $0.code, message: $0.message) }
+            return fate.mapError(\.inRPCTerms)
         }
     }
 
@@ -203,7 +203,7 @@ extension RPCContext {
                 try profile.check(transaction, after: head)
                 sent = SentTransaction(transaction, from: try sender(of: transaction))
             } catch {
-                throw .server(error.gethMessage)
+                throw error.inRPCTerms
             }
             if origin != nil { try readOrigin(for: sent.transaction.content, from: sent.sender) }
             return .success(sent)

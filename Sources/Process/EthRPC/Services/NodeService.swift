@@ -4,16 +4,17 @@ public import FaultProofs
 public import NodeAPI
 public import Primitives
 public import Ranger
+public import ToolProfiles
 
 /// Why the pool does not take a transaction.
 ///
 /// `message` is in geth's words (`nonce too low`, `already known`, …): libraries match on them.
 public struct TransactionRefusal: Error, Equatable, Sendable {
-    public let code: Int
     public let message: String
+    public let cause: ErrorCause?
 
-    public init(_ message: String, code: Int = -32000) {
-        (self.code, self.message) = (code, message)
+    public init(_ message: String, cause: ErrorCause? = nil) {
+        (self.message, self.cause) = (message, cause)
     }
 }
 

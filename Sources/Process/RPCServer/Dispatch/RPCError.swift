@@ -9,10 +9,19 @@ public struct RPCError: Error, Equatable, Sendable {
     public let code: Int
     public let message: String
     public let data: JSONValue?
+    /// What has failed, for a `RequestDialect` to decide by. It is neither written nor compared.
+    public let cause: (any Error)?
 
-    public init(code: Int, message: String, data: JSONValue? = nil) {
-        (self.code, self.message, self.data) = (code, message, data)
+    public init(code: Int, message: String, data: JSONValue? = nil, cause: (any Error)? = nil) {
+        (self.code, self.message, self.data, self.cause) = (code, message, data, cause)
     }
+
+    public static func == (left: RPCError, right: RPCError) -> Bool {
+        left.code == right.code && left.message == right.message && left.data == right.data
+    }
+
+    /// The default code of geth.
+    package static let serverCode: Int = -32000
 
     /// The longest piece of a caller's own text that an error repeats, in characters.
     package static let echoedTextMax = JSONValue.echoedTextMax
@@ -65,7 +74,7 @@ public struct RPCError: Error, Equatable, Sendable {
 
     /// Refused or impossible, in geth's default code.
     package static func server(_ message: String) -> RPCError {
-        RPCError(code: -32000, message: message)
+        RPCError(code: serverCode, message: message)
     }
 
     /// Our own trouble: a disk that does not read.

@@ -1,0 +1,87 @@
+package import Calls
+package import Chain
+import EVM
+import JSON
+import Primitives
+package import RPCServer
+package import ToolProfiles
+
+// The cause of each of our errors. It is nil where all tools keep geth's wording.
+
+extension RPCError {
+    /// An error in geth's default code, which a tool's dialect rewords by its cause.
+    package static func server(_ message: String, cause: ErrorCause?) -> RPCError {
+        RPCError(code: serverCode, message: message, cause: cause)
+    }
+
+    /// A revert that a fork relays from its origin has no cause, but its code and data identify it.
+    var toolCause: ErrorCause? {
+        if let known = cause as? ErrorCause { return known }
+        guard code == Self.revertedCode, let output = data?.string.flatMap(Bytes.init(hexText:)) else { return nil }
+        return .reverted(output)
+    }
+}
+
+extension TransactionRefusal {
+    package var inRPCTerms: RPCError { .server(message, cause: cause) }
+}
+
+extension TransactionError {
+    package var inRPCTerms: RPCError { .server(gethMessage, cause: cause) }
+
+    fileprivate var cause: ErrorCause? {
+        switch self {
+        case .wrongChain(let expected, _): .wrongChain(expected: expected)
+        case .gasLimitTooHigh(let limit, let found): .aboveTransactionGasLimit(limit: limit, found: found)
+        case .initCodeTooLarge: .initCodeTooLarge
+        case .intrinsicGas(let required, let limit): .intrinsicGas(required: required, limit: limit)
+        case .tipAboveFeeCap(let tip, let feeCap): .tipAboveFeeCap(tip: tip, feeCap: feeCap)
+        case .feeCapBelowBaseFee(let baseFee, let feeCap): .feeCapBelowBaseFee(baseFee: baseFee, feeCap: feeCap)
+        case .aboveBlockGasLimit(let limit, _): .aboveBlockGasLimit(limit: limit)
+        default: nil
+        }
+    }
+}
+
+extension CallObstacle.Reason {
+    package var cause: ErrorCause? {
+        switch self {
+        case .nonceTooLow(let expected, let found): .nonceTooLow(expected: expected, found: found)
+        case .nonceTooHigh(let expected, let found): .nonceTooHigh(expected: expected, found: found)
+        case .tipAboveFeeCap(let tip, let feeCap): .tipAboveFeeCap(tip: tip, feeCap: feeCap)
+        case .feeCapTooLow(let baseFee, let feeCap): .feeCapBelowBaseFee(baseFee: baseFee, feeCap: feeCap)
+        case .funds(let needed, let balance): .insufficientFunds(balance: balance, cost: needed)
+        case .initCodeTooLarge: .initCodeTooLarge
+        case .intrinsicGas(let required, let limit): .intrinsicGas(required: required, limit: limit)
+        case .nonceMax, .blobFeeCapTooLow, .floorGas: nil
+        }
+    }
+}
+
+extension CallFailure {
+    var cause: ErrorCause? {
+        switch self {
+        case .reverted(let output): .reverted(output)
+        case .halted(.outOfGas, _): .outOfGas
+        case .halted(.undefinedOpcode, let point): point?.opcode == 0xfe ? .invalidOpcode : .undefinedOpcode
+        case .halted(.invalidJump, _): .invalidJump
+        case .halted(.stackUnderflow, _): .stackUnderflow
+        case .halted(.codeTooLarge, _): .codeTooLarge
+        case .halted(.initCodeTooLarge, _): .initCodeTooLarge
+        case .halted: nil
+        }
+    }
+}
+
+extension CallError {
+    /// Only for the cases without a code of their own.
+    var cause: ErrorCause? {
+        switch self {
+        case .obstacle(let obstacle, _): obstacle.reason.cause
+        case .gasAboveAllowance(let gas): .gasAboveAllowance(gas)
+        case .valueAboveBalance: .valueAboveBalance
+        case .unbuildable(_, .malformed(let error)): error.cause
+        default: nil
+        }
+    }
+}
