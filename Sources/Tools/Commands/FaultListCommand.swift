@@ -7,6 +7,7 @@ import Incidents
 import JSON
 import Launcher
 import Misconduct
+import NodeAPI
 import Primitives
 import Scenarios
 import Storage
@@ -116,9 +117,7 @@ struct FaultListCommand: AsyncParsableCommand {
                     "cannot check for faults", reason: "\(node.name) is not running, and \(error)")
             }
             for fault in stored where fault.height >= since {
-                let guilty: [Address] = known.filter { $0.height == fault.height }.flatMap {
-                    $0.fault["guilty"]?.array ?? []
-                }.compactMap(\.address)
+                let guilty: [Address] = known.filter { $0.height == fault.height }.flatMap(\.fault.guilty)
                 guard fault.guilty.allSatisfy(guilty.contains) else {
                     throw TestnetError.operation(
                         "cannot check for faults",
@@ -171,7 +170,7 @@ struct FaultVerdict {
         missing = wanted.filter { !(mode == .ignore ? standing : flags).contains(where: $0.fits) }.map(\.name)
         var surplus: [String] = []
         for flag in mode == .count ? flags : standing where !wanted.contains(where: { $0.fits(flag) }) {
-            let name = "\(flag.kind) \(flag.rule) at height \(flag.height)"
+            let name = "\(flag.fault.kind.name) \(flag.fault.rule) at height \(flag.height)"
             if !surplus.contains(name) { surplus.append(name) }
         }
         self.surplus = surplus
@@ -198,7 +197,7 @@ struct ExpectedFault {
     let proofs: [Injection.Fault.ProofSort]
     /// Whether the flag may come of this fault.
     fileprivate func fits(_ flag: FaultLab.Flag) -> Bool {
-        proofs.contains { $0.fits(kind: flag.kind, rule: flag.rule) }
+        proofs.contains { $0.fits(kind: flag.fault.kind.name, rule: flag.fault.rule) }
     }
 }
 

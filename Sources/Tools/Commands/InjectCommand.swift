@@ -239,14 +239,14 @@ struct InjectCommand: AsyncParsableCommand {
     }
 
     private func preview(_ name: String) async throws {
-        let result: JSONValue = try await answering {
+        let result: DryRunResult = try await answering {
             let network: LocalNetwork = try options.network()
             return try await FaultLab(network).dryRun(order(of: known(name), in: network))
         }
-        guard !json else { return sayJSON(result) }
-        guard let reason = result["reason"]?.string else { return say("The block is still valid.") }
+        guard !json else { return sayJSON(result.json) }
+        guard let reason = result.reason else { return say("The block is still valid.") }
         say(
-            result["verdict"] == "provable"
+            result.verdict == .provable
                 ? "The block breaks the rule \(reason)."
                 : "The block is rejected, but that cannot be proven: \(reason).")
     }

@@ -5,6 +5,7 @@ import ChainClient
 import Configuration
 import JSON
 import Launcher
+import NodeAPI
 import Primitives
 import Validation
 
@@ -50,7 +51,7 @@ struct MineCommand: ResultCommand {
                         Console.complain("mined \(mined.grouped) of \(blocks.grouped) blocks\n")
                     }
                     let count: UInt64 = min(batch, blocks - mined)
-                    _ = try await chain.requestOnce(.mine(blocks: count, secondsBetween: 1))
+                    try await chain.requestOnce(CheatCodeAPI.mineBlocks(count, 1))
                 }
                 return try await chain.height()
             }

@@ -156,9 +156,9 @@ extension ServiceFleet {
     /// One line for each health finding, with commands that select this network.
     package func findingLines(of reports: [ServiceReport]) -> [String] {
         reports.flatMap { report -> [String] in
-            (report.status?["findings"]?.array ?? []).map { finding -> String in
-                let advice: String = Invocation.pastable(finding["advice"]?.string ?? "", in: network.folder.path)
-                return "\(report.name): \(finding["message"]?.string ?? ""). \(advice)"
+            (report.health?.findings ?? []).map { finding -> String in
+                let advice: String = Invocation.pastable(finding.advice, in: network.folder.path)
+                return "\(report.name): \(finding.message). \(advice)"
             }
         }
     }

@@ -35,7 +35,7 @@ package struct ServiceOptions: ParsableArguments {
     /// Starts a service, or ends its injected fault.
     package func start(_ node: String, in fleet: some ServiceFleet) async throws {
         try await fleet.start([fleet.node(node)])
-        try await fleet.client(node).request("/v1/faults", ["fault": "none"])
+        try await fleet.client(node).request(ServiceAPI.namedFault(ServiceAPI.noFault))
         print(try await fleet.client(node).status(), or: "\(node) is running")
     }
 

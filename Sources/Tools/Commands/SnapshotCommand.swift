@@ -99,9 +99,3 @@ struct RestoreSnapshotCommand: ResultCommand {
         return ["name": .string(name), "height": .integer(height), "network": try network.overview()]
     }
 }
-
-extension Snapshots.Entry {
-    fileprivate var json: JSONValue {
-        ["name": .string(name), "height": .integer(height), "savedAt": .integer(savedAt)]
-    }
-}

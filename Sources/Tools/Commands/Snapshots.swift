@@ -18,11 +18,19 @@ struct Snapshots {
 
     /// One of them, as `snapshot list` shows it.
     struct Entry {
-        let name: String
+        var name: String = ""
         /// The last block that a restore keeps.
-        let height: Height
+        var height: Height = 0
         /// Seconds since 1970.
-        let savedAt: UInt64
+        var savedAt: UInt64 = 0
+
+        /// The note in a snapshot's folder. The name is that of the folder.
+        static let note: JSONFormat<Self> = .object("SnapshotNote", blank: .init()) { fields in
+            fields.required("height", \.height, .integer)
+            fields.required("savedAt", \.savedAt, .integer)
+        }
+
+        var json: JSONValue { Self.note.write(self).setting(["name": .string(name)]) }
     }
 
     private static let folderName = "snapshots"
@@ -71,9 +79,7 @@ struct Snapshots {
             Set(heads).count == 1
             ? heads[0] : try NewEra(of: folder.record().nodes, in: NetworkFolder(part)).lastBlock()
         let entry = Entry(name: name, height: height, savedAt: WallClock.milliseconds / 1_000)
-        let note: JSONValue = [
-            "height": .integer(Int64(clamping: entry.height)), "savedAt": .integer(Int64(clamping: entry.savedAt)),
-        ]
+        let note: JSONValue = Entry.note.write(entry)
         try SettingsFile.write(note.json(pretty: true), to: "\(part)/\(Self.noteName)", mode: 0o600)
         return entry
     }
@@ -158,9 +164,9 @@ struct Snapshots {
     func list() throws -> [Entry] {
         guard files.fileExists(atPath: place) else { return [] }
         let entries = try files.contentsOfDirectory(atPath: place).filter { !$0.hasPrefix(".") }.map { name in
-            let note = try JSONValue(file: "\(place)/\(name)/\(Self.noteName)")
-            let fields: JSONField = JSONField(note, file: "\(place)/\(name)/\(Self.noteName)")
-            return try Entry(name: name, height: fields["height"].unsigned(), savedAt: fields["savedAt"].unsigned())
+            var entry: Entry = try Entry.note.load(file: "\(place)/\(name)/\(Self.noteName)")
+            entry.name = name
+            return entry
         }
         return entries.sorted { ($0.savedAt, $0.name) < ($1.savedAt, $1.name) }
     }

@@ -7,6 +7,7 @@ import JSON
 import Launcher
 import Load
 import Misconduct
+import NodeAPI
 import Primitives
 
 struct FaultsCommand: AsyncParsableCommand {
@@ -29,12 +30,11 @@ struct FaultShowCommand: AsyncParsableCommand {
     func run() async throws {
         let network = try options.network()
         let (id, answer) = try await FaultLab(network).explanation(id)
-        guard !json else { return sayJSON(answer) }
+        guard !json else { return sayJSON(answer.json) }
         say("fault \(id)")
         let advice: String? = await NetworkRollback(network).recoveryAdvice()
         // The node's own advice is general. That of the network names the validators, and replaces it.
-        let text: [String] = (answer["text"]?.array ?? []).compactMap(\.string)
-            .filter { advice == nil || !$0.contains("`firetower recover`") }
+        let text: [String] = answer.lines.filter { advice == nil || !$0.contains("`firetower recover`") }
         for line in Reports.explanation(text, network) { say(line) }
         if let advice { say("\n\(advice)") }
     }

@@ -151,9 +151,9 @@ struct RestartCommand: ResultCommand {
 private func start(_ options: ProcessOptions, executable: String) async throws -> JSONValue {
     let (network, target) = try options.resolve(to: "start")
     try await leavingRunning(in: network) { try await target.start(executable) }
-    let started: JSONValue = try options.json()
-    say("\(target.name) is listening at \(started["url"]?.string ?? "-")")
-    return started
+    let started: NetworkProcess = try options.resolve(to: "inspect").target
+    say("\(target.name) is listening at \(started.url ?? "-")")
+    return started.json
 }
 
 private func leavingRunning(in network: LocalNetwork, _ work: @Sendable @escaping () async throws -> Void) async throws

@@ -5,6 +5,7 @@ internal import Configuration
 internal import JSON
 internal import Lab
 internal import Launcher
+internal import NodeAPI
 internal import Primitives
 internal import Waiting
 
@@ -39,8 +40,7 @@ extension LabHands {
             var hashes: Set<Hash32?> = []
             for client in clients {
                 // A node that does not respond is asked again.
-                let block = try? await client.call(.block(.height(height + 1)))
-                hashes.insert(block?["hash"]?.hash)
+                hashes.insert(try? await client.call(EthAPI.blockHash(at: height + 1)))
             }
             return hashes.count == 1 && !hashes.contains(nil)
         }

@@ -7,6 +7,7 @@ internal import JSON
 internal import Lab
 internal import Launcher
 internal import Load
+internal import NodeAPI
 internal import Primitives
 internal import Waiting
 
@@ -54,7 +55,7 @@ struct LabTraffic: Sendable {
             }
             // The client's node may be cut off, so every validator gets the newest transactions directly.
             let calls = senders.compactMap(\.pending.last).map {
-                RawRequest.send($0.transaction.envelope)
+                EthAPI.sendRawTransaction($0.transaction.envelope).raw
             }
             for client in validators where !calls.isEmpty { _ = try? await client.batch(calls) }
         } while await Poll(every: Self.turn).next()

@@ -3,6 +3,7 @@ internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import Coordination
+internal import FaultProofs
 internal import IncidentClient
 internal import Incidents
 internal import JSON
@@ -11,6 +12,7 @@ internal import Launcher
 internal import NodeAPI
 internal import Platform
 internal import Primitives
+internal import Ranger
 internal import Waiting
 
 /// Asks each node of a network what it sees whenever it reports an event, and tells it to the notebook. What it means
@@ -112,6 +114,8 @@ struct LabWatch: Sendable {
                 // It does not answer: then nothing was read, which counts against the run.
                 if case .refused(let refusal) = error, !notebook.isResting(node.name) {
                     notebook.tell { $0.trouble("\(node.name): \(refusal)") }
+                } else if case .malformed = error, !notebook.isResting(node.name) {
+                    notebook.tell { $0.trouble("\(node.name): \(error)") }
                 }
             }
             if isBegun { readLog(node, &known) }
@@ -150,12 +154,12 @@ struct LabWatch: Sendable {
 
     /// What the node has seen before the watch began.
     private func past(of node: NodeRecord, _ client: RPCClient, in era: UInt64?) async throws(RPCClientError) -> Known {
-        let answers = try await client.batch([RawRequest.blockNumber, RawRequest.rangerStatus])
+        let results: BatchResults = try await client.mixedBatch([EthAPI.blockNumber().raw, RangerAPI.status().raw])
         var known = Known()
-        known.head = try client.number(answers[0].value(), "a block number")
+        known.head = try results.value(of: EthAPI.blockNumber())
         known.past = known.head
         known.era = era
-        known.faults = try client.number(answers[1].value()["faults"], "a number of faults")
+        known.faults = UInt64(try results.value(of: RangerAPI.status()).faultCount)
         known.log = LogCursor(atEndOf: network.folder.logPath(of: node.name))
         return known
     }
@@ -163,49 +167,39 @@ struct LabWatch: Sendable {
     // MARK: Blocks and flags
 
     private func readChain(_ node: NodeRecord, _ client: RPCClient, _ known: inout Known) async throws(RPCClientError) {
-        var calls = [RawRequest.blockNumber, RawRequest.faults(from: known.faults)]
+        let (height, newFaults) = (EthAPI.blockNumber(), RangerAPI.faults(known.faults, nil))
         let awaited = node.role == .council ? notebook.awaited.compactMap(\.height).min() : nil
-        if let awaited { calls.append(RawRequest.rounds(awaited)) }
-        let answers = try await client.batch(calls)
-        if let awaited, let summary = try? answers[2].get() { readRounds(summary, at: awaited) }
-        if let faults = try answers[1].value().array {
-            tellFaults(faults, node, after: known)
-            known.faults += UInt64(faults.count)
+        let rounds: RPCRequest<HeightSummary?>? = awaited.map { CouncilAPI.roundSummary(.height($0)) }
+        let results: BatchResults = try await client.mixedBatch(
+            [height.raw, newFaults.raw, rounds?.raw].compactMap(\.self))
+        if let rounds, case let summary?? = try results.valueUnlessRefused(of: rounds) { tellRounds(summary) }
+        let faults: [FaultReport] = try results.value(of: newFaults)
+        tellFaults(faults, node, after: known)
+        known.faults += UInt64(faults.count)
+        let head: Height = try results.value(of: height)
+        while known.head < head {
+            let last = min(head, known.head + Self.blocksMax)
+            try await readBlocks(known.head + 1...last, after: known.rollbacks, node, client)
+            known.head = last
         }
-        if let head = try answers[0].value().unsigned {
-            while known.head < head {
-                let last = min(head, known.head + Self.blocksMax)
-                try await readBlocks(known.head + 1...last, after: known.rollbacks, node, client)
-                known.head = last
-            }
-            notebook.tell { $0.tellReading(of: .blocks, at: node.name) }
-        }
+        notebook.tell { $0.tellReading(of: .blocks, at: node.name) }
     }
 
     /// A round has begun for whoever has its proposal or has left the one before.
-    private func readRounds(_ summary: JSONValue, at height: Height) {
-        let rounds = summary["rounds"]?.array ?? []
-        let proposed = rounds.filter { $0["proposal"].map { !$0.isNull } ?? false }.compactMap { $0["round"]?.unsigned }
-        let begun: [UInt64] = proposed + [summary["currentRound"]?.unsigned].compactMap { $0 == 0 ? nil : $0 }
-        guard let round = begun.max() else { return }
-        notebook.tell { $0.tellProgress(to: height, round: summary["sealed"] == true ? nil : round) }
+    private func tellRounds(_ summary: HeightSummary) {
+        guard let latest = summary.rounds.last, latest.round > 0 || latest.proposed != nil else { return }
+        notebook.tell { $0.tellProgress(to: summary.height, round: summary.isSealed ? nil : latest.round) }
     }
 
-    private func tellFaults(_ faults: [JSONValue], _ node: NodeRecord, after known: Known) {
+    private func tellFaults(_ faults: [FaultReport], _ node: NodeRecord, after known: Known) {
         notebook.tell { seen in
-            for fault in faults {
-                guard let id = fault["id"]?.hash, let height = fault["height"]?.unsigned else {
-                    seen.trouble("\(node.name) returned a fault without an id or a height")
-                    continue
-                }
-                // A node that has just come back is told old ones again.
-                guard height > known.past else { continue }
-                if let first = known.era, let era = fault["era"]?.unsigned, era < first { continue }
-                var flag: Observations.Flag = Observations.Flag(
-                    node: node.name, at: seen.now, id: id, kind: fault["kind"]?.string ?? "?",
-                    rule: fault["rule"]?.string ?? "?", height: height, block: fault["block"]?.hash ?? .zero,
-                    guilty: (fault["guilty"]?.array ?? []).compactMap(\.address))
-                if let era = fault["era"]?.unsigned { flag.era = era }
+            // A node that has just come back is told old ones again.
+            for fault in faults where fault.height > known.past {
+                if let first = known.era, let era = fault.era, era < first { continue }
+                var flag: Observations.Flag = .init(
+                    node: node.name, at: seen.now, id: fault.id, kind: fault.kind.name, rule: fault.rule,
+                    height: fault.height, block: fault.block, guilty: fault.guilty)
+                if let era = fault.era { flag.era = era }
                 seen.tell(flag)
             }
             seen.tellReading(of: .flags, at: node.name)
@@ -215,22 +209,16 @@ struct LabWatch: Sendable {
     private func readBlocks(
         _ heights: ClosedRange<Height>, after rollbacks: Int, _ node: NodeRecord, _ client: RPCClient
     ) async throws(RPCClientError) {
-        let answers = try await client.batch(
-            heights.flatMap { height in
-                [
-                    RawRequest.block(.height(height)),
-                    RawRequest.certificate(of: .height(height)),
-                ]
-            })
-        for (index, height) in heights.enumerated() {
-            let (block, certificate) = (try answers[2 * index].value(), try answers[2 * index + 1].value())
-            guard let hash = block["hash"]?.hash else { continue }
+        let requests = heights.map { (hash: EthAPI.blockHash(at: $0), seals: CouncilAPI.certificate(.height($0))) }
+        let results: BatchResults = try await client.mixedBatch(requests.flatMap { [$0.hash.raw, $0.seals.raw] })
+        for (height, request) in zip(heights, requests) {
+            let certificate: CommitCertificate? = try results.value(of: request.seals)?.certificate
+            guard let hash = try results.value(of: request.hash) else { continue }
             notebook.tellBlock(after: rollbacks) { seen in
                 seen.tell(
                     Observations.Block(
                         node: node.name, at: seen.now, height: height, hash: hash,
-                        round: certificate["round"]?.unsigned ?? 0,
-                        sealers: (certificate["seals"]?.array ?? []).compactMap { $0["validator"]?.address }))
+                        round: certificate?.round ?? 0, sealers: certificate?.seals.map(\.validator) ?? []))
                 seen.tellProgress(to: height, round: nil)
             }
         }
@@ -239,34 +227,21 @@ struct LabWatch: Sendable {
     // MARK: Counts
 
     private func readCounts(_ node: NodeRecord, _ client: RPCClient) async throws(RPCClientError) {
-        let answers = try await client.batch([RawRequest.rangerStatus, RawRequest.councilScores])
-        let status = try answers[0].value()
+        let status: RangerReport = try await client.call(RangerAPI.status())
+        let (reports, peers): (UInt64, UInt64) = (UInt64(status.rejectedReports), UInt64(status.penalisedPeers))
         notebook.tell { seen in
-            if let reports = status["rejectedReports"]?.unsigned, let peers = status["penalisedPeers"]?.unsigned {
-                seen.tell(Observations.Rejections(node: node.name, at: seen.now, reports: reports, peers: peers))
-                seen.tellReading(of: .rejections, at: node.name)
-            }
-        }
-        // A node of an earlier version keeps no scores: then there is no reading of them.
-        guard let scores = try? answers[1].get() else { return }
-        tellScores(scores, node)
-    }
-
-    private func tellScores(_ scores: JSONValue, _ node: NodeRecord) {
-        let entries = scores["validators"]?.array ?? scores["scores"]?.array ?? scores.array ?? []
-        notebook.tell { seen in
-            for entry in entries {
-                let subject = (entry["validator"] ?? entry["address"])?.address
-                guard let subject else { continue }
-                for (key, lastKey, score) in [
-                    ("sealsMissed", "lastSealMissed", Expectation.Score.missingSeals),
-                    ("unheard", "lastUnheard", .unheard), ("proposalsMissed", "lastProposalMissed", .missedProposals),
+            seen.tell(Observations.Rejections(node: node.name, at: seen.now, reports: reports, peers: peers))
+            seen.tellReading(of: .rejections, at: node.name)
+            for entry in status.scores {
+                for (score, count, last) in [
+                    (Expectation.Score.missingSeals, entry.sealsMissed, entry.lastSealMissed),
+                    (.unheard, entry.unheard, entry.lastUnheard),
+                    (.missedProposals, entry.proposalsMissed, entry.lastProposalMissed),
                 ] {
-                    guard let count = entry[key]?.unsigned else { continue }
                     seen.tell(
                         Observations.Score(
-                            node: node.name, at: seen.now, score: score, about: subject, count: count,
-                            last: entry[lastKey]?.unsigned))
+                            node: node.name, at: seen.now, score: score, about: entry.validator, count: UInt64(count),
+                            last: last))
                 }
             }
             seen.tellReading(of: .scores, at: node.name)
@@ -313,15 +288,6 @@ struct LabWatch: Sendable {
         notebook.tell { seen in
             seen.tell(Observations.Memory(node: node.name, at: seen.now, bytes: memory.resident))
             seen.tellReading(of: .memory, at: node.name)
-        }
-    }
-}
-
-extension Result<JSONValue, RPCRefusal> {
-    func value() throws(RPCClientError) -> JSONValue {
-        switch self {
-        case .success(let value): return value
-        case .failure(let refusal): throw .refused(refusal)
         }
     }
 }

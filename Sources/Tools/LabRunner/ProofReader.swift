@@ -3,6 +3,7 @@ internal import Configuration
 internal import JSON
 internal import Lab
 internal import Launcher
+internal import NodeAPI
 public import Primitives
 
 /// Checks the evidence of a fault against a genesis file, with nothing else.
@@ -47,14 +48,14 @@ struct ProofReader {
         let client = network.client(node)
         defer { client.close() }
         do throws(RPCClientError) {
-            let fault = try await client.call(.fault(flag.id.hex))
-            guard let evidence = fault.evidence, let size = fault["proofSize"]?.unsigned else {
-                throw .malformed(node.rpc, reason: "no proof in \(fault.summary)")
+            guard let fault = try await client.call(RangerAPI.fault(flag.id)), let evidence = fault.evidenceFile else {
+                throw .malformed(node.rpc, reason: "it returned no proof")
             }
             // Once for the caches, once for the clock.
             _ = check(evidence, network.folder.genesisPath)
             let (took, refusal) = check(evidence, network.folder.genesisPath)
-            return Observations.Proof(id: flag.id, byteCount: Int(clamping: size), verifying: took, refusal: refusal)
+            return Observations.Proof(
+                id: flag.id, byteCount: Int(clamping: fault.proofSize), verifying: took, refusal: refusal)
         } catch {
             throw .unanswered(node: node.name, error)
         }

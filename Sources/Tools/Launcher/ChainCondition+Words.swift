@@ -1,4 +1,5 @@
 internal import Configuration
+internal import NodeAPI
 internal import Primitives
 
 // From what nodes say to what people need to know.
@@ -64,7 +65,10 @@ extension ChainCondition {
 extension NodeStatus {
     /// When the newest block became the head, by the clocks of the nodes: when it was made, or when the chain went back.
     var headSince: UInt64? {
-        headTime.map { max(($0 - min($0, secondsAhead)) &+ secondsBehind, rolledBackAt ?? 0) }
+        guard let headTime, let clock = watch?.clock else { return headTime }
+        let made: UInt64 =
+            (headTime - min(headTime, clock.aheadMilliseconds / 1_000)) &+ clock.behindMilliseconds / 1_000
+        return max(made, clock.rolledBackAt ?? 0)
     }
 
     /// Seconds since then.
@@ -138,7 +142,8 @@ struct ConditionWords {
 
     private func cutOffSentence(_ names: [String], _ who: String) -> String {
         let addresses = statuses.filter { names.contains($0.node.name) }.map(\.node.address)
-        let banners = statuses.filter { status in addresses.contains { status.banned.contains($0) } }.map(\.node.name)
+        let banners = statuses.filter { status in addresses.contains { status.watch?.banned.contains($0) == true } }
+            .map(\.node.name)
         guard banners.isEmpty else {
             return
                 "Banned for a minute for a protocol violation: \(who) (see \(command("logs \(banners[0])")))."
@@ -166,10 +171,9 @@ struct ConditionWords {
 
     /// What the validators are at, where enough of them are there.
     var round: String? {
-        let deciding = statuses.compactMap(\.deciding).max { ($0.height, $0.round) < ($1.height, $1.round) }
-        guard let deciding, let verdict = deciding.verdict else { return nil }
-        let text = WatchFrame.cut(statuses.map(\.node).naming(verdict), 200)
-        return "in round \(deciding.round) of block \(deciding.height), \(text)"
+        guard let (height, report) = statuses.deciding else { return nil }
+        let text = WatchFrame.cut(statuses.map(\.node).naming(report.verdict), 200)
+        return "in round \(report.round) of block \(height), \(text)"
     }
 
     /// The state of a validator that was removed from the council.

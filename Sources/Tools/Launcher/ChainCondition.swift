@@ -1,5 +1,6 @@
 internal import Configuration
 internal import JSON
+internal import NodeAPI
 public import Primitives
 
 /// Whether a network's chain goes on, judged by what all its nodes say at one moment.
@@ -105,7 +106,7 @@ enum Hindrance: Hashable {
                 self = .halted(halted)
             } else if let stopped = status.stopped {
                 self = .distrusts(stopped.lastGoodHeight, stopped.reason)
-            } else if status.silentThrough != nil {
+            } else if status.watch?.silentThrough != nil {
                 self = .votesLost
             } else {
                 return nil
@@ -136,12 +137,12 @@ struct Assembly {
     let committeeCount: Int
 
     init(_ statuses: [NodeStatus]) {
-        let leader = statuses.filter { $0.committee != nil }.max { ($0.height ?? 0) < ($1.height ?? 0) }
+        let leader = statuses.filter { $0.council != nil }.max { ($0.height ?? 0) < ($1.height ?? 0) }
         let council = statuses.filter { status in
             // Votes may have seated a node that was made as a ranger.
-            leader?.committee?.members.contains(status.node.address) ?? (status.node.role == .council)
+            leader?.council?.committee.contains(status.node.address) ?? (status.node.role == .council)
         }
-        (quorum, committeeCount) = (leader?.committee?.quorum, council.count)
+        (quorum, committeeCount) = (leader?.council?.quorum, council.count)
         for status in statuses { hindrances[status.node.name] = Hindrance(status) }
         let able = council.filter { hindrances[$0.node.name] == nil }
         sides = Self.sides(of: able).sorted { $0.count > $1.count }
@@ -187,7 +188,7 @@ struct Assembly {
 extension NodeStatus {
     /// Whether one of the two says so; taken for granted of nodes that do not tell.
     fileprivate func isConnected(to other: NodeStatus) -> Bool {
-        guard let mine = links, let theirs = other.links else { return true }
+        guard let mine = watch?.peers, let theirs = other.watch?.peers else { return true }
         return mine.contains(other.node.address) || theirs.contains(node.address)
     }
 }

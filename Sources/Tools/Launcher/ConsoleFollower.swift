@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import JSON
+internal import NodeAPI
 internal import Primitives
 
 /// Polls the nodes for console.log lines. Every node has those of blocks, but only one has those of an eth_call.
@@ -11,12 +12,12 @@ struct ConsoleFollower {
     private static let timeout = Duration.seconds(1)
 
     private var clients: [String: RPCClient] = [:]
-    private var cursors: [String: JSONValue] = [:]
+    private var cursors: [String: Int] = [:]
     /// Nodes without the method: their chain is not for development, or they run an older version.
     private var unsupported: Set<String> = []
     /// By block hash, the number of lines that were seen.
-    private var seen: [String: UInt64] = [:]
-    private var seenOrder: [String] = []
+    private var seen: [Hash32: Int] = [:]
+    private var seenOrder: [Hash32] = []
     private var isFirst = true
     /// Oldest first.
     private(set) var recent: [String] = []
@@ -28,8 +29,8 @@ struct ConsoleFollower {
             let client = clients[node.name] ?? RPCClient(node.rpc, timeout: Self.timeout)
             clients[node.name] = client
             do throws(RPCClientError) {
-                let answer = try await client.call(.consoleLogs(after: cursors[node.name] ?? .null))
-                cursors[node.name] = answer["next"]
+                let answer = try await client.call(DebugAPI.consoleLogs(cursors[node.name]))
+                cursors[node.name] = answer.next
                 fresh += newLines(in: answer, of: node.name)
             } catch {
                 // After any other failure, the next poll asks for the same lines again.
@@ -45,23 +46,21 @@ struct ConsoleFollower {
     }
 
     /// The lines in a result of debug_getConsoleLogs that no node has returned before.
-    mutating func newLines(in answer: JSONValue, of node: String) -> [String] {
+    mutating func newLines(in answer: ConsoleLogs, of node: String) -> [String] {
         var lines: [String] = []
-        for line in answer["lines"]?.array ?? [] {
+        for line in answer.lines {
             var place = "eth_call"
-            if let block = line["blockHash"]?.string, let index = line["index"]?.unsigned,
-                let height = line["blockNumber"]?.unsigned
-            {
+            if let block = line.block, let index = line.index, let height = line.height {
                 guard index >= seen[block, default: 0] else { continue }
                 if seen.updateValue(index &+ 1, forKey: block) == nil { seenOrder.append(block) }
                 place = "block \(height)"
             }
-            lines.append(WatchFrame.cut("console.log [\(place)]: \(line["message"]?.string ?? "")", .max))
+            lines.append(WatchFrame.cut("console.log [\(place)]: \(line.message)", .max))
         }
         let forgotten = max(0, seenOrder.count - Self.blocksMax)
         for block in seenOrder.prefix(forgotten) { seen[block] = nil }
         seenOrder.removeFirst(forgotten)
-        guard let missed = answer["missed"]?.unsigned, missed > 0, !lines.isEmpty else { return lines }
-        return ["console.log: up to \(missed.counted("line")) skipped; see the log of \(node)"] + lines
+        guard answer.missed > 0, !lines.isEmpty else { return lines }
+        return ["console.log: up to \(answer.missed.counted("line")) skipped; see the log of \(node)"] + lines
     }
 }

@@ -1,9 +1,9 @@
 internal import ChainClient
 internal import Configuration
 internal import IncidentClient
-package import JSON
+internal import JSON
 package import Misconduct
-internal import NodeAPI
+package import NodeAPI
 internal import Primitives
 
 // Scheduling a fault on all nodes while the chain advances.
@@ -25,7 +25,7 @@ extension FaultLab {
         let actor: NodeRecord? = try actor(of: order, among: running)
         if let actor, !running.contains(actor) { throw .notRunning(node: actor.name) }
         guard !running.isEmpty else { throw network.isDown }
-        var plan: InjectionPlan = InjectionPlan(order: order, actor: actor, nodes: running, all: network.record.nodes)
+        var plan: InjectionPlan = try .init(order: order, actor: actor, nodes: running, all: network.record.nodes)
         if try await keepRecords(running) { plan.id = .random(in: 1..<1 << 48) }
         guard plan.id != 0 || !order.repeats else {
             throw .operation(
@@ -49,7 +49,7 @@ extension FaultLab {
 
     /// Nodes of earlier releases do not, and refuse the fields that came with the records.
     private func keepRecords(_ nodes: [NodeRecord]) async throws(TestnetError) -> Bool {
-        try await refusals(of: IncidentAPI.injectionRecords(Height.max).raw, at: nodes).isEmpty
+        try await refusals(of: IncidentAPI.injectionRecords(Height.max), at: nodes).isEmpty
     }
 
     /// Leaves out the nodes that are cut off, unless the fault needs them. It then occurs if the partition ends in time.
@@ -66,25 +66,27 @@ extension FaultLab {
         guard !side.isEmpty, plan.actor.map(smaller.nodes.contains) != false else { return plan }
         // Far enough ahead that the chain cannot overtake the check.
         let height: Height = plan.order.height.height(from: try await head(of: smaller.nodes) + Self.checkMargin)
-        return try await refusals(of: .inject(smaller.request(at: height, onlyChecking: true)), at: smaller.nodes)
-            .isEmpty ? smaller : plan
+        return try await refusals(
+            of: TestnetAPI.inject(smaller.request(at: height, onlyChecking: true)), at: smaller.nodes
+        )
+        .isEmpty ? smaller : plan
     }
 
-    private func refusals(of request: RawRequest, at nodes: [NodeRecord]) async throws(TestnetError) -> [RPCRefusal] {
+    private func refusals(of request: RPCRequest<some Any>, at nodes: [NodeRecord]) async throws(TestnetError)
+        -> [RPCRefusal]
+    {
         try await together(nodes) { node throws(TestnetError) -> RPCRefusal? in
             let results: [Result<JSONValue, RPCRefusal>] = try await ask(node) { client throws(RPCClientError) in
-                try await client.batch([request])
+                try await client.batch([request.raw])
             }
             return if case .failure(let refusal) = results[0] { refusal } else { nil }
         }.compactMap(\.self)
     }
 
-    /// The response to `testnet_dryRun`.
-    package func dryRun(_ order: FaultOrder) async throws(TestnetError) -> JSONValue {
+    package func dryRun(_ order: FaultOrder) async throws(TestnetError) -> DryRunResult {
         guard let node = network.record.council.first(where: network.isRunning) else { throw network.isDown }
-        return try await call(
-            .dryRun(InjectionPlan(order: order, actor: nil, nodes: [], all: []).request(at: 1, onlyChecking: false)),
-            on: [node])[0]
+        let plan: InjectionPlan = try .init(order: order, actor: nil, nodes: [], all: [])
+        return try await call(TestnetAPI.dryRun(plan.request(at: 1, onlyChecking: false)), on: [node])[0]
     }
 
     private func attempt(
@@ -92,30 +94,30 @@ extension FaultLab {
     ) async throws(TestnetError) -> Attempt {
         let (order, actor, nodes): (FaultOrder, NodeRecord?, [NodeRecord]) = (plan.order, plan.actor, plan.nodes)
         var height: Height = wanted
-        func send(to nodes: [NodeRecord], onlyChecking: Bool = false) async throws(TestnetError) -> [JSONValue] {
-            try await call(.inject(plan.request(at: height, onlyChecking: onlyChecking)), on: nodes)
+        func send(to nodes: [NodeRecord], onlyChecking: Bool = false) async throws(TestnetError) -> [ScheduledFault] {
+            try await call(TestnetAPI.inject(plan.request(at: height, onlyChecking: onlyChecking)), on: nodes)
         }
         do throws(TestnetError) {
             // If one node would refuse the order, none gets it.
-            var previews: [JSONValue] = try await send(to: nodes, onlyChecking: true)
+            var previews: [ScheduledFault] = try await send(to: nodes, onlyChecking: true)
             // A chain that has advanced during the check will also advance while the nodes get the order.
             if order.height.isFlexible, case let now = try await self.head(of: nodes), now > head {
                 height = max(height, now + 2 + 2 * (now - head))
                 previews = try await send(to: nodes, onlyChecking: true)
             }
             // The initiator is last. If it is in time, so are all others, and if not, the block is valid.
-            let initiator: [NodeRecord] = nodes.filter { $0.address == previews.first?["initiator"]?.address }
+            let initiator: [NodeRecord] = nodes.filter { $0.address == previews.first?.initiator }
             if let late = Self.lateness(in: previews) { return late }
-            var responses: [JSONValue] = try await send(to: nodes.filter { !initiator.contains($0) })
+            var responses: [ScheduledFault] = try await send(to: nodes.filter { !initiator.contains($0) })
             responses += try await send(to: initiator)
             if let late = Self.lateness(in: responses) { return late }
-            height = responses.compactMap { $0["height"]?.unsigned }.max() ?? height
+            height = responses.map(\.height).max() ?? height
             return .scheduled(
                 Scheduled(
-                    height: height, round: responses.compactMap { $0["round"]?.unsigned }.max() ?? 0,
-                    level: responses.compactMap { $0["level"]?.string }.first ?? order.level ?? "",
+                    height: height, round: responses.compactMap(\.round).max() ?? 0,
+                    level: responses.compactMap(\.level).first?.rawValue ?? order.level ?? "",
                     isAtOnce: actor?.role == .ranger, actor: actor?.address, nodes: nodes.map(\.name), id: plan.id,
-                    mayMove: responses.contains { $0["mayMove"] == true }))
+                    mayMove: responses.contains(where: \.mayMove)))
         } catch {
             if order.height.isFlexible, try await self.head(of: nodes) >= height { return .tooLate(for: height, error) }
             guard case .unanswered(_, .refused(let refusal)) = error else { throw error }
@@ -131,8 +133,8 @@ extension FaultLab {
         return network.record.nodes.naming(text)
     }
 
-    private static func lateness(in responses: [JSONValue]) -> Attempt? {
-        guard let height = responses.first(where: { $0["tooLate"] == true })?["height"]?.unsigned else { return nil }
+    private static func lateness(in responses: [ScheduledFault]) -> Attempt? {
+        guard let height = responses.first(where: \.isTooLate)?.height else { return nil }
         return .tooLate(for: height, cannotInject(at: height, "the block is already proposed"))
     }
 

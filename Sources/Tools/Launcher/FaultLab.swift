@@ -1,10 +1,12 @@
 internal import ChainClient
 internal import Configuration
+internal import FaultProofs
 package import IncidentClient
 public import JSON
 package import Misconduct
-internal import NodeAPI
+package import NodeAPI
 public import Primitives
+internal import Ranger
 
 /// A fault to be committed on purpose.
 public struct FaultOrder: Sendable {
@@ -92,14 +94,14 @@ public struct FaultLab: Sendable {
     public func callOff() async throws(TestnetError) -> UInt64 {
         let nodes = network.record.nodes.filter { network.isRunning($0) }
         guard !nodes.isEmpty else { throw network.isDown }
-        return try await call(.cancelInjections, on: nodes).compactMap(\.unsigned).max() ?? 0
+        return UInt64(try await call(TestnetAPI.cancelInjections(), on: nodes).max() ?? 0)
     }
 
     /// Sets a node's clock ahead, or behind if `skew` is negative.
     public func skewClock(of name: String, by skew: Duration) async throws(TestnetError) {
         let node: NodeRecord = try network.record.node(name)
         guard network.isRunning(node) else { throw .notRunning(node: node.name) }
-        _ = try await call(TestnetAPI.setClockSkew(skew).raw, on: [node])
+        _ = try await call(TestnetAPI.setClockSkew(skew), on: [node])
     }
 
     package func inquiry() throws(TestnetError) -> NetworkInquiry {
@@ -112,9 +114,9 @@ public struct FaultLab: Sendable {
             })
     }
 
-    func call(
-        _ request: RawRequest, on nodes: [NodeRecord]
-    ) async throws(TestnetError) -> [JSONValue] {
+    func call<Value: Sendable>(_ request: RPCRequest<Value>, on nodes: [NodeRecord]) async throws(TestnetError)
+        -> [Value]
+    {
         try await together(nodes) { node throws(TestnetError) in
             try await ask(node) { client throws(RPCClientError) in try await client.call(request) }
         }
@@ -153,15 +155,15 @@ public struct FaultLab: Sendable {
     /// How the running rangers do.
     public func watchmen() async throws(TestnetError) -> Watchmen {
         let rangers = observers.filter { $0.role == .ranger }
-        let answers = try await call(.liveness, on: rangers)
+        let answers = try await call(CouncilAPI.status(), on: rangers)
         var watchmen = Watchmen()
         for (ranger, answer) in zip(rangers, answers) {
-            guard let stopped = answer["stopped"], !stopped.isNull else {
+            guard let stopped = answer.stopped else {
                 watchmen.watching.append(ranger.name)
                 continue
             }
-            watchmen.standing.append((ranger.name, stopped["reason"]?.string ?? "the chain is invalid"))
-            watchmen.isForked = watchmen.isForked || stopped["cause"]?.string == "fork"
+            watchmen.standing.append((ranger.name, stopped.reason))
+            watchmen.isForked = watchmen.isForked || stopped.cause == .fork
         }
         return watchmen
     }
@@ -169,57 +171,43 @@ public struct FaultLab: Sendable {
     /// One fault as one ranger recorded it.
     public struct Flag: Sendable {
         public let ranger: String
-        /// The ranger's own words: id, kind, rule, height, round, block, guilty, expected, found, …
-        public let fault: JSONValue
+        package let fault: FaultReport
 
-        public var id: String { fault["id"]?.string ?? "" }
+        public var id: Hash32 { fault.id }
+        public var height: Height { fault.height }
 
         /// Nodes may have different proofs of one fault, and keep none against a proposer that has also sealed the block.
         func covers(_ other: Flag) -> Bool {
-            height == other.height && era == other.era && isDrill == other.isDrill
-                && (kind == other.kind || fault["block"] == other.fault["block"])
-                && Set(fault["guilty"]?.array ?? []).isSuperset(of: other.fault["guilty"]?.array ?? [])
+            height == other.height && fault.era == other.fault.era && isDrill == other.isDrill
+                && (fault.kind == other.fault.kind || fault.block == other.fault.block)
+                && Set(fault.guilty).isSuperset(of: other.fault.guilty)
         }
-
-        var guiltyCount: Int { fault["guilty"]?.array?.count ?? 0 }
 
         /// For `faults --json`: the ranger's words with its name, counts as plain numbers, and the guilty by name.
         public func json(_ name: (String) -> String) -> JSONValue {
-            guard case .object(var members) = fault else { return fault }
-            for key in ["height", "round", "firstSeen", "proofSize"] {
-                if let number = members[key]?.unsigned { members[key] = .integer(Int64(clamping: number)) }
-            }
-            members["ranger"] = .string(ranger)
-            members["guiltyNames"] = .array(
-                (fault["guilty"]?.array ?? []).compactMap(\.string).map { .string(name($0)) })
-            return .object(members)
+            FaultReport.listedFormat.write(fault)
+                .setting(["ranger": .string(ranger), "guiltyNames": .texts(fault.guilty.map { name($0.hex) })])
         }
 
-        public var kind: String { fault["kind"]?.string ?? "?" }
-        public var rule: String { fault["rule"]?.string ?? "?" }
-        public var height: Height { fault["height"]?.unsigned ?? 0 }
-
         /// Whether the block was wrong on purpose, and its author has said so.
-        public var isDrill: Bool { fault["drill"] == true }
+        public var isDrill: Bool { fault.isDrill == true }
 
         /// Whether a rollback has undone the fault, so that nobody is slashed for it.
-        package var isUndone: Bool { fault["undone"] == true }
+        package var isUndone: Bool { fault.isUndone == true }
 
         /// Whether a recovery or a rollback has discarded its height.
-        var isDiscarded: Bool { fault["discarded"] == true || isUndone }
+        var isDiscarded: Bool { fault.isDiscarded == true || isUndone }
 
         /// Faults that halt the chain rank highest, then the latest ones, and at one height the most severe.
         var rank: [UInt64] {
-            let severity: UInt64 = kind == "FORK" ? 2 : fault["sealed"] == true ? 1 : 0
-            return [severity > 0 && !isDiscarded ? 1 : 0, era ?? 0, height, severity, UInt64(guiltyCount)]
+            let severity: UInt64 = fault.kind == .fork ? 2 : fault.isSealed == true ? 1 : 0
+            return [severity > 0 && !isDiscarded ? 1 : 0, fault.era ?? 0, height, severity, UInt64(fault.guilty.count)]
         }
-
-        var era: UInt64? { fault["era"]?.unsigned }
 
         /// One line for people: who did what. A node of an earlier version has no words for it.
         var summary: String {
             (isDrill ? "A drill: " : isUndone ? "Undone by a rollback: " : isDiscarded ? "Recovered: " : "")
-                + (fault["summary"]?.string ?? "\(kind) \(rule) at height \(height)")
+                + (fault.summary ?? "\(fault.kind.name) \(fault.rule) at height \(height)")
         }
     }
 
@@ -246,59 +234,56 @@ public struct FaultLab: Sendable {
 
     private func flags(of node: NodeRecord) async throws(TestnetError) -> [Flag] {
         try await ask(node) { client throws(RPCClientError) in try await client.provenFaults() }.map {
-            Flag(ranger: node.name, fault: $0.json)
+            Flag(ranger: node.name, fault: $0)
         }
     }
 
     /// What the fault means whose id begins with `id`, or the first in rank, in lines for people, from a ranger that has
     /// it.
-    public func explanation(_ id: String?) async throws(TestnetError) -> (id: String, answer: JSONValue) {
+    package func explanation(_ id: String?) async throws(TestnetError) -> (id: Hash32, answer: ExplanationReport) {
         let flags = try await flags()
-        guard let wanted = id ?? flags.filter({ !$0.isDrill }).ranked.first?.id else {
+        guard let wanted = id ?? flags.filter({ !$0.isDrill }).ranked.first?.id.hex else {
             throw .operation("nothing to explain", reason: "no fault is known to \(observers.map(\.name).enumeration)")
         }
         let match = try match(wanted, among: flags)
-        var answers: [JSONValue] = []
+        var answers: [ExplanationReport] = []
         let holders: [String] = flags.filter { $0.id == match }.map(\.ranger)
         // A validator may have built the proof, and then only that one has the access list.
-        let needsList: Bool = flags.contains { $0.id == match && $0.rule == "accessListRoot" }
+        let needsList: Bool = flags.contains { $0.id == match && $0.fault.rule == "accessListRoot" }
         for node in network.record.nodes where holders.contains(node.name) || needsList && network.isRunning(node) {
-            let answer = try await ask(node) { client throws(RPCClientError) in
-                try await client.call(.faultExplanation(match))
-            }
-            if answer["text"]?.array != nil { answers.append(answer) }
+            answers += try await call(RangerAPI.explainFault(match), on: [node]).compactMap(\.self)
         }
         // Who still has the block's list of writes can name what differs.
-        if let best = answers.first(where: { $0["divergence"]?.isNull == false }) ?? answers.first {
+        if let best = answers.first(where: \.hasDivergence) ?? answers.first {
             return (match, best)
         }
         throw .operation("cannot explain fault \(match)", reason: "no node returned an explanation")
     }
 
     /// What shows the fault whose id begins with `id` to whoever knows the genesis: a file for `verify-fault`.
-    public func evidence(_ id: String) async throws(TestnetError) -> (id: String, evidence: Bytes) {
+    public func evidence(_ id: String) async throws(TestnetError) -> (id: Hash32, evidence: Bytes) {
         let flags = try await flags()
         let match = try match(id, among: flags)
         for flag in flags where flag.id == match {
-            let fault = try await ask(try network.record.node(flag.ranger)) { client throws(RPCClientError) in
-                try await client.call(.fault(match))
-            }
-            if let evidence = fault.evidence { return (match, evidence) }
+            let fault: FaultReport? = try await call(RangerAPI.fault(match), on: [network.record.node(flag.ranger)])[0]
+            if let evidence = fault?.evidenceFile { return (match, evidence) }
         }
         throw .operation("cannot save fault \(match)", reason: "no ranger returned its proof")
     }
 
     /// The one id that begins so.
-    private func match(_ id: String, among flags: [Flag]) throws(TestnetError) -> String {
+    private func match(_ id: String, among flags: [Flag]) throws(TestnetError) -> Hash32 {
         let wanted = id.lowercased()
-        let matches = Set(flags.map(\.id).filter { $0.hasPrefix(wanted) || $0.dropFirst(2).hasPrefix(wanted) })
+        let matches = Set(flags.map(\.id).filter { $0.hex.hasPrefix(wanted) || $0.hex.dropFirst(2).hasPrefix(wanted) })
         guard matches.count == 1, let match = matches.first, !wanted.isEmpty else {
             guard !flags.isEmpty else {
                 throw .operation(
                     "unknown fault \(id)", reason: "none is known to \(observers.map(\.name).joined(separator: ", "))")
             }
             // So much of each as tells it from the others.
-            let known = (matches.isEmpty ? Set(flags.map(\.id)) : matches).sorted().map { $0.prefix(wanted.count + 10) }
+            let known = (matches.isEmpty ? Set(flags.map(\.id)) : matches).map(\.hex).sorted().map {
+                $0.prefix(wanted.count + 10)
+            }
             throw .operation(
                 matches.isEmpty ? "unknown fault \(id)" : "more than one fault begins with \(id)",
                 reason:
@@ -325,7 +310,7 @@ extension [FaultLab.Flag] {
     var ranked: [FaultLab.Flag] { sorted { $1.rank.lexicographicallyPrecedes($0.rank) } }
 }
 
-extension JSONValue {
-    /// What a fault is shown with, in the answer of `ranger_getFault`; older nodes have the bare proof.
-    package var evidence: Bytes? { (self["evidence"] ?? self["proof"])?.string.flatMap { try? Bytes(hex: $0) } }
+extension FaultReport {
+    /// The input of `verify-fault`. Nodes of the first release return only the bare proof.
+    package var evidenceFile: Bytes? { evidence ?? proof }
 }

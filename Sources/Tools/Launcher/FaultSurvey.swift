@@ -2,6 +2,7 @@ internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import JSON
+internal import NodeAPI
 internal import Primitives
 internal import Waiting
 
@@ -17,7 +18,7 @@ extension FaultLab {
         let nodes = network.record.nodes.filter { network.isRunning($0) }
         guard !nodes.isEmpty else { throw network.isDown }
         guard nodes.contains(where: { $0.role == .ranger }) else { throw inconclusive("no ranger is running") }
-        let head: Height = try await call(.blockNumber, on: nodes).compactMap(\.unsigned).max() ?? 0
+        let head: Height = try await call(EthAPI.blockNumber(), on: nodes).max() ?? 0
         let poll: Poll = Poll(every: Self.surveyInterval, atMost: Self.surveyDeadline)
         var checking: [NodeRecord] = nodes
         while let first = checking.first {
@@ -36,13 +37,12 @@ extension FaultLab {
     }
 
     private func unfinishedWork(of node: NodeRecord, through head: Height) async throws(TestnetError) -> String? {
-        let status: JSONValue = try await call(.rangerStatus, on: [node])[0]
-        if let count = status["pendingEvidence"]?.unsigned, count > 0 { return "is still checking proposals or proofs" }
-        if let stopped = status["stopped"]?.nonNull {
-            return stopped["fault"]?.nonNull == nil ? "has halted at a fault that it has not proven" : nil
+        let status: RangerReport = try await call(RangerAPI.status(), on: [node])[0]
+        if status.pendingEvidence > 0 { return "is still checking proposals or proofs" }
+        if let stopped = status.condition.stopped {
+            return stopped.fault == nil ? "has halted at a fault that it has not proven" : nil
         }
-        let checked = try await onChain { () throws(ChainError) in try status.field("validatedHeight").uint64() }
-        return node.role == .ranger && checked < head
-            ? "has validated only up to block \(checked), but the head is block \(head)" : nil
+        return node.role == .ranger && status.validatedHeight < head
+            ? "has validated only up to block \(status.validatedHeight), but the head is block \(head)" : nil
     }
 }

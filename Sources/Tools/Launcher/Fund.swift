@@ -3,6 +3,7 @@ internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import JSON
+internal import NodeAPI
 public import Primitives
 
 extension LocalNetwork {
@@ -19,15 +20,17 @@ extension LocalNetwork {
             try await Faucet(self, on: chain).pay([(address, amount)])
             return try await onChain { () throws(ChainError) in try await chain.balance(of: address) }
         }
-        let mint = RawRequest.addBalance(amount, to: address)
-        let balance = RawRequest.balance(of: address, at: .latest)
+        let mint = CheatCodeAPI.addBalance(address, amount)
+        let balance = EthAPI.balance(address, .latest)
         return try await chain.reportingStalls { () throws(TestnetError) in
             // Agents and proofs see an override only once a block has it. A block must not take transactions that a
             // test holds back, though.
             let needsBlock = try await genesis().rules.hasOverrides ? miningMode() != .manual : false
             return try await onChain { () throws(ChainError) in
-                let minted = try await chain.requestOnce(mint, thenRead: [balance])[1].uint256()
-                do throws(ChainError) { if needsBlock { _ = try await chain.requestOnce(.mine) } } catch {
+                let minted = try await chain.requestOnce(mint, thenRead: balance)
+                do throws(ChainError) {
+                    if needsBlock { _ = try await chain.requestOnce(CheatCodeAPI.mine(nil)) }
+                } catch {
                     guard error != .cancelled else { throw error }
                     throw .failed(
                         "\(address) was funded and has \(minted.formattedKLAY), but no block confirms that yet",

@@ -1,5 +1,6 @@
 internal import JSON
 internal import Misconduct
+internal import NodeAPI
 internal import Primitives
 
 /// A fault, and the nodes that are told of it.
@@ -10,25 +11,29 @@ struct InjectionPlan: Sendable {
     let all: [NodeRecord]
     /// Zero to send only what nodes of earlier releases understand.
     var id: UInt64 = 0
+    private let level: FaultLevel?
 
-    /// The parameter of `testnet_inject`.
-    func request(at height: Height, onlyChecking: Bool) -> JSONValue {
-        var request: [String: JSONValue] = [
-            "fault": .string(order.fault), "height": .string(height.quantity), "seed": .string(order.seed.quantity),
-        ]
-        if let level = order.level ?? order.custom?.level.rawValue { request["level"] = .string(level) }
-        if let round = order.round ?? order.custom.map({ $0.round ?? 0 }) { request["round"] = .string(round.quantity) }
-        if let actor { request["node"] = .string(actor.address.hex) }
-        if onlyChecking { request["check"] = .bool(true) }
-        let own: [String] = ["height", "level", "round"]
-        for (path, value) in order.custom?.settings ?? [:] where !own.contains(path.lowercased()) {
-            request[path] = .string(value)
+    init(order: FaultOrder, actor: NodeRecord?, nodes: [NodeRecord], all: [NodeRecord]) throws(TestnetError) {
+        (self.order, self.actor, self.nodes, self.all) = (order, actor, nodes, all)
+        let name: String? = order.level ?? order.custom?.level.rawValue
+        level = name.flatMap(FaultLevel.init(named:))
+        if let name, level == nil {
+            throw .operation(
+                "cannot inject \(order.fault)",
+                reason: "level: expected \(JSONFormat<FaultLevel>.choice.expected), found \(name)")
         }
-        guard id != 0 else { return .object(request) }
-        (request["id"], request["absent"]) = (
-            .string(id.quantity), .texts(all.filter { !nodes.contains($0) }.map(\.address.hex))
-        )
-        (request["flexible"], request["repeat"]) = (.bool(order.height.isFlexible), .bool(order.repeats))
-        return .object(request)
+    }
+
+    func request(at height: Height, onlyChecking: Bool) -> FaultRequest {
+        var request: FaultRequest = .init(fault: order.fault)
+        (request.level, request.height, request.seed) = (level, .absolute(height), order.seed)
+        (request.actor, request.isOnlyChecking) = (actor?.address, onlyChecking)
+        request.round = order.round ?? order.custom.map { $0.round ?? 0 }
+        let own: [String] = ["height", "level", "round"]
+        request.edits = order.custom?.settings.filter { !own.contains($0.key.lowercased()) } ?? [:]
+        guard id != 0 else { return request }
+        (request.id, request.isFlexible, request.repeats) = (id, order.height.isFlexible, order.repeats)
+        request.absent = all.filter { !nodes.contains($0) }.map(\.address)
+        return request
     }
 }

@@ -2,6 +2,7 @@ internal import ChainClient
 internal import Configuration
 internal import Coordination
 internal import JSON
+internal import NodeAPI
 package import Primitives
 
 /// Disturbs the links between the nodes of a running network: each node filters its own (`testnet_setLinks`).
@@ -158,7 +159,7 @@ public struct Links: Sendable {
         if state.isEmpty {
             System.removeFile(path)
         } else {
-            let document = Self.json(state)
+            let document = StoredLink.file.write(state)
             try configured { () throws(ConfigurationError) in
                 try SettingsFile.write(document.json(pretty: true), to: path)
             }
@@ -175,8 +176,12 @@ public struct Links: Sendable {
     }
 
     private func send(to node: NodeRecord, seed: UInt64) async throws(RPCClientError) {
-        let orders: [JSONValue] = faults(of: node.name).map { $0.fault.order($0.peer.hex) }
-        _ = try await network.client(node).call(.setLinks(orders, seed: seed))
+        let orders: [LinkOrder] = faults(of: node.name).map { peer, fault in
+            LinkOrder(
+                node: peer, isCut: fault.isCut, delayMilliseconds: fault.delay.wholeMilliseconds,
+                jitterMilliseconds: fault.jitter.wholeMilliseconds, lossPercent: fault.lossPercent)
+        }
+        _ = try await network.client(node).call(TestnetAPI.setLinks(orders, seed))
     }
 
     /// Gives a node the changes that it has missed while it was paused.
@@ -209,44 +214,33 @@ public struct Links: Sendable {
 
     private func load() throws(TestnetError) -> [Edge: Disturbance] {
         guard System.exists(path) else { return [:] }
-        let path = path
-        let document = try configured { () throws(ConfigurationError) in
-            try JSONValue(parsing: try SettingsFile.read(path), file: path)
+        let document: JSONValue = try configured { () throws(ConfigurationError) in try JSONValue(file: path) }
+        do { return try StoredLink.file.read(document) } catch {
+            throw .operation("cannot read \(path)", reason: "\(error); remove the file")
         }
-        var state: [Edge: Disturbance] = [:]
-        for item in document.array ?? [] {
-            guard let one = item["one"]?.string, let other = item["other"]?.string else {
-                throw .operation(
-                    "cannot read \(path)", reason: "expected a list of links, found \(item.summary); remove the file")
-            }
-            var disturbance = Disturbance()
-            disturbance.isCut = item["cut"] == .bool(true)
-            disturbance.delay = .milliseconds(Int64(item["delay"]?.unsigned ?? 0))
-            disturbance.jitter = .milliseconds(Int64(item["jitter"]?.unsigned ?? 0))
-            disturbance.lossPercent = item["loss"]?.unsigned ?? 0
-            state[Edge(one, other)] = disturbance
-        }
-        return state
-    }
-
-    private static func json(_ state: [Edge: Disturbance]) -> JSONValue {
-        .array(
-            state.sorted { $0.key < $1.key }.map { edge, disturbance in
-                [
-                    "one": .string(edge.low), "other": .string(edge.high), "cut": .bool(disturbance.isCut),
-                    "delay": .integer(Int64(disturbance.delay.wholeMilliseconds)),
-                    "jitter": .integer(Int64(disturbance.jitter.wholeMilliseconds)),
-                    "loss": .integer(Int64(disturbance.lossPercent)),
-                ]
-            })
     }
 }
 
-extension Links.Disturbance {
-    fileprivate func order(_ node: String) -> JSONValue {
-        [
-            "node": .string(node), "cut": .bool(isCut), "delay": .string(delay.wholeMilliseconds.quantity),
-            "jitter": .string(jitter.wholeMilliseconds.quantity), "loss": .string(lossPercent.quantity),
-        ]
+/// An entry of the file that lists the disturbed links.
+private struct StoredLink {
+    var one: String = ""
+    var other: String = ""
+    var fault: Links.Disturbance = .init()
+
+    private static let format: JSONFormat<Self> = .object("StoredLink", blank: .init()) { fields in
+        let milliseconds: JSONFormat<Duration> = JSONFormat<Int64>.integer.map(
+            { .milliseconds(max(0, $0)) }, back: { Int64($0.wholeMilliseconds) })
+        fields.required("one", \.one, .string)
+        fields.required("other", \.other, .string)
+        fields.defaulted("cut", \.fault.isCut, .bool)
+        fields.defaulted("delay", \.fault.delay, milliseconds)
+        fields.defaulted("jitter", \.fault.jitter, milliseconds)
+        fields.defaulted("loss", \.fault.lossPercent, .integer)
+    }
+
+    static let file: JSONFormat<[Links.Edge: Links.Disturbance]> = JSONFormat.array(format).map { links in
+        Dictionary(links.map { (Links.Edge($0.one, $0.other), $0.fault) }) { $1 }
+    } back: { state in
+        state.sorted { $0.key < $1.key }.map { Self(one: $0.low, other: $0.high, fault: $1) }
     }
 }

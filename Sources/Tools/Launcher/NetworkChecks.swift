@@ -3,6 +3,7 @@ internal import ChainClient
 internal import Configuration
 package import Health
 internal import JSON
+internal import NodeAPI
 internal import Primitives
 
 /// The health checks that compare all nodes of a network. They replace each node's own checks of the same names.
@@ -68,13 +69,13 @@ package struct NetworkChecks {
 
     private var clashes: [HealthFinding] {
         statuses.flatMap(\.keyClashes).map { address in
-            .keyClash(of: statuses.first { $0.node.address.hex == address.lowercased() }?.node.name ?? address)
+            .keyClash(of: statuses.first { $0.node.address == address }?.node.name ?? address.hex)
         }
     }
 
     private func ranger(_ status: NodeStatus) -> [HealthFinding] {
         let name = status.node.name
-        let banning = statuses.first { $0.banned.contains(status.node.address) }
+        let banning = statuses.first { $0.watch?.banned.contains(status.node.address) == true }
         return [banning.map { .banned(ranger: name, by: $0.node.name) }, lag(of: status)?.finding(for: name)]
             .compactMap { $0 }
     }
@@ -82,7 +83,7 @@ package struct NetworkChecks {
     /// Nil for a ranger that has another finding to explain its lag.
     private func lag(of ranger: NodeStatus) -> RangerLag? {
         // A node that has yet to follow a rollback is not ahead of those that have.
-        let current = statuses.filter { ($0.rolledBackAt ?? 0) >= (ranger.rolledBackAt ?? 0) }
+        let current = statuses.filter { ($0.watch?.clock.rolledBackAt ?? 0) >= (ranger.watch?.clock.rolledBackAt ?? 0) }
         guard hindrances[ranger.node.name] == nil, let height = ranger.height, let since = ranger.headSince,
             let leader = current.max(by: { ($0.height ?? 0) < ($1.height ?? 0) }), let top = leader.height,
             let newest = leader.headSince
@@ -108,7 +109,7 @@ extension LocalNetwork {
             let client: RPCClient = client(node, timeout: .seconds(1))
             defer { client.close() }
             do throws(RPCClientError) {
-                if try await client.genesisHash() == record.genesisHash.hex { return true }
+                if try await client.genesisHash() == record.genesisHash { return true }
             } catch {
                 // Some other program has the port.
                 continue

@@ -4,6 +4,7 @@ internal import ChainClient
 internal import Configuration
 package import Coordination
 internal import JSON
+internal import NodeAPI
 public import Primitives
 internal import Providers
 
@@ -60,14 +61,11 @@ public struct NetworkRollback: Sendable {
         }
         let chain: ChainClient = network.chainClient(of: node)
         return try await onChain { () throws(ChainError) in
-            let signers: [Address] = try await chain.councilStatus().field("stopped").list("signers") {
-                item throws(ChainError) in try item.accountAddress()
-            }
-            return Fault(
+            Fault(
                 reason: stop.reason, lastGood: stop.lastGoodHeight,
-                signers: network.record.nodes.filter { signers.contains($0.address) },
+                signers: network.record.nodes.filter { stop.signers.contains($0.address) },
                 areAllMembers: try await chain.council(sealing: .pending).members.allSatisfy {
-                    signers.contains($0.address)
+                    stop.signers.contains($0.address)
                 })
         }
     }
@@ -122,7 +120,7 @@ public struct NetworkRollback: Sendable {
             let absent: [Absence] = try await chain.rollBack(
                 to: height, without: guilty.map(\.address), keepsTransactions: keepsTransactions)
             // If blocks come by themselves, the next one shows that the council works.
-            let isTimed: Bool = NodeStatus.awaited(try await chain.councilStatus()) == nil
+            let isTimed: Bool = try await chain.miningMode() == .timed
             if isTimed {
                 for node in running
                 where network.record.hosts == nil ? !absent.contains(where: { $0.name == node.name }) : node == guide {

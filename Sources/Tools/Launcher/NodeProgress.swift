@@ -2,6 +2,7 @@ internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import JSON
+internal import NodeAPI
 internal import Primitives
 internal import Waiting
 
@@ -37,7 +38,7 @@ extension LocalNetwork {
         do throws(RPCClientError) {
             let head: Height = try await client.height()
             guard head < height else { return "\(node.name) has block \(head)" }
-            let reason: String? = try await client.call(.liveness)["stopped"]?["reason"]?.string
+            let reason: String? = try await client.call(CouncilAPI.status()).stopped?.reason
             let followed: Height = try await client.followedHeight()
             return "\(node.name) is still at block \(head)" + (reason.map { " (\(WatchFrame.cut($0, 100)))" } ?? "")
                 + (followed > head ? " and has seen block \(followed)" : "")

@@ -1,9 +1,12 @@
+internal import Chain
 internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import Crypto
 public import JSON
+package import NodeAPI
 public import Primitives
+internal import Ranger
 internal import Waiting
 
 /// One node at one moment, seen from outside.
@@ -15,61 +18,41 @@ public struct NodeStatus: Sendable {
     public var state: ProcessState
     /// Why a running node gave no answer; nil if it did or was not asked.
     public var trouble: String?
-    public var height: Height?
-    public var headHash: String?
-    /// When the head was made, in seconds since 1970.
-    public var headTime: UInt64?
-    /// Who was paid for the head: the reward address of its proposer.
-    public var beneficiary: String?
-    /// The cheat codes that the head applies, such as "balance of 0x…".
-    var overrides: [String] = []
-    /// The round in which the head was sealed.
-    public var round: UInt64?
-    /// Addresses of those who sealed the head.
-    public var sealers: [String] = []
+    // What the node has reported. Each is nil if the node did not respond, or does not have it.
+    var head: RPCBlock<Hash32>?
+    /// The seals of the head.
+    var certificate: CommitCertificate?
+    var watch: WatchReport?
+    /// The council of the next height.
+    var council: CouncilReport?
+    /// The rounds of the next height. Rangers are not asked for them.
+    var rounds: HeightSummary?
+    /// Validators are not asked for it.
+    var ranger: RangerReport?
     public var peers: UInt64?
-    /// The nodes that it is connected to; nil where it does not say.
-    public var links: [Address]?
-    /// Nodes that it keeps away from for a while, since they broke the protocol.
-    public var banned: [Address] = []
-    /// By so many seconds the chain's clock was put ahead of those of the nodes.
-    public var secondsAhead: UInt64 = 0
-    /// The same if cheat codes have left the chain's clock behind.
-    var secondsBehind: UInt64 = 0
-    /// When the chain last went back to a block of its past, in seconds since 1970.
-    public var rolledBackAt: UInt64?
-    /// What the next block waits for, where none comes by itself: "a transaction", "an order".
-    public var awaited: String?
-    /// The council of the next height, as the node has it.
-    var council: [Address]?
-    /// Who agrees on the block after the head, and how many of them it takes.
-    public var committee: (members: [Address], quorum: Int)?
     /// Whether it has a seat in the council of the next height; nil where nobody says.
     public var hasSeat: Bool?
-    /// The height under decision and what the node knows of its round; nil for rangers.
-    public var deciding: Deciding?
-    /// Nil for council nodes.
-    public var ranger: RangerStatus?
-    /// Why the node goes no further, because the chain is at fault; nil while it goes on.
-    public var stopped: Stop?
-    /// Why the node itself can go on no more, such as a disk that fails.
-    public var halted: String?
-    /// `halted` starts with this if the node will resume without a restart.
-    public static let waitingPrefix = NodeConfiguration.waitingPrefix
-    /// A validator that has lost the record of its votes signs none up to this height; nil for all others.
-    public var silentThrough: Height?
-    /// Node keys that it has seen at two addresses: their own addresses in the council or among rangers.
-    public var keyClashes: [String] = []
 
-    /// What a node says of a chain that it does not trust any more.
-    public struct Stop: Sendable {
-        /// The highest block that it vouches for.
-        public var lastGoodHeight: Height
-        /// "block 42 was sealed, but its balances do not follow from its transactions".
-        public var reason: String
-        /// The proof's id; nil while there is none.
-        public var fault: String?
-        public var advice: String
+    /// The reason for a halt starts with this if the node will resume without a restart.
+    public static let waitingPrefix = NodeConfiguration.waitingPrefix
+
+    public var height: Height? { head?.summary.height }
+    /// When the head was made, in seconds since 1970.
+    var headTime: UInt64? { head?.summary.timestamp }
+    /// Why the node goes no further, because the chain is at fault; nil while it goes on.
+    package var stopped: StopReport? { watch?.stopped }
+    /// Why the node itself can go on no more, such as a disk that fails.
+    var halted: String? { watch?.haltedBecause }
+    /// The node keys that two processes have used.
+    var keyClashes: [Address] { watch?.condition.keyClashes.map(\.address) ?? [] }
+
+    /// What the next block waits for. Nil if it comes by itself.
+    var awaited: String? {
+        switch watch.map({ MiningMode($0.clock.rhythm) }) {
+        case .automine: "a transaction"
+        case .manual: "a mining call such as evm_mine"
+        case .timed, nil: nil
+        }
     }
 
     /// One word or, where the node has stopped, what has happened: for people.
@@ -95,51 +78,43 @@ public struct NodeStatus: Sendable {
         return text == ConditionWords.notInCouncil ? "no seat" : text
     }
 
-    /// A council node's view of the round in which it is.
-    public struct Deciding: Sendable {
-        public var height: Height
-        public var round: UInt64
-        /// An address.
-        public var proposer: String
-        /// Why the round is not over, in words, if the node says.
-        public var verdict: String?
-    }
-
-    /// What a ranger says of itself.
-    public struct RangerStatus: Sendable {
-        public var validatedHeight: Height?
-        public var followedHeight: Height?
-        public var faults: UInt64?
-        public var rejectedReports: UInt64?
-    }
-
     /// For `status --json`. Every key is always there; what is not known is null.
     public func json(in condition: ChainCondition, adding fields: [String: JSONValue] = [:]) -> JSONValue {
-        func number(_ value: UInt64?) -> JSONValue { value.map { .integer(Int64(clamping: $0)) } ?? .null }
+        func number(_ value: (some BinaryInteger)?) -> JSONValue {
+            value.map { .integer(Int64(clamping: $0)) } ?? .null
+        }
         func text(_ value: String?) -> JSONValue { value.map { .string($0) } ?? .null }
+        let links: [String]? = watch?.peers?.map { condition.names[$0] ?? $0.checksummed }
         var members: [String: JSONValue] = [
             "name": .string(node.name), "role": .string(node.role.rawValue),
             "address": .string(node.address.checksummed),
             "pid": processID.map { .integer(Int64($0)) } ?? .null, "state": .string(state.rawValue),
-            "error": text(trouble), "height": number(height), "round": number(round), "hash": text(headHash),
+            "error": text(trouble), "height": number(height), "round": number(certificate?.round),
+            "hash": text(head?.summary.hash.hex),
             "peers": number(peers), "rpcUrl": .string(node.url), "wsUrl": text(node.webSocketURL),
             "log": .string(logPath),
             "stoppedAt": number(stopped?.lastGoodHeight), "stopReason": text(stopped?.reason),
-            "stopFault": text(stopped?.fault), "halted": text(halted),
-            "keyClashes": .array(keyClashes.map { .string($0) }),
+            "stopFault": text(stopped?.fault?.hex), "halted": text(halted),
+            "keyClashes": .texts(keyClashes),
             "condition": .string(conditionValue(in: condition)), "headTime": number(headTime),
-            "links": links.map { .array($0.map { .string(condition.names[$0] ?? $0.checksummed) }) } ?? .null,
-            "silentThrough": number(silentThrough), "hasSeat": hasSeat.map { .bool($0) } ?? .null,
+            "links": links.map { .texts($0) } ?? .null,
+            "silentThrough": number(watch?.silentThrough), "hasSeat": hasSeat.map { .bool($0) } ?? .null,
             "chain": condition.json,
         ]
         members.merge(fields) { $1 }
-        if node.role == .ranger {
-            members["validatedHeight"] = number(ranger?.validatedHeight)
-            members["followedHeight"] = number(ranger?.followedHeight)
-            members["faults"] = number(ranger?.faults)
-            members["rejectedReports"] = number(ranger?.rejectedReports)
-        }
-        return .object(members)
+        guard node.role == .ranger else { return .object(members) }
+        return JSONValue.object(members).setting([
+            "validatedHeight": number(ranger?.validatedHeight), "followedHeight": number(ranger?.followedHeight),
+            "faults": number(ranger?.faultCount), "rejectedReports": number(ranger?.rejectedReports),
+        ])
+    }
+}
+
+extension [NodeStatus] {
+    /// The latest round that any validator is in.
+    var deciding: (height: Height, report: RoundReport)? {
+        compactMap(\.rounds).compactMap { summary in summary.rounds.last.map { (summary.height, $0) } }
+            .max { ($0.height, $0.report.round) < ($1.height, $1.report.round) }
     }
 }
 
@@ -178,7 +153,7 @@ public final class StatusReader: Sendable {
         guard let council = leader?.council else { return statuses }
         return statuses.map { status in
             var status = status
-            status.hasSeat = council.contains(status.node.address)
+            status.hasSeat = council.members.contains { $0.address == status.node.address }
             return status
         }
     }
@@ -207,100 +182,31 @@ public final class StatusReader: Sendable {
     /// A batch is not atomic. With the clock offset of a later block, the head would seem as old as the time jump.
     private static func ask(_ client: RPCClient, _ status: inout NodeStatus) async throws(RPCClientError) {
         for _ in 0..<readsMax {
-            let clockHeight: Height? = try await askOnce(client, &status)
-            if clockHeight == status.height || (status.secondsAhead, status.secondsBehind) == (0, 0) { return }
+            try await askOnce(client, &status)
+            guard let watch = status.watch, watch.headHeight != status.height, watch.clock.offset / 1_000 != 0 else {
+                return
+            }
             guard await Poll(every: rereadInterval).next() else { return }
         }
     }
 
-    /// - Returns: The block that the clock offset belongs to.
-    private static func askOnce(
-        _ client: RPCClient, _ status: inout NodeStatus
-    ) async throws(RPCClientError) -> Height? {
-        let isRanger = status.node.role == .ranger
-        let answers = try await client.batch([
-            RawRequest.block(.latest),
-            RawRequest.peerCount,
-            RawRequest.certificate(of: .latest),
-            isRanger ? RawRequest.rangerStatus : RawRequest.currentRound,
-            RawRequest.liveness,
-            RawRequest.councilMembers,
+    private static func askOnce(_ client: RPCClient, _ status: inout NodeStatus) async throws(RPCClientError) {
+        let isRanger: Bool = status.node.role == .ranger
+        let (head, peers, certificate) = (EthAPI.block(.latest), EthAPI.peerCount(), CouncilAPI.certificate(.latest))
+        let (watch, council) = (CouncilAPI.status(), CouncilAPI.members(nil))
+        let (ranger, rounds) = (RangerAPI.status(), CouncilAPI.roundSummary(nil))
+        let results: BatchResults = try await client.mixedBatch([
+            head.raw, peers.raw, certificate.raw, isRanger ? ranger.raw : rounds.raw, watch.raw, council.raw,
         ])
-        if let head = try? answers[0].get() {
-            status.height = head["number"]?.unsigned
-            status.headHash = head["hash"]?.string
-            status.headTime = head["timestamp"]?.unsigned
-            status.beneficiary = head["miner"]?.string
-            status.overrides = (head["overrides"]?.array ?? []).map {
-                [$0["kind"], $0["address"]].compactMap(\.?.string).joined(separator: " of ")
-            }
-        }
-        status.peers = (try? answers[1].get())?.unsigned
-        if let certificate = try? answers[2].get() {
-            status.round = certificate["round"]?.unsigned
-            status.sealers = (certificate["seals"]?.array ?? []).compactMap { $0["validator"]?.string }
-        }
-        if let watch = try? answers[4].get() {
-            status.stopped = watch["stopped"].flatMap(NodeStatus.Stop.init)
-            status.halted = watch["halted"]?.string
-            status.silentThrough = watch["silentThrough"]?.unsigned
-            status.links = watch["peers"]?.array?.compactMap(\.address)
-            status.banned = (watch["banned"]?.array ?? []).compactMap(\.address)
-            status.secondsAhead = (watch["clock"]?["aheadMilliseconds"]?.unsigned ?? 0) / 1_000
-            status.secondsBehind = (watch["clock"]?["behindMilliseconds"]?.unsigned ?? 0) / 1_000
-            status.rolledBackAt = watch["clock"]?["wentBackAt"]?.unsigned
-            status.awaited = NodeStatus.awaited(watch)
-            status.keyClashes = (watch["keyClashes"]?.array ?? []).compactMap { $0["node"]?.string }
-        }
-        status.council = (try? answers[5].get())?["members"]?.array?.compactMap { $0["address"]?.address }
-        if let sealers = try? answers[5].get(), let quorum = sealers["quorum"]?.unsigned {
-            status.committee = ((sealers["committee"]?.array ?? []).compactMap(\.address), Int(clamping: quorum))
-        }
-        let clockHeight: Height? = (try? answers[4].get())?["headHeight"]?.unsigned
-        guard let answer = try? answers[3].get() else { return clockHeight }
+        status.head = try results.valueUnlessRefused(of: head).flatMap(\.self)
+        status.peers = try results.valueUnlessRefused(of: peers)
+        status.certificate = try results.valueUnlessRefused(of: certificate)??.certificate
+        status.watch = try results.valueUnlessRefused(of: watch)
+        status.council = try results.valueUnlessRefused(of: council).flatMap(\.self)
         if isRanger {
-            status.ranger = NodeStatus.RangerStatus(answer)
+            status.ranger = try results.valueUnlessRefused(of: ranger)
         } else {
-            status.deciding = NodeStatus.Deciding(answer)
+            status.rounds = try results.valueUnlessRefused(of: rounds).flatMap(\.self)
         }
-        return clockHeight
-    }
-}
-
-extension NodeStatus {
-    /// What the next block waits for, by the answer to `council_status`; nil where one comes by itself.
-    static func awaited(_ answer: JSONValue) -> String? {
-        switch MiningMode(status: answer) {
-        case .automine: "a transaction"
-        case .manual: "a mining call such as evm_mine"
-        case .timed: nil
-        }
-    }
-}
-
-extension NodeStatus.RangerStatus {
-    init(_ json: JSONValue) {
-        self.init(
-            validatedHeight: json["validatedHeight"]?.unsigned, followedHeight: json["followedHeight"]?.unsigned,
-            faults: json["faults"]?.unsigned, rejectedReports: json["rejectedReports"]?.unsigned)
-    }
-}
-
-extension NodeStatus.Stop {
-    init?(_ json: JSONValue) {
-        guard let height = json["lastGoodHeight"]?.unsigned, let reason = json["reason"]?.string else { return nil }
-        self.init(
-            lastGoodHeight: height, reason: reason, fault: json["fault"]?.string, advice: json["advice"]?.string ?? "")
-    }
-}
-
-extension NodeStatus.Deciding {
-    init?(_ json: JSONValue) {
-        guard let height = json["height"]?.unsigned, let current = json["currentRound"]?.unsigned,
-            let round = json["rounds"]?.array?.first(where: { $0["round"]?.unsigned == current })
-        else { return nil }
-        self.init(
-            height: height, round: current, proposer: round["proposer"]?.string ?? "", verdict: round["verdict"]?.string
-        )
     }
 }

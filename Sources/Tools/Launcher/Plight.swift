@@ -1,6 +1,7 @@
 internal import Chain
 internal import ChainClient
 internal import Configuration
+internal import NodeAPI
 internal import Primitives
 internal import Waiting
 
@@ -25,7 +26,7 @@ struct Plight: Equatable {
             }
         }
         let council = statuses.filter { $0.node.role == .council }
-        silent = council.filter { $0.silentThrough != nil }.map(\.node.name)
+        silent = council.filter { $0.watch?.silentThrough != nil }.map(\.node.name)
         isSilent = !silent.isEmpty && council.count - silent.count < quorum
         var lines = groups.map { "\($0.names.joined(separator: ", ")): \(WatchFrame.cut($0.words, 400))" }
         if isSilent {
@@ -71,7 +72,7 @@ struct Plight: Equatable {
         let statuses = await reader.read()
         reader.close()
         // Without a genesis no node runs, and no vote is missed.
-        let quorum = statuses.compactMap { $0.committee?.quorum }.max()
+        let quorum = statuses.compactMap { $0.council?.quorum }.max()
         self.init(statuses, quorum: quorum ?? (try? network.genesis().committee.quorum) ?? 0)
     }
 }
@@ -89,11 +90,11 @@ extension NodeStatus {
         if trouble != nil { return "not responding yet" }
         if let stopped { return "\(stateText). \(stopped.advice)" }
         if halted != nil { return stateText }
-        if let silentThrough {
+        if let silentThrough = watch?.silentThrough {
             return "not voting up to block \(silentThrough), because its vote log was lost"
         }
         let head = height.map { "has block \($0)" } ?? "has no block"
-        guard let deciding else { return head }
-        return "\(head), round \(deciding.round) of the next block\(deciding.verdict.map { ": \($0)" } ?? "")"
+        guard let deciding = rounds?.rounds.last else { return head }
+        return "\(head), round \(deciding.round) of the next block: \(deciding.verdict)"
     }
 }

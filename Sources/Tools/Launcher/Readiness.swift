@@ -4,6 +4,7 @@ internal import ChainClient
 internal import Configuration
 package import Coordination
 internal import JSON
+internal import NodeAPI
 package import Primitives
 internal import Waiting
 
@@ -44,7 +45,7 @@ public struct Readiness: Sendable {
                 }
                 head = try await client.followedHeight()
                 // A resumed network may have stopped at a proven fault. It is then up as it was.
-                if height > 1, try await client.call(.liveness)["stopped"]?.isNull == false { return }
+                if height > 1, try await client.call(CouncilAPI.status()).stopped != nil { return }
             } catch {
                 // Not listening yet, or refusing for now: the process and the clock decide.
                 lastError = error
@@ -75,7 +76,7 @@ public struct Readiness: Sendable {
             let client: RPCClient = network.client(node, timeout: .seconds(2))
             defer { client.close() }
             // The node that is late is reported instead.
-            do { if let problem = try await client.call(.forkStatus)["problem"]?.string { return problem } } catch {
+            do { if let problem = try await client.call(ForkAPI.status()).problem { return problem } } catch {
                 continue
             }
         }
@@ -87,7 +88,7 @@ public struct Readiness: Sendable {
         guard let hash = try await client.genesisHash() else {
             throw .malformed(node.rpc, reason: "block 0 has no hash")
         }
-        guard hash == network.record.genesisHash.hex else {
+        guard hash == network.record.genesisHash else {
             throw .malformed(node.rpc, reason: "it runs a different chain, with genesis hash \(hash)")
         }
     }
@@ -123,12 +124,9 @@ extension LocalNetwork {
 extension RPCClient {
     /// The newest sealed block that a node has seen: beyond its head, if it has refused a block.
     func followedHeight() async throws(RPCClientError) -> Height {
-        let answer = try await call(.rangerStatus)
-        guard let height = answer["followedHeight"]?.unsigned else {
-            throw .malformed(endpoint, reason: "ranger_status returned \(answer.summary)")
-        }
+        let status: RangerReport = try await call(RangerAPI.status())
         // A node executes a block before it has stored it, and serves it only then.
-        return answer["validatedHeight"]?.unsigned == height ? try await self.height() : height
+        return status.validatedHeight == status.followedHeight ? try await height() : status.followedHeight
     }
 }
 
@@ -167,7 +165,7 @@ extension LocalNetwork {
         let heads = try await together(current) { node throws(TestnetError) -> (height: Height, isAwaiting: Bool) in
             try await onChain { () throws(ChainError) in
                 let chain: ChainClient = chainClient(of: node)
-                return try await (chain.height(), NodeStatus.awaited(chain.councilStatus()) != nil)
+                return try await (chain.height(), chain.miningMode() != .timed)
             }
         }
         guard let highest = heads.max(by: { $0.height < $1.height }) else { return latest?.height ?? 0 }
@@ -177,10 +175,10 @@ extension LocalNetwork {
 
 extension RPCClient {
     /// Block 0 of a fork is the origin's, so a fork names its genesis elsewhere.
-    func genesisHash() async throws(RPCClientError) -> String? {
-        do { return try await call(.forkStatus)["genesisHash"]?.string } catch {
+    func genesisHash() async throws(RPCClientError) -> Hash32? {
+        do { return try await call(ForkAPI.status()).genesisHash } catch {
             guard case .refused(let refusal) = error, refusal.code == RPCRefusal.unknownMethod else { throw error }
         }
-        return try await call(.block(.height(0)))["hash"]?.string
+        return try await call(EthAPI.blockHash(at: 0))
     }
 }

@@ -1,6 +1,8 @@
 import Configuration
+internal import FaultProofs
 public import Incidents
 internal import JSON
+internal import NodeAPI
 internal import Primitives
 
 // What commands print of faults.
@@ -32,10 +34,10 @@ extension Reports {
                 network.record.nodes.naming(flag.summary)
                 + (others.isEmpty ? "" : " (the same injection is also proven at \(others.enumeration))")
             table.add(
-                String(flag.id.prefix(10)), rangers.joined(separator: ", "),
+                String(flag.id.hex.prefix(10)), rangers.joined(separator: ", "),
                 WatchFrame.cut(flag.proofName, 60), WatchFrame.cut(words, 400))
         }
-        let command: String = network.command("faults show \(incidents[0][0].id.prefix(10))")
+        let command: String = network.command("faults show \(incidents[0][0].id.hex.prefix(10))")
         return table.lines + ["", "\(command) explains \(incidents.count == 1 ? "it" : "the first one")."] + caution
     }
 
@@ -43,7 +45,7 @@ extension Reports {
     private static func incidents(_ flags: [FaultLab.Flag], of injections: [InjectionOutcome]) -> [[FaultLab.Flag]] {
         var incidents: [[FaultLab.Flag]] = []
         let turns: [[InjectionOutcome]] = injections.map(\.turns)
-        var causes: [String: Int] = [:]
+        var causes: [Hash32: Int] = [:]
         for flag in flags where causes[flag.id] == nil {
             guard let proof = flag.proof else { continue }
             causes[flag.id] = turns.firstIndex { $0.contains { $0.covers(proof) && !$0.culprits.isEmpty } }
@@ -53,8 +55,8 @@ extension Reports {
                 let first: FaultLab.Flag = proofs[0]
                 if let cause = causes[flag.id], cause == causes[first.id] { return true }
                 return first.covers(flag)
-                    || first.kind == "FORK" && flag.kind == "PAIR" && first.height == flag.height
-                        && first.era == flag.era
+                    || first.fault.kind == .fork && flag.fault.kind == .pair && first.height == flag.height
+                        && first.fault.era == flag.fault.era
             }
             if let index { incidents[index].append(flag) } else { incidents.append([flag]) }
         }
@@ -92,13 +94,12 @@ extension Reports {
 }
 
 extension FaultLab.Flag {
-    var proofName: String { Reports.proofName(kind: kind, rule: rule) }
+    var proofName: String { Reports.proofName(kind: fault.kind.name, rule: fault.rule) }
 
     fileprivate var proof: ProofSummary? {
-        guard let id = fault["id"]?.hash, let block = fault["block"]?.hash, let era, !isDrill else { return nil }
+        guard let era = fault.era, !isDrill else { return nil }
         var proof: ProofSummary = .init(
-            id: id, rule: rule, era: era, height: height, block: block,
-            guilty: (fault["guilty"]?.array ?? []).compactMap(\.address))
+            id: id, rule: fault.rule, era: era, height: height, block: fault.block, guilty: fault.guilty)
         proof.isDiscarded = isDiscarded
         return proof
     }

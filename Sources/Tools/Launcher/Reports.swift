@@ -1,6 +1,8 @@
 import Chain
+internal import ChainAccess
 internal import Configuration
 internal import Crypto
+internal import NodeAPI
 public import Primitives
 
 /// What commands print of a network.
@@ -48,8 +50,9 @@ public enum Reports {
             func text<Number: BinaryInteger>(_ number: Number?) -> String { number.map { "\($0)" } ?? "-" }
             table.add(
                 status.node.name, status.stateText(in: condition), text(status.processID),
-                text(status.height), text(status.round), status.headHash.map { String($0.prefix(10)) } ?? "-",
-                text(status.peers), text(status.ranger?.validatedHeight), text(status.ranger?.faults),
+                text(status.height), text(status.certificate?.round),
+                status.head.map { String($0.summary.hash.hex.prefix(10)) } ?? "-",
+                text(status.peers), text(status.ranger?.validatedHeight), text(status.ranger?.faultCount),
                 status.node.url)
         }
         let troubles = statuses.compactMap { status in
@@ -67,7 +70,7 @@ public enum Reports {
             advices.append(stopped.advice)
             let proof =
                 stopped.fault.map {
-                    " \(network.command("faults show \($0.prefix(10))")) explains the fault and how to save the proof."
+                    " \(network.command("faults show \($0.hex.prefix(10))")) explains the fault and how to save the proof."
                 } ?? ""
             let advice = Invocation.pastable(WatchFrame.cut(stopped.advice, 600), in: network.folder.path)
             notices.append(
@@ -77,7 +80,7 @@ public enum Reports {
                         + "the rollback.")
         }
         for address in statuses.flatMap(\.keyClashes) {
-            let name = statuses.first { $0.node.address.hex == address.lowercased() }?.node.name ?? address
+            let name = statuses.first { $0.node.address == address }?.node.name ?? address.hex
             let notice =
                 "Two processes are using the key of \(WatchFrame.cut(name, 60)). Stop one of them, or they will cast "
                 + "conflicting votes."

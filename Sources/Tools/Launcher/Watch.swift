@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import Configuration
+internal import NodeAPI
 internal import Primitives
 internal import Waiting
 
@@ -54,7 +55,7 @@ public struct Watch: Sendable {
 /// Reads a ranger's list of faults whenever its count has changed.
 struct FlagFollower {
     private let network: LocalNetwork
-    private var counts: [String: UInt64] = [:]
+    private var counts: [String: Int] = [:]
     private var seen: Set<String> = []
     /// In the order in which they appeared; at most `flagsMax`, the oldest go first.
     private(set) var all: [FaultLab.Flag] = []
@@ -68,7 +69,7 @@ struct FlagFollower {
     /// The flags that are new since the last call.
     mutating func follow(_ statuses: [NodeStatus]) async -> [FaultLab.Flag] {
         var latest = counts
-        for status in statuses { latest[status.node.name] = status.ranger?.faults ?? latest[status.node.name] }
+        for status in statuses { latest[status.node.name] = status.ranger?.faultCount ?? latest[status.node.name] }
         guard latest != counts else { return [] }
         // What cannot be read now is asked for again.
         guard let flags = try? await FaultLab(network).flags() else { return [] }

@@ -1,5 +1,8 @@
+internal import Chain
+internal import ChainAccess
 internal import Configuration
 internal import JSON
+internal import NodeAPI
 internal import Primitives
 
 /// What `watch` shows at one moment, as text. Knows no terminal.
@@ -19,27 +22,27 @@ package struct WatchFrame {
 
     /// "block 12 in round 0 by cn1, sealed by cn1 cn2 cn3".
     var headLine: String {
-        guard let leader, let height = leader.height else { return "no node responds" }
-        let round = leader.round.map { " in round \($0)" } ?? ""
+        guard let leader, let head = leader.head else { return "no node responds" }
+        let round = leader.certificate.map { " in round \($0.round)" } ?? ""
         let proposer = proposerName(leader).map { " by \($0)" } ?? ""
-        let sealers = leader.sealers.map(record.name(of:))
-        return "block \(height)\(round)\(proposer)"
+        let sealers = leader.certificate?.seals.map { record.name(of: $0.validator.hex) } ?? []
+        let overrides: [String] = head.overrides.map { $0.kind + ($0.address.map { " of \($0)" } ?? "") }
+        return "block \(head.summary.height)\(round)\(proposer)"
             + (sealers.isEmpty ? "" : ", sealed by \(sealers.joined(separator: " "))")
-            + (leader.overrides.first.map { ", \(leader.overrides.count.counted("override")) (first: \($0))" } ?? "")
+            + (overrides.first.map { ", \(overrides.count.counted("override")) (first: \($0))" } ?? "")
     }
 
     private func proposerName(_ status: NodeStatus) -> String? {
-        guard let beneficiary = status.beneficiary else { return nil }
-        return record.nodes.first { $0.rewardAddress?.hex == beneficiary.lowercased() }?.name
+        guard let beneficiary = status.head?.beneficiary else { return nil }
+        return record.nodes.first { $0.rewardAddress == beneficiary }?.name
     }
 
     /// "deciding 13, round 1: cn2 proposes; only 2 of 3 prepares arrived".
     var decidingLine: String? {
-        let deciding = statuses.compactMap(\.deciding).max { ($0.height, $0.round) < ($1.height, $1.round) }
-        guard let deciding else { return nil }
+        guard let (height, report) = statuses.deciding else { return nil }
         // As long as nothing is late, nobody has missed anything.
-        let verdict = deciding.round > 0 || !condition.goesOn ? deciding.verdict : nil
-        return "deciding \(deciding.height), round \(deciding.round): \(record.name(of: deciding.proposer)) proposes"
+        let verdict = report.round > 0 || !condition.goesOn ? report.verdict : nil
+        return "deciding \(height), round \(report.round): \(record.name(of: report.proposer.hex)) proposes"
             + (verdict.map { "; \(record.nodes.naming($0))" } ?? "")
     }
 
@@ -59,7 +62,7 @@ package struct WatchFrame {
             let style: Style? =
                 switch index == 0 ? nil : statuses[index - 1] {
                 case nil: .bold
-                case .some(let status) where guilty.contains(status.node.address.hex): .red
+                case .some(let status) where guilty.contains(status.node.address): .red
                 case .some(let status) where status.stopped != nil: .green
                 case .some(let status) where status.stateText(in: condition) != "running": .yellow
                 case .some: nil
@@ -81,7 +84,7 @@ package struct WatchFrame {
     private var faultLines: [String] {
         let finders = Dictionary(grouping: flags, by: \.id)
         return finders.values.compactMap(\.first)
-            .sorted { ($0.height, $0.guiltyCount, $0.id) > ($1.height, $1.guiltyCount, $1.id) }
+            .sorted { ($0.height, $0.fault.guilty.count, $0.id.hex) > ($1.height, $1.fault.guilty.count, $1.id.hex) }
             .map { flag in
                 let names = Set((finders[flag.id] ?? []).map(\.ranger)).sorted()
                 return "\(record.nodes.naming(flag.summary)) (detected by \(names.joined(separator: ", ")))"
@@ -89,9 +92,7 @@ package struct WatchFrame {
     }
 
     /// Whom a proof convicts. Whoever has stopped because of it is honest.
-    private var guilty: Set<String> {
-        Set(flags.flatMap { ($0.fault["guilty"]?.array ?? []).compactMap { $0.string?.lowercased() } })
-    }
+    private var guilty: Set<Address> { Set(flags.flatMap(\.fault.guilty)) }
 
     private var table: [String] {
         var table = Table("NODE", "STATE", "HEIGHT", "ROUND", "PEERS", "VALIDATED", "FAULTS", "HEAD")
@@ -99,8 +100,8 @@ package struct WatchFrame {
             func text<Number: BinaryInteger>(_ number: Number?) -> String { number.map { "\($0)" } ?? "-" }
             table.add(
                 status.node.name, status.stateText(in: condition), text(status.height),
-                text(status.round), text(status.peers), text(status.ranger?.validatedHeight),
-                text(status.ranger?.faults), status.headHash.map { String($0.prefix(10)) } ?? "-")
+                text(status.certificate?.round), text(status.peers), text(status.ranger?.validatedHeight),
+                text(status.ranger?.faultCount), status.head.map { String($0.summary.hash.hex.prefix(10)) } ?? "-")
         }
         return table.lines
     }

@@ -5,6 +5,7 @@ internal import Configuration
 internal import Crypto
 internal import JSON
 internal import Launcher
+internal import NodeAPI
 internal import Primitives
 
 // A load of calls to somebody's own contract.
@@ -33,12 +34,11 @@ extension LoadWallet {
         var height = head + 1
         let last = try await chain.height()
         while height <= last {
-            let block = try await chain.request(.block(.height(height)))
-            let receipts = try await chain.request(.receipts(of: .height(height)))
-            for receipt in try receipts.elements() where try receipt["to"]?.nonNull?.accountAddress() == call.contract {
-                if try receipt.field("status").uint64() == 0 { count += 1 }
-            }
-            height = max(height, try block.countOrZero("runEnd")) + 1
+            guard let block = try await chain.request(EthAPI.block(.height(height))),
+                let receipts = try await chain.request(EthAPI.blockReceipts(.height(height)))
+            else { throw .malformed("block \(height) is missing") }
+            count += receipts.count { $0.recipient == call.contract && !$0.receipt.succeeded }
+            height = max(height, block.lastHeightOfRun) + 1
         }
         return count
     }

@@ -2,6 +2,7 @@ internal import ChainAccess
 package import ChainClient
 internal import Configuration
 internal import JSON
+internal import NodeAPI
 package import Primitives
 internal import Waiting
 
@@ -30,7 +31,7 @@ package struct LoadObserver: Sendable {
                     let (hashes, end) = try await transactions(of: seen + 1)
                     if let last = hashes.last {
                         // The block can be read; what the user waits for is a receipt.
-                        _ = try await client.call(.receipt(last))
+                        _ = try await client.call(EthAPI.receipt(last).raw)
                         ledger.included(hashes, at: ContinuousClock().now, counts: counts)
                     }
                     seen = end
@@ -47,14 +48,11 @@ package struct LoadObserver: Sendable {
 
     /// - Returns: Also the last height of the run of derived blocks that it is in, or its own.
     private func transactions(of height: Height) async throws(RPCClientError) -> (hashes: [Hash32], end: Height) {
-        let block = try await client.call(RawRequest.block(.height(height)))
-        guard let hashes = block["transactions"]?.array else {
-            throw .malformed(client.endpoint, reason: "block \(height) has no list of transactions")
+        guard let block = try await client.call(EthAPI.block(.height(height))) else {
+            throw .malformed(client.endpoint, reason: "block \(height) is missing")
         }
-        for (field, height) in [("parentHash", height - 1), ("hash", height)] {
-            if let hash = try? Hash32(hex: block[field]?.string ?? "") { ledger.saw(hash, at: height) }
-        }
-        let end = block["runEnd"]?.string.flatMap { Height($0.dropFirst(2), radix: 16) } ?? height
-        return (hashes.compactMap { try? Hash32(hex: $0.string ?? "") }, max(height, end))
+        ledger.saw(block.parentHash, at: height - 1)
+        ledger.saw(block.summary.hash, at: height)
+        return (block.transactions, max(height, block.lastHeightOfRun))
     }
 }

@@ -5,6 +5,7 @@ internal import Configuration
 internal import Crypto
 internal import JSON
 internal import Launcher
+internal import NodeAPI
 internal import Primitives
 
 /// The accounts that send load: further accounts of the network's mnemonic, funded by the development accounts.
@@ -48,7 +49,7 @@ struct LoadWallet {
     private func unhinderedKeys(_ count: Int, from first: UInt32) async throws(TestnetError) -> [AccountKey] {
         let wallet = HDWallet(mnemonic: network.record.mnemonic)
         let isAnyQueued = try await onChain { () throws(ChainError) in
-            try await chain.request(.poolStatus).field("queued").uint64() > 0
+            try await chain.request(EthAPI.poolStatus()).queued > 0
         }
         var (keys, next): ([AccountKey], UInt32) = ([], first)
         while keys.count < count {
@@ -59,10 +60,9 @@ struct LoadWallet {
             }
             guard isAnyQueued else { return more }
             let waiting = try await onChain { () throws(ChainError) in
-                try await chain.request(more.map { RawRequest.poolContent($0.address) })
+                try await chain.request(more.map { EthAPI.poolContentFrom($0.address) })
             }
-            let nothing = JSONValue.object([:])
-            keys += zip(more, waiting).filter { ($1["queued"] ?? nothing) == nothing }.map(\.0)
+            keys += zip(more, waiting).filter { $1.isEmpty }.map(\.0)
         }
         return keys
     }

@@ -1,3 +1,5 @@
+import Chain
+import ChainAccess
 import Configuration
 import Health
 import JSON
@@ -5,6 +7,7 @@ import Primitives
 import Testing
 
 @testable import Launcher
+@testable import NodeAPI
 
 /// What `status` says of a chain, and of each node, for every reason why one may stand still.
 struct `The condition of a chain` {
@@ -19,9 +22,9 @@ struct `The condition of a chain` {
                 name: name, role: name.hasPrefix("c") ? .council : .ranger, address: address,
                 rpc: Endpoint(host: "127.0.0.1", port: 1), listen: Endpoint(host: "127.0.0.1", port: 2))
             var status = NodeStatus(node: node, logPath: "", state: .running)
-            (status.height, status.headTime) = (12, now - 1)
-            status.links = addresses.filter { $0 != address }
-            status.committee = (Array(addresses.prefix(4)), 3)
+            (status.head, status.watch) = (.at(12, time: now - 1), WatchReport())
+            status.watch?.peers = addresses.filter { $0 != address }
+            status.council = CouncilReport(committee: Array(addresses.prefix(4)), quorum: 3)
             return status
         }
     }
@@ -42,7 +45,7 @@ struct `The condition of a chain` {
         let all = statuses.map(\.node.address)
         for index in statuses.indices {
             let side = sides.first { $0.contains(index) } ?? []
-            statuses[index].links = side.filter { $0 != index }.map { all[$0] }
+            statuses[index].watch?.peers = side.filter { $0 != index }.map { all[$0] }
         }
     }
 
@@ -51,23 +54,35 @@ struct `The condition of a chain` {
         ({ _ in }, []),
         ({ for index in $0.indices { $0[index].state = .stopped } }, ["chain.down chain 7"]),
         ({ $0[4].state = .paused }, ["ranger.down rn1"]),
-        ({ $0[4].halted = "disk full" }, ["node.halted rn1"]),
-        ({ $0[0].silentThrough = 20 }, ["validator.notVoting cn1"]),
+        ({ $0[4].watch?.condition.haltedBecause = "disk full" }, ["node.halted rn1"]),
+        ({ $0[0].watch?.silentThrough = 20 }, ["validator.notVoting cn1"]),
         (
             { ($0[0].state, $0[1].trouble) = (.stopped, "timeout") },
             ["chain.stalled chain 7", "validator.down cn1", "validator.down cn2"]
         ),
-        ({ $0[4].stopped = .init(lastGoodHeight: 9, reason: "fork", advice: "") }, ["chain.fault chain 7"]),
         (
-            { for index in $0.indices { $0[index].links = index == 5 ? [] : $0[..<5].map(\.node.address) } },
+            { $0[4].watch?.condition.stopped = .init(lastGoodHeight: 9, reason: "fork", advice: "") },
+            ["chain.fault chain 7"]
+        ),
+        (
+            {
+                for index in $0.indices {
+                    $0[index].watch?.peers = index == 5 ? [] : network()[..<5].map(\.node.address)
+                }
+            },
             ["ranger.cutOff rn2"]
         ),
-        ({ $0[0].banned = [$0[5].node.address] }, ["ranger.banned rn2"]),
-        ({ ($0[4].height, $0[4].headTime) = (1, now - 12) }, ["ranger.lagging rn1"]),
+        ({ $0[0].watch?.banned = [network()[5].node.address] }, ["ranger.banned rn2"]),
+        ({ $0[4].head = .at(1, time: now - 12) }, ["ranger.lagging rn1"]),
         // Fast blocks, the first block after a pause, and a rollback that only the ranger has followed so far.
-        ({ ($0[4].height, $0[4].headTime) = (1, now - 2) }, []),
-        ({ ($0[4].height, $0[4].headTime) = (11, now - 3_600) }, []),
-        ({ ($0[4].height, $0[4].headTime, $0[4].rolledBackAt) = (1, now - 60, now - 20) }, []),
+        ({ $0[4].head = .at(1, time: now - 2) }, []),
+        ({ $0[4].head = .at(11, time: now - 3_600) }, []),
+        (
+            {
+                $0[4].head = .at(1, time: now - 60)
+                $0[4].watch?.clock.rolledBackAt = now - 20
+            }, []
+        ),
     ]
 
     @Test(arguments: healthRows.indices) func `gives each problem a health finding`(index: Int) {
@@ -105,7 +120,7 @@ struct `The condition of a chain` {
 
     @Test func `is good where no block comes before somebody wants one`() {
         let (condition, _) = condition(after: 3_600) { statuses in
-            for index in statuses.indices { statuses[index].awaited = "a transaction" }
+            for index in statuses.indices { statuses[index].watch?.clock.rhythm = .onDemand }
         }
         #expect(condition.goesOn && condition.cause == nil)
         #expect(
@@ -115,8 +130,8 @@ struct `The condition of a chain` {
     @Test func `is told by the time that the chain was put ahead`() {
         let (condition, _) = condition(after: 3_600) { statuses in
             for index in statuses.indices {
-                statuses[index].headTime = statuses[index].headTime.map { $0 + 86_400 }
-                statuses[index].secondsAhead = 86_400
+                statuses[index].head?.summary.timestamp += 86_400
+                statuses[index].watch?.clock.offset = 86_400_000
             }
         }
         #expect(!condition.goesOn)
@@ -124,7 +139,7 @@ struct `The condition of a chain` {
 
     @Test func `is good where it has just gone back to an old block`() {
         let (condition, _) = condition(after: 3_600) { statuses in
-            for index in statuses.indices { statuses[index].rolledBackAt = Self.now + 3_595 }
+            for index in statuses.indices { statuses[index].watch?.clock.rolledBackAt = Self.now + 3_595 }
         }
         #expect(condition.goesOn && condition.cause == nil)
     }
@@ -139,7 +154,7 @@ struct `The condition of a chain` {
         let (condition, states) = condition(after: 25) { statuses in
             for index in [2, 3] {
                 statuses[index].state = .stopped
-                statuses[index].height = nil
+                statuses[index].head = nil
             }
         }
         #expect(!condition.goesOn && condition.cause == .processes && condition.lastBlock == Self.now - 1)
@@ -166,7 +181,7 @@ struct `The condition of a chain` {
     @Test func `tells of a ranger that everybody has banned`() {
         let (condition, states) = condition { statuses in
             self.part(&statuses, [[0, 1, 2, 3, 5], [4]])
-            for index in [0, 1, 2, 3, 5] { statuses[index].banned = [statuses[4].node.address] }
+            for index in [0, 1, 2, 3, 5] { statuses[index].watch?.banned = [Self.network()[4].node.address] }
         }
         #expect(condition.goesOn && states[4] == "cut off")
         #expect(
@@ -176,20 +191,20 @@ struct `The condition of a chain` {
 
     @Test func `tells of lost votes, full disks and faults of the chain`() {
         var (condition, states) = condition(after: 60) { statuses in
-            for index in 0..<4 { statuses[index].silentThrough = 13 }
+            for index in 0..<4 { statuses[index].watch?.silentThrough = 13 }
         }
         #expect(!condition.goesOn && condition.cause == .votesLost && states[0] == "not voting")
         #expect(
             condition.text.contains("Not voting: cn1, cn2, cn3, cn4. The vote log was lost"))
         (condition, states) = self.condition(after: 60) { statuses in
-            for index in 0..<2 { statuses[index].halted = "database or disk is full" }
+            for index in 0..<2 { statuses[index].watch?.condition.haltedBecause = "database or disk is full" }
         }
         #expect(!condition.goesOn && condition.cause == .halted && states[0] == "halted")
         #expect(condition.text.contains("Halted: cn1, cn2: database or disk is full. Fix that, then run `"))
         (condition, states) = self.condition(after: 60) { statuses in
             for index in 0..<6 {
-                statuses[index].stopped = NodeStatus.Stop(
-                    lastGoodHeight: 12, reason: "two blocks are sealed at height 13", fault: nil, advice: "")
+                statuses[index].watch?.condition.stopped = StopReport(
+                    lastGoodHeight: 12, reason: "two blocks are sealed at height 13")
             }
         }
         #expect(!condition.goesOn && condition.cause == .fault && states[0] == "halted at 12")
@@ -198,13 +213,15 @@ struct `The condition of a chain` {
 
     @Test func `does not call a chain live that builds on an invalid block`() {
         let (condition, _) = condition {
-            $0[0].stopped = NodeStatus.Stop(lastGoodHeight: 9, reason: "block 10 is invalid", fault: nil, advice: "")
+            $0[0].watch?.condition.stopped = StopReport(lastGoodHeight: 9, reason: "block 10 is invalid")
         }
         #expect(condition.goesOn && condition.cause == .fault && !condition.text.contains("is live"))
     }
 
     @Test func `advises no restart to a node that resumes automatically`() {
-        let (condition, _) = condition { $0[0].halted = NodeStatus.waitingPrefix + "the database is locked" }
+        let (condition, _) = condition {
+            $0[0].watch?.condition.haltedBecause = NodeStatus.waitingPrefix + "the database is locked"
+        }
         #expect(condition.text.hasSuffix("the database is locked."))
     }
 
@@ -226,8 +243,8 @@ struct `The condition of a chain` {
     @Test func `is late where nobody is missing and no block comes`() {
         let (condition, _) = condition(after: 200) { statuses in
             let proposer = statuses[1].node.address
-            statuses[0].deciding = NodeStatus.Deciding(
-                height: 13, round: 4, proposer: proposer.hex, verdict: "no proposal from \(proposer.short) arrived")
+            statuses[0].rounds = HeightSummary(
+                height: 13, round: 4, proposer: proposer, verdict: "no proposal from \(proposer.short) arrived")
         }
         #expect(!condition.goesOn && condition.cause == .unknown)
         #expect(condition.text.contains("(3 min): in round 4 of block 13, no proposal from cn2 arrived."))
@@ -235,7 +252,7 @@ struct `The condition of a chain` {
 
     @Test func `says how to start a network that is down`() {
         let (condition, _) = condition { statuses in
-            for index in statuses.indices { (statuses[index].state, statuses[index].committee) = (.stopped, nil) }
+            for index in statuses.indices { (statuses[index].state, statuses[index].council) = (.stopped, nil) }
         }
         #expect(!condition.goesOn && condition.cause == .down && condition.text.contains("`scripts/testnet up`"))
     }

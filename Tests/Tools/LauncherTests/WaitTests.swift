@@ -5,6 +5,7 @@ import Synchronization
 import Testing
 
 @testable import Launcher
+@testable import NodeAPI
 
 /// How long a launcher waits, and what it says meanwhile. The nodes here are shell scripts.
 @Suite(.serialized)
@@ -76,7 +77,7 @@ struct `Waiting for nodes` {
             name: name, role: name.hasPrefix("cn") ? .council : .ranger, address: Address.zero, rewardAddress: nil,
             rpc: endpoint, webSocket: nil, listen: endpoint)
         var status = NodeStatus(node: node, logPath: "log", state: .running)
-        status.height = 7
+        (status.head, status.watch) = (.at(7), WatchReport())
         change(&status)
         return status
     }
@@ -85,9 +86,9 @@ struct `Waiting for nodes` {
     func `names who may not vote, and why that keeps everybody`() throws {
         var statuses = try ["cn1", "cn2", "cn3", "cn4", "rn1"].map { try status($0) }
         #expect(Plight(statuses, quorum: 3).lines == ["cn1, cn2, cn3, cn4, rn1: has block 7"])
-        statuses[1].silentThrough = 9
+        statuses[1].watch?.silentThrough = 9
         #expect(!Plight(statuses, quorum: 3).isSilent)
-        statuses[3].silentThrough = 9
+        statuses[3].watch?.silentThrough = 9
         let plight = Plight(statuses, quorum: 3)
         #expect(plight.isSilent && plight.silent == ["cn2", "cn4"])
         #expect(plight.lines[1].hasPrefix("cn2, cn4: not voting up to block 9"))
@@ -98,8 +99,8 @@ struct `Waiting for nodes` {
     func `names who does not run, does not answer or has stopped`() throws {
         let statuses = try [
             status("cn1") { $0.state = .stopped }, status("cn2") { $0.trouble = "no" },
-            status("cn3") { $0.halted = "the disk is full" },
-            status("cn4") { $0.deciding = .init(height: 8, round: 2, proposer: "", verdict: "2 of 3 prepares") },
+            status("cn3") { $0.watch?.condition.haltedBecause = "the disk is full" },
+            status("cn4") { $0.rounds = .init(height: 8, round: 2, proposer: .zero, verdict: "2 of 3 prepares") },
         ]
         #expect(
             Plight(statuses, quorum: 3).lines == [

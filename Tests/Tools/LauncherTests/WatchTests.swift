@@ -1,9 +1,13 @@
+import Chain
 import Configuration
+import Crypto
+import FaultProofs
 import JSON
 import Primitives
 import Testing
 
 @testable import Launcher
+@testable import NodeAPI
 
 struct `The live view` {
     private static let addresses = (1...3).map { Address(Bytes(repeating: $0, count: 20)) }
@@ -18,28 +22,27 @@ struct `The live view` {
         }, accounts: [])
 
     private static func frame(
-        height: Height = 12, round: UInt64 = 0, verdict: String? = nil, flags: Int = 0
+        height: Height = 12, round: UInt64 = 0, verdict: String = "", flags: Int = 0
     ) -> WatchFrame {
         let statuses = record.nodes.map { node in
             var status = NodeStatus(node: node, logPath: "", state: .running)
-            status.height = height
-            status.round = 1
-            status.headHash = "0xabc"
-            status.committee = (Array(addresses.prefix(2)), 2)
-            status.beneficiary = record.nodes[0].rewardAddress?.hex
-            status.sealers = [addresses[0].hex, addresses[1].hex]
-            status.deciding = NodeStatus.Deciding(
-                height: height + 1, round: round, proposer: addresses[1].hex, verdict: verdict)
+            (status.head, status.watch) = (.at(height), WatchReport())
+            status.head?.beneficiary = record.nodes[0].rewardAddress
+            status.council = CouncilReport(committee: Array(addresses.prefix(2)), quorum: 2)
+            let seals: [Seal] = addresses.prefix(2).map {
+                Seal(validator: $0, signature: NodeSignature(r: .zero, s: .zero))
+            }
+            status.certificate = CommitCertificate(height: height, round: 1, block: .zero, seals: seals)
+            status.rounds = HeightSummary(height: height + 1, round: round, proposer: addresses[1], verdict: verdict)
             if node.role == .ranger {
-                status.ranger = NodeStatus.RangerStatus(["faults": .integer(Int64(flags)), "validatedHeight": "0xb"])
+                status.ranger = RangerReport(
+                    validatedHeight: 11, followedHeight: 11, faultCount: flags, rejectedReports: 0, penalisedPeers: 0)
             }
             return status
         }
-        let fault: JSONValue = [
-            "id": "0x1", "kind": "EXEC", "rule": "stateRoot", "height": "0xb", "round": "0x0",
-            "guilty": [.string(addresses[0].hex)], "expected": "0x11", "found": "0x22",
-            "summary": .string("Validator \(addresses[0].short) proposed block 11, but it is wrong"),
-        ]
+        let fault: FaultReport = .init(
+            summary: "Validator \(addresses[0].short) proposed block 11, but it is wrong", kind: .execution,
+            rule: "stateRoot", height: 11, guilty: [addresses[0]])
         return WatchFrame(
             record: record, statuses: statuses,
             condition: ChainCondition(
@@ -76,16 +79,19 @@ struct `The live view` {
 
     @Test
     func `shows a console line of a block once, whichever nodes return it`() {
-        func line(_ block: String, _ index: Int64, _ message: String) -> JSONValue {
-            ["blockHash": .string(block), "blockNumber": "0x5", "index": .integer(index), "message": .string(message)]
+        func line(_ block: UInt256, _ index: Int, _ message: String) -> ConsoleLine {
+            var line: ConsoleLine = .init(contract: .zero, message: message)
+            (line.block, line.height, line.index) = (block.hash, 5, index)
+            return line
         }
         var follower = ConsoleFollower()
-        let call: JSONValue = ["blockHash": .null, "message": "c\u{1B}"]
-        let first: JSONValue = ["lines": [line("0xa", 0, "a"), line("0xa", 1, "a"), call]]
+        let call: ConsoleLine = .init(contract: .zero, message: "c\u{1B}")
+        let first: ConsoleLogs = .init(lines: [line(0xa, 0, "a"), line(0xa, 1, "a"), call], next: 3, missed: 0)
         let shown = ["console.log [block 5]: a", "console.log [block 5]: a", "console.log [eth_call]: c "]
         #expect(follower.newLines(in: first, of: "cn1") == shown)
         // Another block 5 replaces the first after a rollback.
-        let second: JSONValue = ["lines": [line("0xa", 0, "a"), line("0xa", 1, "a"), line("0xb", 0, "b")]]
+        let second: ConsoleLogs = .init(
+            lines: [line(0xa, 0, "a"), line(0xa, 1, "a"), line(0xb, 0, "b")], next: 3, missed: 0)
         #expect(follower.newLines(in: second, of: "cn2") == ["console.log [block 5]: b"])
     }
 
@@ -103,8 +109,8 @@ struct `The live view` {
     @Test
     func `the guilty are red, and the honest that stopped are green, in 80 columns`() throws {
         var frame = Self.frame(flags: 1)
-        frame.statuses[1].stopped = NodeStatus.Stop(
-            lastGoodHeight: 10, reason: "sealed block 11 breaks stateRoot", fault: nil, advice: "")
+        frame.statuses[1].watch?.condition.stopped = StopReport(
+            lastGoodHeight: 10, reason: "sealed block 11 breaks stateRoot")
         let rows = frame.lines(columns: 80, rows: 40)
         for (name, style) in [("cn1", "\u{1B}[1;31m"), ("cn2", "\u{1B}[32m"), ("rn1", "rn1")] {
             let row = try #require(rows.dropFirst(5).first { $0.contains(name) })

@@ -38,7 +38,8 @@ extension Processes {
                 try await network.advance(6, network.record.nodes)
                 #expect(try await !sealers(network).contains(leaving.address))
                 try await until("a block by \(joining.name) is sealed", within: TestNetwork.blockDeadline) {
-                    try await network.block(network.head(of: joining), of: joining)["miner"]?.address == reward
+                    try await network.block(network.head(of: joining), of: joining)["miner"].map(
+                        JSONFormat.address.read) == reward
                 }
                 #expect(try await network.balance(reward, at: try await network.head(of: joining), of: joining) > 0)
                 let loaded = try await load.end(within: NodeProgram.runDeadline)
@@ -63,7 +64,7 @@ extension Processes {
                 #expect(now.record.nodes.map(\.name) == ["cn1", "cn4", "cn6", "rn1", "rn2"])
                 try await now.advance(3, now.record.nodes)
                 let members = try await now.call(now.node("rn1"), "istanbul_getValidators").array ?? []
-                #expect(Set(members.compactMap(\.address)) == Set(now.record.council.map(\.address)))
+                #expect(try Set(members.map(JSONFormat.address.read)) == Set(now.record.council.map(\.address)))
                 let loaded = try await load.end(within: NodeProgram.runDeadline)
                 #expect(loaded.succeeded, "\(loaded.testDescription)")
                 for node in now.record.nodes {
@@ -110,7 +111,7 @@ extension Processes {
                 for name in [watcher.name, "cn2", "cn3"] {
                     try await until("the motion is open on \(name)", within: TestNetwork.blockDeadline) {
                         let motions = try await network.call(network.node(name), "governance_votes").array ?? []
-                        return motions.count == 1 && motions[0]["value"]?.address == watcher.address
+                        return motions.count == 1 && motions[0]["value"]?.string?.lowercased() == watcher.address.hex
                     }
                 }
                 for name in ["cn2", "cn3"] {
@@ -166,7 +167,9 @@ extension Processes {
 
         private func sealers(_ network: TestNetwork) async throws -> [Address] {
             let certificate = try await network.call(network.node("rn2"), "council_certificate", "latest")
-            return (certificate["seals"]?.array ?? []).compactMap { $0["validator"]?.address }
+            return (certificate["seals"]?.array ?? []).compactMap {
+                $0["validator"]?.string.flatMap(Address.init(hexText:))
+            }
         }
     }
 }

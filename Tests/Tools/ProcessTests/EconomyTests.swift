@@ -6,6 +6,7 @@ import Configuration
 import Crypto
 import EconomyContracts
 import JSON
+import NodeAPI
 import Primitives
 import Testing
 
@@ -64,8 +65,8 @@ extension Processes {
                     try #require(result.succeeded, "\(result.testDescription)")
                 }
                 let flags = try await FaultLab(network.network).flags()
-                let guilty = flags.flatMap { $0.fault["guilty"]?.array ?? [] }.compactMap(\.string)
-                let node = try #require(network.network.record.nodes.first { guilty.contains($0.address.hex) })
+                let guilty = flags.flatMap(\.fault.guilty)
+                let node = try #require(network.network.record.nodes.first { guilty.contains($0.address) })
                 let added = try await run(["add", "council", node.name] + place)
                 try #require(added.succeeded, "\(added.testDescription)")
                 let (chain, owner) = (network.network.chainClient(), try #require(node.rewardAddress))
@@ -88,7 +89,7 @@ extension Processes {
                 let drill = try await run(["drill", "cn2"] + place)
                 #expect(drill.succeeded && drill.output.contains("Flagged by"), "\(drill.testDescription)")
                 let flagged = try await FaultLab(network.network).flags()
-                let told = try await run(["faults", "show", try #require(flagged.first).id] + place)
+                let told = try await run(["faults", "show", try #require(flagged.first).id.hex] + place)
                 #expect(told.output.contains("No action is needed: this was a drill"), "\(told.testDescription)")
                 let status = try await run(["status"] + place)
                 #expect(status.output.contains("STAKED") && status.output.contains("cn5"), "\(status.output)")

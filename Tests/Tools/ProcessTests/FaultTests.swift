@@ -4,6 +4,7 @@ import Fixtures
 import Foundation
 import JSON
 import Launcher
+import NodeAPI
 import Primitives
 import Testing
 

@@ -179,7 +179,9 @@ extension Processes {
                 try await now.advance(2, now.record.nodes)
                 #expect(try await now.call(now.node("rn3"), "ranger_status")["rejectedReports"]?.unsigned == 0)
                 // Whose turn it was decides who is left: the last member cannot go, and need not come.
-                let left = try #require(now.record.nodes.first { $0.address == members.first?.address }).name
+                let left = try #require(
+                    now.record.nodes.first { $0.address.hex == members.first?.string?.lowercased() }
+                ).name
                 for name in ["rn3", "cn5"] where name != left {
                     let removal = try await run("remove", name)
                     #expect(removal.succeeded, "\(left) is left: \(removal.testDescription)")

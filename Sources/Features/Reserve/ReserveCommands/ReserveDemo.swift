@@ -103,7 +103,7 @@ struct ReserveDemo {
             return try await !lab.flags().isEmpty && found?.signers.count ?? 0 >= 3
         }
         guard let fault = found else { return }
-        let explanation: [String] = try await lab.explanation(nil).answer["text"]?.array?.compactMap(\.string) ?? []
+        let explanation: [String] = try await lab.explanation(nil).answer.lines
         try check(explanation.contains { $0.lowercased().contains(reserve.address.hex) }, "the proof names the reserve")
         narrator.say(
             "\(fault.signers.map(\.name).enumeration) sealed a wrong RSV balance. The rangers executed the block again:"

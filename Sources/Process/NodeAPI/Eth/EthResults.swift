@@ -22,8 +22,8 @@ package struct RPCBlock<Entry: Sendable>: Sendable {
     package var summary: BlockSummary = .blank
     package var parentHash: Hash32 = .zero
     package var beneficiary: Address?
-    /// In bytes.
-    package var size: UInt64 = 0
+    /// In bytes. The head of a new fork comes from its origin, which may not report it.
+    package var size: UInt64?
     package var transactions: [Entry] = []
     package var overrides: [OverrideSummary] = []
     private var runEnd: Height?
@@ -36,7 +36,7 @@ package struct RPCBlock<Entry: Sendable>: Sendable {
             fields.inline(\.summary, BlockSummary.format)
             fields.required("parentHash", \.parentHash, .hash)
             fields.nullable("miner", \.beneficiary, .address)
-            fields.required("size", \.size, .quantity)
+            fields.optional("size", \.size, .quantity)
             fields.required("transactions", \.transactions, .array(entry))
             fields.defaulted("overrides", \.overrides, .array(OverrideSummary.format))
             fields.optional("runEnd", \.runEnd, .quantity)

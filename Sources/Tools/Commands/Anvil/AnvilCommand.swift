@@ -4,6 +4,7 @@ import ChainClient
 import Configuration
 import JSON
 import Launcher
+import NodeAPI
 import NodeHost
 import Primitives
 import ToolProfiles
@@ -91,10 +92,9 @@ struct AnvilCommand: AsyncParsableCommand {
         let (client, poll): (RPCClient, Poll) = (network.client(network.record.nodes[0]), Poll(every: .seconds(2)))
         var shown: UInt64?
         repeat {
-            let status: JSONValue
+            let count: UInt64
             // The node does not answer while it is reset, or stopped on purpose.
-            do { status = try await client.call(.forkStatus) } catch { continue }
-            guard let count = status["cachedValues"]?.unsigned else { continue }
+            do { count = try await client.call(ForkAPI.status()).cachedValues } catch { continue }
             if let shown, count > shown { say("fetched \((count - shown).counted("value")) from the origin") }
             shown = count
         } while await poll.next()

@@ -3,7 +3,9 @@ import ChainAccess
 import ChainClient
 import Configuration
 import DebugRPC
+import JSON
 import Launcher
+import NodeAPI
 import Primitives
 import Validation
 
@@ -37,15 +39,15 @@ struct AnvilPlan: Sendable {
         let batches: [[Override.Change]] = dump?.batches(within: limits, after: genesis) ?? []
         let isPending: Bool = batches.count == 1 && batches[0].count <= Self.pendingChangesMax
         let sealed: Height = try await chain.height() + (isPending ? 0 : Height(batches.count))
-        if let height, height > sealed { _ = try await chain.requestOnce(.mine(blocks: height - sealed)) }
+        if let height, height > sealed { try await chain.requestOnce(CheatCodeAPI.mineBlocks(height - sealed, 0)) }
         for batch in batches {
-            _ = try await chain.requestOnce(.applyCheatCodes(batch))
-            if !isPending { _ = try await chain.requestOnce(.mine(blocks: 1)) }
+            try await chain.requestOnce(CheatCodeAPI.repeatCheatCodes(batch))
+            if !isPending { try await chain.requestOnce(CheatCodeAPI.mineBlocks(1, 0)) }
         }
-        if let coinbase { _ = try await chain.requestOnce(.setCoinbase(coinbase)) }
+        if let coinbase { try await chain.requestOnce(CheatCodeAPI.setCoinbase(coinbase)) }
         // EIP-1559 would lower it after the empty genesis.
         if let fee = manifest.baseFeePerGas, !fee.isZero, manifest.fork == nil || manifest.isChosen(\.baseFeePerGas) {
-            _ = try await chain.requestOnce(.setNextBaseFee(fee))
+            try await chain.requestOnce(CheatCodeAPI.setNextBaseFee(fee))
         }
     }
 }

@@ -7,6 +7,7 @@ import Configuration
 import DebugRPC
 import JSON
 import Launcher
+import NodeAPI
 import Platform
 import Primitives
 import RPCServer
@@ -102,7 +103,7 @@ struct AnvilStateWriter: Sendable {
         defer { reader.close() }
         let all: [NodeStatus] = await reader.read()
         var nodes: [NodeStatus] = all.filter { $0.height != nil }
-        let stop: NodeStatus.Stop? = nodes.compactMap(\.stopped).min { $0.lastGoodHeight < $1.lastGoodHeight }
+        let stop: StopReport? = nodes.compactMap(\.stopped).min { $0.lastGoodHeight < $1.lastGoodHeight }
         if let stop { nodes.removeAll { $0.stopped == nil || $0.height != stop.lastGoodHeight } }
         // In a partition, the larger side has the later cheat codes.
         guard let best = nodes.max(by: { ($0.height ?? 0, $0.peers ?? 0) < ($1.height ?? 0, $1.peers ?? 0) }) else {
@@ -119,12 +120,12 @@ struct AnvilStateWriter: Sendable {
         let chain: ChainClient = network.chainClient(of: try await source(in: network))
         // The next start has the same genesis, and would revive those that were emptied.
         let initial: [Address] = try network.genesis().accounts.map(\.address)
-        var (text, cursor): (Bytes, JSONValue) = ([], .null)
+        var (text, cursor): (Bytes, DumpCursor?) = ([], nil)
         repeat {
-            let part: JSONValue = try await chain.request(.dumpPart(from: cursor, including: initial))
-            text += try gunzipped(Bytes(hex: part.field("text").string ?? ""), limit: Self.partBytesMax)
-            cursor = part["next"] ?? .null
-        } while cursor != .null
+            let part: DumpPart = try await chain.request(CheatCodeAPI.dumpState(cursor, initial))
+            text += try gunzipped(part.text, limit: Self.partBytesMax)
+            cursor = part.next
+        } while cursor != nil
         return text
     }
 }

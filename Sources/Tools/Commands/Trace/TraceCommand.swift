@@ -5,6 +5,7 @@ import ChainClient
 import JSON
 import Launcher
 import NIOCore
+import NodeAPI
 import Primitives
 
 struct TraceCommand: AsyncParsableCommand {
@@ -48,29 +49,28 @@ struct TraceCommand: AsyncParsableCommand {
         guard network.record.nodes.contains(where: network.isRunning) else { throw network.isDown }
         let (name, home): (String?, LocalNetwork) = try await locate(below: network)
         let chain: ChainClient = home.chainClient()
-        let answers = try await chain.request([
-            .transaction(Hash32(hex: hash)), .receipt(Hash32(hex: hash)), .councilContracts,
-        ])
-        guard !answers[1].isNull else {
-            throw failure(answers[0].isNull ? "the running chains have no such transaction" : "it is still pending")
+        let id: Hash32 = try .init(hex: hash)
+        // The call tree needs more of each log than a `ChainReceipt` has.
+        let (transaction, document) = try await chain.request(EthAPI.transaction(id), EthAPI.receipt(id).reading(.any))
+        guard var receipt = try EthAPI.receipt(id).result(from: document) else {
+            throw failure(transaction == nil ? "the running chains have no such transaction" : "it is still pending")
         }
-        for contract in try answers[2].elements() {
-            guard let document = try ABIDocument(contract), let name = contract["name"]?.string else { continue }
-            catalog.add(document, of: (name, try contract.field("address").accountAddress()))
+        for contract in try await chain.request(CouncilAPI.contracts()) {
+            if let abi = try ABIDocument(contract.json) { catalog.add(abi, of: (contract.name, contract.address)) }
         }
-        let logs = try answers[1].field("logs").elements()
+        let logs: [JSONValue] = try JSONReader(document).required("logs", .array(.any))
         var tree = try CallTree(trace: await trace(from: chain.address), receiptLogs: logs, catalog: catalog)
         for target in tree.targets where catalog.hasArtifacts {
             let code: Bytes = try await chain.code(of: target, at: .latest)
             tree.catalog.identify(target, by: code)
         }
-        var (receipt, place): (ChainReceipt, String) = (try answers[1].chainReceipt(), name.map { " of \($0)" } ?? "")
+        var place: String = name.map { " of \($0)" } ?? ""
         // A call to another shard succeeds on the sender's, whatever becomes of it.
         if let name, let entry = try home.entryPoint() {
-            guard let final = try await entry.client.request(.receipt(receipt.transaction)).nonNull else {
+            guard let final = try await entry.client.request(EthAPI.receipt(receipt.transaction)) else {
                 throw failure("it is still pending at the \(entry.name)")
             }
-            (receipt, place) = (try final.chainReceipt(), " of the \(entry.name)")
+            (receipt, place) = (final, " of the \(entry.name)")
             if !json { say("The part that ran on \(name):") }
         }
         show(tree, receipt, on: name, place)
@@ -82,7 +82,7 @@ struct TraceCommand: AsyncParsableCommand {
             ($0.name, try LocalNetwork($0.folder))
         }
         for (name, one) in [(nil, network)] + descendants where one.record.nodes.contains(where: one.isRunning) {
-            if try await !one.chainClient().request(.transaction(Hash32(hex: hash))).isNull { return (name, one) }
+            if try await one.chainClient().request(EthAPI.transaction(Hash32(hex: hash))) != nil { return (name, one) }
         }
         return (nil, network)
     }
@@ -94,8 +94,9 @@ struct TraceCommand: AsyncParsableCommand {
         let tracer: JSONValue = [
             "tracer": "callTracer", "tracerConfig": ["withLog": true], "timeout": .string(Self.traceTimeout),
         ]
+        let call: RawRequest = DebugAPI.traceTransaction(try Hash32(hex: hash), tracer).raw
         let request: JSONValue = [
-            "jsonrpc": "2.0", "id": 1, "method": "debug_traceTransaction", "params": [.string(hash), tracer],
+            "jsonrpc": "2.0", "id": 1, "method": .string(call.method), "params": .array(call.parameters),
         ]
         var limits = JSONLimits.file
         limits.depthMax = Self.depthMax

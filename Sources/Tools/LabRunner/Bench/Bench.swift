@@ -4,6 +4,7 @@ internal import Configuration
 internal import JSON
 public import Launcher
 internal import Load
+internal import NodeAPI
 internal import Platform
 internal import Primitives
 internal import Waiting
@@ -283,9 +284,10 @@ private struct Snapshot {
         let client = network.client(node)
         defer { client.close() }
         do throws(RPCClientError) {
-            let head = try await client.call(.block(.latest))
-            height = try client.number(head["number"], "a block number")
-            blockBytes = try client.number(head["size"], "a block size")
+            guard let head = try await client.call(EthAPI.block(.latest)), let size = head.size else {
+                throw .malformed(node.rpc, reason: "it did not return the size of its latest block")
+            }
+            (height, blockBytes) = (head.summary.height, size)
         } catch {
             throw .unanswered(node: node.name, error)
         }

@@ -6,6 +6,7 @@ internal import Crypto
 internal import JSON
 internal import Launcher
 internal import Load
+internal import NodeAPI
 internal import Primitives
 internal import Waiting
 
@@ -54,12 +55,12 @@ struct LatencyProbe {
         let clock = ContinuousClock()
         let start = clock.now
         guard let receiver else {
-            _ = try await sender.request(.sendAndWait(transfer.envelope))
+            _ = try await sender.request(EthAPI.sendRawTransactionSync(transfer.envelope, nil))
             return clock.now - start
         }
         try await sender.submit(transfer)
         // One call per poll: `receipt(of:)` sends five.
-        while try await receiver.request(.receipt(transfer.hash)).isNull {
+        while try await receiver.request(EthAPI.receipt(transfer.hash)) == nil {
             guard !Task.isCancelled else { throw .cancelled }
             guard clock.now - start < Self.deadline else {
                 throw .failed(

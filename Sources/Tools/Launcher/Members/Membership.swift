@@ -297,12 +297,9 @@ public struct Membership: Sendable {
     private func setPeer(_ endpoint: Endpoint, of node: NodeRecord, isThere: Bool) throws(TestnetError) {
         let path = network.folder.configPath(of: node.name)
         try configured { () throws(ConfigurationError) in
-            guard case .object(var members) = try JSONValue(file: path) else { return }
-            let name = JSONValue.string(endpoint.description)
-            var peers = (members["peers"]?.array ?? []).filter { $0 != name }
-            if isThere { peers.append(name) }
-            members["peers"] = .array(peers)
-            try SettingsFile.write(JSONValue.object(members).json(pretty: true), to: path, mode: 0o600)
+            try NodeConfiguration.edit(file: path) { settings in
+                settings.peers = settings.peers.filter { $0 != endpoint } + (isThere ? [endpoint] : [])
+            }
         }
     }
 }
