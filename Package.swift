@@ -157,7 +157,12 @@ let process: [Target] = [
             .nioWebSocket,
         ]),
     // The declarations of a node's methods and documents, which its server and its clients share.
-    shell("NodeAPI", uses: ["Primitives", "JSON", "Ranger"]),
+    shell(
+        "NodeAPI",
+        uses: [
+            "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "EthereumChain", "FaultProofs", "ChainAccess",
+            "Coordination", "Consensus", "Ranger", "Incidents",
+        ]),
     // Reads blocks, transactions and receipts from the JSON of other nodes.
     shell("EthJSON", uses: ["Primitives", "Crypto", "JSON", "Chain", "EthereumChain"]),
     // Decodes console.log, and calls, events and revert data by their ABIs, for people to read.
@@ -169,22 +174,22 @@ let process: [Target] = [
         "EthRPC",
         uses: [
             "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
-            "FaultProofs", "Governance", "Consensus", "Ranger", "RPCServer", "ToolProfiles",
+            "FaultProofs", "Governance", "Consensus", "Ranger", "RPCServer", "NodeAPI", "ToolProfiles",
         ]),
     // Methods for developers' tools: debug_, trace_, txpool_, ots_, anvil_, eth_simulateV1.
     shell(
         "DebugRPC",
         uses: [
             "Waiting", "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
-            "Calls", "Governance", "Coordination", "RPCServer", "CallDecoding", "ToolProfiles", "EthRPC",
+            "Calls", "Governance", "Coordination", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC",
         ]),
     // council_, ranger_, klay_, testnet_. Assembles the method table and starts the server.
     shell(
         "ChainRPC",
         uses: [
-            "Primitives", "Health", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
-            "FaultProofs", "NativeCalls", "Governance", "EconomyContracts", "Consensus", "Ranger", "RPCServer",
-            "NodeAPI", "EthRPC", "DebugRPC", .nio, .nioPosix,
+            "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
+            "FaultProofs", "NativeCalls", "Governance", "EconomyContracts", "Ranger", "RPCServer", "NodeAPI",
+            "ToolProfiles", "EthRPC", "DebugRPC", .nio, .nioPosix,
         ]),
     // Which of several nodes to use, and what their errors mean.
     pure("Providers", uses: ["Primitives"]),
@@ -193,7 +198,7 @@ let process: [Target] = [
         "Follower",
         uses: [
             "Waiting", "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
-            "FaultProofs", "Storage", "EthJSON", "Providers",
+            "FaultProofs", "Storage", "NodeAPI", "EthJSON", "Providers",
         ]),
     shell(
         "Configuration",
@@ -203,11 +208,16 @@ let process: [Target] = [
         "ChainClient",
         uses: [
             "Platform", "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess",
-            "Coordination", "Network", "HTTPHeads", "Providers", "Configuration", .nio, .nioPosix, .nioHTTP1,
+            "Coordination", "Network", "HTTPHeads", "NodeAPI", "Providers", "Configuration", .nio, .nioPosix, .nioHTTP1,
             .nioWebSocket,
         ]),
     // Asks all nodes about injections and heights.
-    shell("IncidentClient", uses: ["Primitives", "JSON", "ChainAccess", "Consensus", "Incidents", "ChainClient"]),
+    shell(
+        "IncidentClient",
+        uses: [
+            "Primitives", "JSON", "Chain", "FaultProofs", "ChainAccess", "Ranger", "Incidents", "NodeAPI",
+            "ChainClient",
+        ]),
     // A running node: performs the decisions of `Node` on sockets, disk and clock.
     shell(
         "NodeHost",
@@ -215,16 +225,16 @@ let process: [Target] = [
             "CMachine", "Platform", "Waiting", "Primitives", "Health", "Journals", "Crypto", "Trie", "JSON", "EVM",
             "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs", "ChainAccess", "NativeCalls",
             "EconomyAgents", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node", "Incidents",
-            "Misconduct", "Network", "Storage", "RPCServer", "CallDecoding", "ToolProfiles", "EthRPC", "ChainRPC",
-            "Configuration", "ChainClient", "IncidentClient", .nio, .nioPosix, .logging,
+            "Misconduct", "Network", "Storage", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC",
+            "ChainRPC", "Configuration", "ChainClient", "IncidentClient", .nio, .nioPosix, .logging,
         ]),
     // What the processes of off-chain protocols share: directory, records on disk, HTTP API, health, rollbacks.
     shell(
         "ServiceHost",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "Chain", "Validation", "ChainAccess",
-            "OffChain", "Coordination", "Storage", "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost",
-            .nio, .nioHTTP1, .logging,
+            "OffChain", "Coordination", "Storage", "RPCServer", "NodeAPI", "EthRPC", "Configuration", "ChainClient",
+            "NodeHost", .nio, .nioPosix, .nioHTTP1, .logging,
         ]),
 ]
 
@@ -234,61 +244,56 @@ let featureServices: [Target] = [
         "CourtService",
         uses: [
             "Waiting", "Primitives", "Health", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "ChainAccess",
-            "CourtContracts",
-            "CourtAgents", "Coordination", "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost", .logging,
+            "CourtContracts", "CourtAgents", "Coordination", "RPCServer", "NodeAPI", "EthRPC", "Configuration",
+            "ChainClient", "NodeHost", .logging,
         ]),
     shell(
         "EconomyService",
         uses: [
             "Primitives", "Health", "JSON", "ABI", "EVM", "Chain", "Validation", "Calls", "FaultProofs", "Governance",
-            "EconomyContracts", "EconomyAgents", "RPCServer", "EthRPC", "ChainRPC",
+            "EconomyContracts", "EconomyAgents", "RPCServer", "NodeAPI", "EthRPC", "ChainRPC",
         ]),
     shell(
         "ChildChainService",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "Calls",
-            "ChainAccess", "ChildChainContracts", "ChildChainAgents", "Coordination", "RPCServer", "EthRPC", "ChainRPC",
-            "Configuration", "ChainClient", "NodeHost", .logging,
+            "ChainAccess", "ChildChainContracts", "ChildChainAgents", "Coordination", "RPCServer", "NodeAPI", "EthRPC",
+            "ChainRPC", "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
     shell(
         "ChannelService",
         uses: [
             "Platform", "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain",
             "ChannelAgents", "Coordination", "Network", "RPCServer", "Configuration", "ChainClient", "NodeHost",
-            "ServiceHost", .nio,
-            .nioPosix, .nioHTTP1,
+            "ServiceHost", .nio, .nioHTTP1,
         ]),
     shell(
         "PlasmaService",
         uses: [
             "Primitives", "Crypto", "JSON", "Chain", "Validation", "ChainAccess", "OffChain", "PlasmaAgents",
-            "Coordination", "RPCServer", "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nio, .nioPosix,
-            .nioHTTP1,
+            "Coordination", "RPCServer", "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nioHTTP1,
         ]),
     shell(
         "ShardService",
         uses: [
             "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "Calls",
             "ChainAccess", "OffChain", "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents",
-            "Coordination", "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost", "ServiceHost",
+            "Coordination", "RPCServer", "NodeAPI", "EthRPC", "Configuration", "ChainClient", "NodeHost", "ServiceHost",
             "ChildChainService", .logging,
         ]),
     shell(
         "GatewayService",
         uses: [
             "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "GatewayAgents",
-            "Coordination",
-            "RPCServer", "EthRPC", "Providers", "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nio,
-            .nioPosix, .nioHTTP1,
+            "Coordination", "RPCServer", "NodeAPI", "EthRPC", "Providers", "Configuration", "ChainClient", "NodeHost",
+            "ServiceHost", .nio, .nioPosix, .nioHTTP1,
         ]),
     shell(
         "ForkService",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation",
-            "EthereumChain",
-            "Calls", "ChainAccess", "Storage", "RPCServer", "ToolProfiles", "EthRPC", "Providers", "Configuration",
-            "ChainClient", "NodeHost",
-            .logging,
+            "EthereumChain", "Calls", "ChainAccess", "Storage", "RPCServer", "NodeAPI", "ToolProfiles", "EthRPC",
+            "Providers", "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
 ]
 
@@ -318,24 +323,24 @@ let tools: [Target] = [
     shell(
         "Launcher",
         uses: [
-            "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess",
-            "NativeCalls", "Governance", "CourtAgents", "Coordination", "Incidents", "Misconduct", "ToolProfiles",
-            "Providers", "Configuration", "ChainClient", "IncidentClient",
+            "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "FaultProofs",
+            "ChainAccess", "NativeCalls", "Governance", "CourtAgents", "Coordination", "Ranger", "Incidents",
+            "Misconduct", "NodeAPI", "ToolProfiles", "Providers", "Configuration", "ChainClient", "IncidentClient",
         ]),
     // The load generator: signs and sends thousands of transactions a second, and measures their inclusion.
     shell(
         "Load",
         uses: [
-            "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "Configuration", "ChainClient",
-            "Launcher",
+            "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "NodeAPI", "Configuration",
+            "ChainClient", "Launcher",
         ]),
     // Runs the lab's scenarios and the benchmarks on real processes.
     shell(
         "LabRunner",
         uses: [
-            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "Coordination", "Incidents",
-            "Misconduct", "Network", "Configuration", "ChainClient", "IncidentClient", "Lab", "Scenarios", "Launcher",
-            "Load", .nioPosix,
+            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess",
+            "Coordination", "Ranger", "Incidents", "Misconduct", "Network", "NodeAPI", "Configuration", "ChainClient",
+            "IncidentClient", "Lab", "Scenarios", "Launcher", "Load", .nioPosix,
         ]),
     // The sample programs and contracts that `firetower example` gives.
     shell("Examples", uses: ["Platform", "EmbeddedFiles"]),
@@ -345,9 +350,10 @@ let tools: [Target] = [
             "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Compression", "Crypto", "Trie", "JSON",
             "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs", "ChainAccess",
             "NativeCalls", "SystemContracts", "Coordination", "Node", "Incidents", "Misconduct", "Storage", "Page",
-            "RPCServer", "CallDecoding", "ToolProfiles", "EthRPC", "DebugRPC", "ChainRPC", "Follower", "Configuration",
-            "ChainClient", "IncidentClient", "NodeHost", "ServiceHost", "Lab", "Simulator", "Scenarios",
-            "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging, .arguments,
+            "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "DebugRPC", "ChainRPC", "Follower",
+            "Configuration", "ChainClient", "IncidentClient", "NodeHost", "ServiceHost", "Lab", "Simulator",
+            "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging,
+            .arguments,
         ]),
 ]
 
@@ -387,25 +393,24 @@ let featureCommands: [Target] = [
         "EconomyCommands",
         uses: [
             "Platform", "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "Calls", "ChainAccess",
-            "NativeCalls",
-            "EconomyContracts", "SystemContracts", "Storage", "Configuration", "ChainClient", "NodeHost",
-            "EconomyService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
+            "NativeCalls", "EconomyContracts", "SystemContracts", "Storage", "NodeAPI", "Configuration", "ChainClient",
+            "NodeHost", "EconomyService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
         ], excluding: ["Dashboard"]),
 
     shell(
         "ChildChainCommands",
         uses: [
             "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "ChainAccess",
-            "ChildChainContracts", "ChildChainAgents", "Incidents", "Misconduct", "Configuration", "ChainClient",
-            "IncidentClient", "NodeHost", "ChildChainService", "Simulator", "Scenarios", "Launcher", "LabRunner",
-            "Commands", "ChildChainSimulator", .arguments,
+            "ChildChainContracts", "ChildChainAgents", "Incidents", "Misconduct", "NodeAPI", "Configuration",
+            "ChainClient", "IncidentClient", "NodeHost", "ChildChainService", "Simulator", "Scenarios", "Launcher",
+            "LabRunner", "Commands", "ChildChainSimulator", .arguments,
         ], excluding: ["Dashboard"]),
     // Deploys the token bridge between a chain and its child, and moves tokens over it.
     shell(
         "BridgeCommands",
         uses: [
             "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess", "ChildChainContracts",
-            "ChildChainAgents", "Configuration", "ChainClient", "ChildChainService", "Launcher", "Commands",
+            "ChildChainAgents", "NodeAPI", "Configuration", "ChainClient", "ChildChainService", "Launcher", "Commands",
             "ChildChainCommands", .arguments,
         ], excluding: ["Dashboard"]),
 
@@ -435,14 +440,14 @@ let featureCommands: [Target] = [
     shell(
         "ReserveCommands",
         uses: [
-            "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "Configuration", "ChainClient",
-            "Launcher", "Commands", .arguments,
+            "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "NodeAPI", "Configuration",
+            "ChainClient", "Launcher", "Commands", .arguments,
         ]),
     shell(
         "GatewayCommands",
         uses: [
             "Waiting", "Primitives", "JSON", "Chain", "GatewayAgents", "RPCServer", "Configuration", "ChainClient",
-            "NodeHost", "ServiceHost", "GatewayService", "Launcher", "Commands", .arguments,
+            "NodeHost", "GatewayService", "Launcher", "Commands", .arguments,
         ], excluding: ["Dashboard"]),
     shell(
         "ForkCommands",
@@ -453,10 +458,10 @@ let featureCommands: [Target] = [
     shell(
         "ShardCommands",
         uses: [
-            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess", "NativeCalls",
-            "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "Coordination", "Configuration",
-            "ChainClient", "NodeHost", "ServiceHost", "ShardService", "Simulator", "Launcher", "Load", "Commands",
-            "ShardSimulator", .arguments,
+            "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess",
+            "NativeCalls", "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "Coordination",
+            "NodeAPI", "Configuration", "ChainClient", "NodeHost", "ServiceHost", "ShardService", "Simulator",
+            "Launcher", "Load", "Commands", "ShardSimulator", .arguments,
         ], excluding: ["Dashboard"]),
 ]
 
@@ -500,8 +505,8 @@ let samples: [Target] = [
         "RPCCases",
         uses: [
             "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs",
-            "SystemContracts", "RPCServer", "EthRPC", "ChainRPC", "EconomyService", "ChildChainService", "SampleChain",
-            .nio,
+            "SystemContracts", "RPCServer", "NodeAPI", "EthRPC", "ChainRPC", "EconomyService", "ChildChainService",
+            "SampleChain", .nio,
         ]),
 ]
 
@@ -618,14 +623,14 @@ let featuresTests: [Target] = [
     tests(
         "ChannelTests",
         uses: [
-            "Primitives", "Crypto", "Chain", "ChainAccess", "OffChain", "ChannelAgents", "Configuration", "Simulator",
-            "ChannelSimulator",
+            "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "OffChain", "ChannelAgents", "Configuration",
+            "ServiceHost", "ChannelService", "Simulator", "ChannelSimulator", .nioHTTP1,
         ]),
     tests(
         "PlasmaTests",
         uses: [
-            "Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain", "PlasmaAgents", "Configuration",
-            "Simulator", "PlasmaSimulator",
+            "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain", "PlasmaAgents", "Configuration",
+            "ServiceHost", "PlasmaService", "Simulator", "PlasmaSimulator",
         ]),
     tests("GatewayTests", uses: ["Primitives", "Chain", "GatewayAgents", "Providers"]),
     tests(
@@ -665,22 +670,23 @@ let processTests: [Target] = [
         "RPCTests",
         uses: [
             "Primitives", "Health", "Compression", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation",
-            "EthereumChain", "Calls", "FaultProofs", "SystemContracts", "Consensus", "Ranger", "RPCServer", "EthJSON",
-            "EthRPC", "ChainRPC", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
+            "EthereumChain", "Calls", "FaultProofs", "SystemContracts", "Coordination", "Consensus", "Ranger",
+            "Incidents", "RPCServer", "NodeAPI", "EthJSON", "EthRPC", "ChainRPC", "SampleChain", "RPCCases", .nio,
+            .nioPosix, .nioHTTP1,
         ]),
     tests("CallDecodingTests", uses: ["Primitives", "Crypto", "JSON", "ABI", "CallDecoding"]),
     tests(
         "FollowerTests",
         uses: [
             "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
-            "FaultProofs", "SystemContracts", "Misconduct", "Storage", "EthRPC", "ChainRPC", "Follower", "NodeHost",
-            "ClientProfiles", "Commands", "SampleChain", "SealMaker", .nio, .nioPosix,
+            "FaultProofs", "SystemContracts", "Misconduct", "Storage", "NodeAPI", "EthRPC", "ChainRPC", "Follower",
+            "NodeHost", "ClientProfiles", "Commands", "SampleChain", "SealMaker", .nio, .nioPosix,
         ]),
     tests(
         "ChainClientTests",
         uses: [
-            "Primitives", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "OffChain", "Node", "Providers",
-            "ChainClient",
+            "Primitives", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "OffChain", "Node", "NodeAPI",
+            "Providers", "ChainClient",
         ]),
 ]
 
@@ -697,19 +703,20 @@ let toolsTests: [Target] = [
     tests(
         "LauncherTests",
         uses: [
-            "COpenSSL", "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "ChainAccess",
-            "NativeCalls", "Node", "Incidents", "Network", "RPCServer", "Configuration", "ChainClient", "Lab",
-            "Launcher", "Load", "LabRunner", .nio, .nioPosix, .nioHTTP1,
+            "COpenSSL", "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "FaultProofs",
+            "ChainAccess", "NativeCalls", "Node", "Incidents", "Network", "RPCServer", "NodeAPI", "Configuration",
+            "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio, .nioPosix, .nioHTTP1,
         ]),
     tests(
         "ProcessTests",
         uses: [
-            "Primitives", "Compression", "Crypto", "JSON", "ABI", "Chain", "Validation", "EthereumChain", "Calls",
-            "FaultProofs", "ChainAccess", "EconomyContracts", "ChildChainContracts", "ChildChainAgents", "CourtAgents",
-            "SystemContracts", "Coordination", "Node", "Misconduct", "Storage", "RPCServer", "EthJSON", "EthRPC",
-            "Configuration", "ChainClient", "NodeHost", "ChildChainService", "ClientProfiles", "Launcher", "Load",
-            "Commands", "EconomyCommands", "ChildChainCommands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
-            .nioWebSocket, .logging,
+            "Primitives", "Health", "Compression", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation",
+            "EthereumChain", "Calls", "FaultProofs", "ChainAccess", "EconomyContracts", "ChildChainContracts",
+            "ChildChainAgents", "CourtAgents", "SystemContracts", "Coordination", "Node", "Misconduct", "Storage",
+            "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles", "EthRPC", "Configuration", "ChainClient", "NodeHost",
+            "EconomyService", "ChildChainService", "ShardService", "GatewayService", "ForkService", "ClientProfiles",
+            "Launcher", "Load", "Commands", "EconomyCommands", "ChildChainCommands", "SampleChain", "RPCCases", .nio,
+            .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
         ]),
     tests("TidyTests", uses: []),
 ]

@@ -112,11 +112,11 @@ extension ChainClient {
     private func root() async throws(ChainError) -> ChainClient {
         var chain: ChainClient = self
         for _ in 0...ParentTerms.lineMax {
-            guard let parent = try await chain.request(.parentChain).nonNull else { break }
-            guard let address = try? RPCAddress(parsing: parent.field("node").string()) else {
+            guard let parent = try await chain.request(ChildChainAPI.parent()) else { break }
+            guard let url = parent.nodeURL, let address = try? RPCAddress(parsing: url) else {
                 throw .malformed("chain \(chain.chainID) reports no URL of its parent chain")
             }
-            chain = ChainClient([address], chainID: try parent.field("chainId").uint64())
+            chain = ChainClient([address], chainID: parent.chainID)
         }
         return chain
     }

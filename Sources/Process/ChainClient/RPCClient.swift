@@ -112,14 +112,6 @@ public final class RPCClient: Sendable {
         try await call(EthAPI.blockNumber())
     }
 
-    /// A number that a response of this node must have.
-    package func number(_ value: JSONValue?, _ name: String) throws(RPCClientError) -> UInt64 {
-        guard let number = value?.unsigned else {
-            throw .malformed(endpoint, reason: "expected \(name), found \(value?.summary ?? "nothing")")
-        }
-        return number
-    }
-
     private func result(of answer: JSONValue) throws(RPCClientError) -> JSONValue {
         switch try outcome(of: answer) {
         case .success(let result): return result
@@ -175,10 +167,10 @@ public final class RPCClient: Sendable {
     /// Why the node is no good for clients now: it is behind, say, or the chain stands still. Empty where it is ready.
     public func hindrances() async throws(RPCClientError) -> [String] {
         let answer = try await exchange(ServerQuestion(body: [], report: "/ready"))
-        guard let reasons = try document(try content(of: answer))["reasons"]?.array else {
-            throw .malformed(endpoint, reason: "the field \"reasons\" is missing")
+        let report: JSONValue = try document(content(of: answer))
+        do { return try ProbeReport(json: report).reasons } catch {
+            throw .malformed(endpoint, reason: error.description)
         }
-        return reasons.compactMap(\.string)
     }
 
     /// A request to a server that has an HTTP API instead of JSON-RPC: a POST if it has a body, and otherwise a GET.

@@ -85,10 +85,6 @@ package struct ServiceFolder: Sendable {
         try SettingsFile.write(configuration.json(pretty: true), to: path("config.json"))
     }
 
-    package func document() throws -> JSONField {
-        JSONField(try JSONValue(file: path("config.json")), file: path("config.json"))
-    }
-
     package func configuration<Value: Sendable>(_ format: JSONFormat<Value>) throws(ConfigurationError) -> Value {
         try read("config.json", format)
     }

@@ -12,8 +12,8 @@ struct ResponseTests {
 
     @Test(arguments: [.null, "", "0x", "0xzz", "latest", -1, true, [], ["a": 1]] as [JSONValue])
     func `a malformed number is an error, not zero`(json: JSONValue) {
-        #expect(throws: ChainError.self) { try json.uint64() }
-        #expect(throws: ChainError.self) { try json.uint256() }
+        #expect(throws: JSONMismatch.self) { try JSONFormat<UInt64>.quantity.read(json) }
+        #expect(throws: JSONMismatch.self) { try JSONFormat<UInt256>.quantity.read(json) }
     }
 
     @Test func `null is no value`() {
@@ -22,8 +22,8 @@ struct ResponseTests {
 
     @Test func `a number is read in its own width`() throws {
         let wide: JSONValue = "0x10000000000000000"
-        #expect(try wide.uint256() == UInt256(UInt64.max) + 1)
-        #expect(throws: ChainError.self) { try wide.uint64() }
-        #expect(try JSONValue.string("0x2a").uint64() == 42)
+        #expect(try JSONFormat<UInt256>.quantity.read(wide) == UInt256(UInt64.max) + 1)
+        #expect(throws: JSONMismatch.self) { try JSONFormat<UInt64>.quantity.read(wide) }
+        #expect(try JSONFormat<UInt64>.quantity.read(JSONValue.string("0x2a")) == 42)
     }
 }

@@ -47,7 +47,8 @@ extension Processes {
         }
 
         private func balance(_ network: TestNetwork, _ account: Address) async throws -> UInt256 {
-            try await network.call(network.record.nodes[0], "eth_getBalance", .string(account.hex), "latest").uint256()
+            try await JSONFormat<UInt256>.quantity.read(
+                network.call(network.record.nodes[0], "eth_getBalance", .string(account.hex), "latest"))
         }
 
         /// Returns when `account` has that much.

@@ -85,8 +85,7 @@ extension RPCContext {
             // Another client may have used the nonce since the rollback.
             guard try await nextNonce(of: entry.sender) <= entry.transaction.nonce else { continue }
             throw .server(
-                "reverted, but the pending transaction \(hash) was not restored: \(refusal.message)",
-                cause: refusal.cause)
+                "reverted, but the pending transaction \(hash) was not restored: \(refusal.message)")
         }
         try await apply([])
     }

@@ -1,4 +1,3 @@
-import HTTPHeads
 import JSON
 import NIOCore
 import NIOHTTP1

@@ -4,6 +4,7 @@ internal import ChainClient
 internal import Configuration
 package import Crypto
 internal import JSON
+internal import NodeAPI
 package import Primitives
 
 extension NetworkFolder {
@@ -90,7 +91,7 @@ extension Provision {
             let place: NetworkFolder = try folder.shard(number)
             try System.makeDirectories(place.path)
             let record = try Provision(shard, in: place).write(timestampMilliseconds: root.timestampMilliseconds)
-            listed.append(["shard": .integer(Int64(number)), "nodes": .array(record.nodes.map { .string($0.url) })])
+            listed.append(ShardNodes(shard: number, urls: record.nodes.map(\.url)).json)
         }
         // In a container, the root's nodes do not have the directory from which they would tell where the shards are.
         for number in rules.numbers where manifest.hosts != nil {
@@ -103,7 +104,7 @@ extension Provision {
         try System.makeDirectory(router)
         try configured { () throws(ConfigurationError) in
             try SettingsFile.write([], to: "\(router)/\(NetworkFolder.serviceMarker)")
-            let settings: JSONValue = ["balancer": true]
+            let settings: JSONValue = RouterConfiguration().json
             try SettingsFile.write(settings.json(pretty: true), to: folder.configPath(of: NetworkFolder.routerName))
         }
     }

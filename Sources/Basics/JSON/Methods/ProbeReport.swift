@@ -1,5 +1,3 @@
-package import JSON
-
 /// The body of `/health` and `/ready`. It is not in NodeAPI, because the server's transport must not depend on a chain.
 package struct ProbeReport: JSONDocument {
     package var status: String
