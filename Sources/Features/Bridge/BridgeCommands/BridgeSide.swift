@@ -94,7 +94,8 @@ struct BridgeSide: Sendable {
 
     /// Adds the account's balance and the faucet command to a node's "insufficient funds".
     func explained(_ error: ChainError, payer: Address) async throws(ChainError) -> ChainError {
-        guard error.description.contains("insufficient funds") else { return error }
+        if case .failed = error { try await requireGasMoney(payer) }
+        guard error.rejection == .insufficientFunds else { return error }
         return cannotPay(payer, balance: try await chain.balance(of: payer))
     }
 
