@@ -7,6 +7,7 @@ import NodeAPI
 import Primitives
 import Providers
 import RPCServer
+import ToolProfiles
 import Validation
 
 // The origin answers for the blocks up to the pinned one. Its results are passed on as they are, and cached.
@@ -36,7 +37,8 @@ extension NodeOrigin {
         do { return try outcome.get() } catch {
             throw RPCError(
                 code: Int(error.refusal?.code ?? -32_000), message: error.refusal?.message ?? error.description,
-                data: error.refusal?.data.map(JSONValue.string))
+                data: error.refusal?.data.map(JSONValue.string),
+                cause: error.refusal.flatMap(ErrorCause.init(origin:)))
         }
     }
 
