@@ -32,13 +32,11 @@ enum AnswerRules {
             "ShardNetwork": 1, "ShardRouter+Following": 1, "ShardSimulation": 1, "UpstreamPool": 1, "Watch": 1,
         ])
 
-    /// Fields that are left out when they are zero, and responses that the gateway only passes on.
+    /// Responses that the gateway only passes on.
     static let missingNumbers = Rule(
-        phrases: [".unsigned ?? 0", ".quantity ?? 0"], advice: "a missing number is not zero: use field(_:).uint64()",
-        allowed: [
-            "ChannelFault": 3, "FaultLab": 1, "Gateway+Answers": 3, "Gateway+Chain": 1, "LabWatch": 1, "Links": 3,
-            "NodeStatus": 2,
-        ])
+        phrases: [".unsigned ?? 0", ".quantity ?? 0"],
+        advice: "a missing number is not zero: declare it as `required` in the document's FieldTable",
+        allowed: ["Gateway+Answers": 3, "Gateway+Chain": 1])
 
     static func violations(of rule: Rule, in file: SourceFile) -> [Violation] {
         let name = String(file.path.split(separator: "/").last?.dropLast(".swift".count) ?? "")
@@ -53,15 +51,13 @@ enum AnswerRules {
         ]
     }
 
-    /// The gateway and `follow` talk to other people's servers, with clients of their own.
+    /// The gateway is exempt, because it talks to other people's servers.
     static func callsByName(_ file: SourceFile) -> [Violation] {
-        guard !["ChainClient", "GatewayService", "Follower"].contains(file.module),
-            !file.path.hasSuffix("Requests.swift")
-        else { return [] }
+        guard file.module != "GatewayService" else { return [] }
         return ["RawRequest(", ".call("].flatMap { file.source.components(separatedBy: $0).dropFirst() }
             .filter { $0.first { !$0.isWhitespace } == "\"" }
             .map { _ in
-                file.violation(1, "declare the request in NodeRequests.swift, or in the feature's own file of requests")
+                file.violation(1, "call the method's MethodDeclaration, in NodeAPI or in the feature's own API")
             }
     }
 }
