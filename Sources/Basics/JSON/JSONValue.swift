@@ -36,8 +36,6 @@ public enum JSONValue: Hashable, Sendable {
 
     public var isNull: Bool { if case .null = self { true } else { false } }
 
-    public var nonNull: JSONValue? { isNull ? nil : self }
-
     public var string: String? {
         if case .string(let text) = self { text } else { nil }
     }

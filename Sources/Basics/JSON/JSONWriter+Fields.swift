@@ -9,10 +9,6 @@ extension JSONWriter {
         }
     }
 
-    package mutating func optionalQuantity(_ value: UInt64?) {
-        if let value { quantity(value) } else { null() }
-    }
-
     package mutating func addresses(_ addresses: [Address]) {
         beginArray()
         for address in addresses { hex(address) }

@@ -16,10 +16,6 @@ struct ResponseTests {
         #expect(throws: JSONMismatch.self) { try JSONFormat<UInt256>.quantity.read(json) }
     }
 
-    @Test func `null is no value`() {
-        #expect([JSONValue.null, 0].compactMap(\.nonNull) == [0])
-    }
-
     @Test func `a number is read in its own width`() throws {
         let wide: JSONValue = "0x10000000000000000"
         #expect(try JSONFormat<UInt256>.quantity.read(wide) == UInt256(UInt64.max) + 1)
