@@ -13,17 +13,17 @@ extension EthereumBlock {
     public init(json: JSONValue, ommers: [EthereumHeader] = []) throws(JSONMismatch) {
         let reader = try JSONReader(json)
         let header = try EthereumHeader(reader)
-        guard let transactions = try reader.list("transactions", Transaction.init(json:)) else {
+        guard let transactions = try reader.items("transactions", Transaction.init(json:)) else {
             throw reader.mismatch("transactions", expected: "an array")
         }
-        let named = try reader.list("uncles", JSONFormat.hash.read) ?? []
+        let named = try reader.items("uncles", JSONFormat.hash.read) ?? []
         guard named == ommers.map(\.hash) else {
             throw JSONMismatch(
                 .wrong(
                     expected: "the hashes of the \(ommers.count.counted("uncle header")) received",
                     found: "\(named.count.counted("other hash", "other hashes"))"), at: "uncles")
         }
-        let withdrawals = try reader.list("withdrawals", Withdrawal.init(json:)) ?? []
+        let withdrawals = try reader.items("withdrawals", Withdrawal.init(json:)) ?? []
         guard withdrawals.isEmpty || header.withdrawalsRoot != nil else {
             throw reader.mismatch("withdrawalsRoot", expected: Hash32.form)
         }

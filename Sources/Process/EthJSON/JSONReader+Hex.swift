@@ -19,8 +19,4 @@ extension JSONReader {
         guard let value: Value = try optional(key, or: alias) else { throw mismatch(key, expected: Value.form) }
         return value
     }
-
-    func list<Item>(_ key: String, _ read: (JSONValue) throws(JSONMismatch) -> Item) throws(JSONMismatch) -> [Item]? {
-        try optional(key) { json throws(JSONMismatch) in try json.readItems(read) }
-    }
 }

@@ -16,7 +16,7 @@ extension Receipt {
         guard status ?? 0 <= 1, status != nil || stateRoot != nil else {
             throw reader.mismatch("status", expected: "0 or 1")
         }
-        guard let logs = try reader.list("logs", Log.init(json:)) else {
+        guard let logs = try reader.items("logs", Log.init(json:)) else {
             throw reader.mismatch("logs", expected: "an array")
         }
         self.init(
@@ -37,7 +37,7 @@ extension Receipt {
 extension Log {
     init(json: JSONValue) throws(JSONMismatch) {
         let reader = try JSONReader(json)
-        let topics = try reader.list("topics", JSONFormat.hash.read) ?? []
+        let topics = try reader.items("topics", JSONFormat.hash.read) ?? []
         guard topics.count <= Log.topicsMax else {
             throw JSONMismatch(.wrong(expected: "at most \(Log.topicsMax)", found: "\(topics.count)"), at: "topics")
         }

@@ -19,13 +19,13 @@ extension Transaction {
             value: try reader.required("value"),
             data: try reader.required("input", or: "data"))
         if !kind.hasGasPrice { content.maxPriorityFeePerGas = try reader.required("maxPriorityFeePerGas") }
-        if kind != .legacy { content.accessList = try reader.list("accessList", AccessListEntry.init(json:)) ?? [] }
+        if kind != .legacy { content.accessList = try reader.items("accessList", AccessListEntry.init(json:)) ?? [] }
         if kind == .blob {
             content.maxFeePerBlobGas = try reader.required("maxFeePerBlobGas")
-            content.blobVersionedHashes = try reader.list("blobVersionedHashes", JSONFormat.hash.read) ?? []
+            content.blobVersionedHashes = try reader.items("blobVersionedHashes", JSONFormat.hash.read) ?? []
         }
         if kind == .setCode {
-            content.authorizations = try reader.list("authorizationList", Authorization.init(json:)) ?? []
+            content.authorizations = try reader.items("authorizationList", Authorization.init(json:)) ?? []
         }
         let signature = AccountSignature(
             r: try reader.required("r"), s: try reader.required("s"), yParity: try content.readParity(reader))
@@ -93,7 +93,7 @@ extension AccessListEntry {
         let reader = try JSONReader(json)
         self.init(
             address: try reader.required("address"),
-            storageKeys: try reader.list("storageKeys", JSONFormat.hash.read) ?? [])
+            storageKeys: try reader.items("storageKeys", JSONFormat.hash.read) ?? [])
     }
 }
 

@@ -44,6 +44,13 @@ package struct JSONReader: Sendable {
         do { return try read(field.value) } catch { throw error.within(path(of: key)) }
     }
 
+    /// The items of an array, or nil if the field is missing.
+    package func items<Item>(
+        _ key: String, _ read: (JSONValue) throws(JSONMismatch) -> Item
+    ) throws(JSONMismatch) -> [Item]? {
+        try optional(key) { value throws(JSONMismatch) in try value.readItems(read) }
+    }
+
     /// A reader for a nested object, with the same options.
     package func object(_ key: String) throws(JSONMismatch) -> JSONReader? {
         guard let field = field(key) else { return nil }

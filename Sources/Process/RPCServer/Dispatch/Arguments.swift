@@ -72,11 +72,4 @@ extension JSONReader {
         guard let value = try optional(key, with: read) else { throw JSONMismatch("\(path(of: key)) is missing") }
         return value
     }
-
-    /// The items of an array, or nil if the field is missing.
-    package func items<Item>(_ key: String, _ read: (JSONValue) throws(JSONMismatch) -> Item) throws(JSONMismatch)
-        -> [Item]?
-    {
-        try optional(key) { value throws(JSONMismatch) in try value.readItems(read) }
-    }
 }
