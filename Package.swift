@@ -223,10 +223,10 @@ let process: [Target] = [
         "NodeHost",
         uses: [
             "CMachine", "Platform", "Waiting", "Primitives", "Health", "Journals", "Crypto", "Trie", "JSON", "EVM",
-            "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs", "ChainAccess", "NativeCalls",
-            "EconomyAgents", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node", "Incidents",
-            "Misconduct", "Network", "Storage", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC",
-            "ChainRPC", "Configuration", "ChainClient", "IncidentClient", .nio, .nioPosix, .logging,
+            "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs", "NativeCalls", "EconomyAgents",
+            "SystemContracts", "Coordination", "Consensus", "Ranger", "Node", "Incidents", "Misconduct", "Network",
+            "Storage", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "ChainRPC", "Configuration",
+            "ChainClient", "IncidentClient", .nio, .nioPosix, .logging,
         ]),
     // What the processes of off-chain protocols share: directory, records on disk, HTTP API, health, rollbacks.
     shell(
@@ -393,8 +393,8 @@ let featureCommands: [Target] = [
         "EconomyCommands",
         uses: [
             "Platform", "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "Calls", "ChainAccess",
-            "NativeCalls", "EconomyContracts", "SystemContracts", "Storage", "NodeAPI", "Configuration", "ChainClient",
-            "NodeHost", "EconomyService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
+            "EconomyContracts", "SystemContracts", "Storage", "NodeAPI", "Configuration", "ChainClient", "NodeHost",
+            "EconomyService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
         ], excluding: ["Dashboard"]),
 
     shell(
@@ -433,9 +433,9 @@ let featureCommands: [Target] = [
     shell(
         "PlasmaCommands",
         uses: [
-            "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain", "PlasmaAgents",
-            "Configuration", "ChainClient", "ServiceHost", "PlasmaService", "Simulator", "Scenarios", "Launcher",
-            "LabRunner", "Commands", "PlasmaSimulator", .arguments,
+            "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "PlasmaAgents", "Configuration",
+            "ChainClient", "ServiceHost", "PlasmaService", "Simulator", "Scenarios", "Launcher", "LabRunner",
+            "Commands", "PlasmaSimulator", .arguments,
         ], excluding: ["Dashboard"]),
     shell(
         "ReserveCommands",
@@ -459,9 +459,9 @@ let featureCommands: [Target] = [
         "ShardCommands",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess",
-            "NativeCalls", "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "Coordination",
-            "NodeAPI", "Configuration", "ChainClient", "NodeHost", "ServiceHost", "ShardService", "Simulator",
-            "Launcher", "Load", "Commands", "ShardSimulator", .arguments,
+            "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "Coordination", "NodeAPI",
+            "Configuration", "ChainClient", "NodeHost", "ServiceHost", "ShardService", "Simulator", "Launcher", "Load",
+            "Commands", "ShardSimulator", .arguments,
         ], excluding: ["Dashboard"]),
 ]
 

@@ -1,4 +1,3 @@
-import Chain
 import Crypto
 package import JSON
 import Primitives

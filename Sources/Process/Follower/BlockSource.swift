@@ -3,7 +3,6 @@ import EthereumChain
 import JSON
 import NodeAPI
 import Primitives
-import Seals
 import Synchronization
 
 /// Fetches blocks from one node: as many at once as it answers well.

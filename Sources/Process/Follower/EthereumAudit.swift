@@ -1,6 +1,5 @@
 import Calls
 import Chain
-import Crypto
 import EVM
 import EthereumChain
 import NodeAPI

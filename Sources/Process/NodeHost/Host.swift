@@ -11,7 +11,6 @@ import Node
 import NodeAPI
 import Primitives
 import RPCServer
-import Ranger
 import Storage
 import Synchronization
 import Validation

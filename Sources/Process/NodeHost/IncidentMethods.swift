@@ -1,4 +1,3 @@
-import ChainAccess
 import ChainClient
 import Coordination
 import EthRPC

@@ -3,7 +3,6 @@ import ChainClient
 import Configuration
 import Coordination
 package import JSON
-import NodeAPI
 import Primitives
 
 /// Asks one service through its HTTP API.

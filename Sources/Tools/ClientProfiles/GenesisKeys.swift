@@ -1,4 +1,3 @@
-import Configuration
 import Follower
 import JSON
 import Primitives

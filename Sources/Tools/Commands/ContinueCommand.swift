@@ -8,7 +8,6 @@ import Node
 import NodeHost
 import Primitives
 import Storage
-import SystemContracts
 import Validation
 
 /// `firetower apply-recovery --record FILE`: a chain goes on from a block of its past where no launcher commands all its nodes.

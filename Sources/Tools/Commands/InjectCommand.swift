@@ -4,7 +4,6 @@ import FaultProofs
 import IncidentClient
 import Incidents
 import JSON
-import Lab
 import LabRunner
 import Launcher
 import Misconduct

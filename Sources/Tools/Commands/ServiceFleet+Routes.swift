@@ -1,4 +1,3 @@
-import JSON
 package import ServiceHost
 
 extension ServiceFleet {

@@ -2,7 +2,6 @@ import Chain
 import ChainAccess
 import ChainClient
 import Configuration
-import Crypto
 package import JSON
 package import Launcher
 package import Primitives

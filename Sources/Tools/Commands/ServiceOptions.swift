@@ -1,6 +1,5 @@
 package import ArgumentParser
 import Chain
-import ChainAccess
 package import ChainClient
 import Configuration
 package import JSON

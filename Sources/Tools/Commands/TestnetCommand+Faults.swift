@@ -6,7 +6,6 @@ import FaultProofs
 import JSON
 import Launcher
 import Load
-import Misconduct
 import NodeAPI
 import Primitives
 

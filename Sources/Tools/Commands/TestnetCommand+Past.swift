@@ -1,6 +1,5 @@
 import ArgumentParser
 import Chain
-import ChainClient
 import Configuration
 import Coordination
 import JSON

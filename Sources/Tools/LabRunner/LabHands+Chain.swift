@@ -1,7 +1,6 @@
 internal import Chain
 internal import ChainAccess
 internal import ChainClient
-internal import Configuration
 internal import JSON
 internal import Lab
 internal import Launcher

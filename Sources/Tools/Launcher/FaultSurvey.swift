@@ -1,5 +1,3 @@
-internal import ChainAccess
-internal import ChainClient
 internal import Configuration
 internal import JSON
 internal import NodeAPI

@@ -1,4 +1,3 @@
-internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 package import Health

@@ -1,4 +1,3 @@
-internal import ChainClient
 internal import Configuration
 internal import JSON
 internal import Platform

@@ -1,6 +1,4 @@
-internal import ChainAccess
 internal import ChainClient
-internal import Configuration
 internal import JSON
 internal import NodeAPI
 internal import Primitives

@@ -1,5 +1,4 @@
 internal import Chain
-internal import ChainClient
 internal import Configuration
 internal import NodeAPI
 internal import Primitives

@@ -1,5 +1,3 @@
-internal import ChainClient
-internal import Configuration
 internal import NodeAPI
 internal import Primitives
 internal import Waiting

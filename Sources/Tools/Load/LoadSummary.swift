@@ -1,6 +1,5 @@
 import Configuration
 package import JSON
-import Launcher
 import Primitives
 
 /// The result of `load`, whichever generator has sent it.

@@ -1,7 +1,5 @@
-internal import Chain
 internal import ChainAccess
 internal import ChainClient
-internal import Configuration
 internal import Crypto
 internal import JSON
 internal import Launcher

@@ -3,7 +3,6 @@ import Chain
 import ChainAccess
 import ChainClient
 import ChildChainAgents
-import Configuration
 import Crypto
 import Launcher
 import Primitives

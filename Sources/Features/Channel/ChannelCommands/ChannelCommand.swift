@@ -1,11 +1,8 @@
 import ArgumentParser
 import Chain
-import ChainAccess
-import ChainClient
 import ChannelAgents
 import ChannelService
 import Commands
-import Configuration
 import JSON
 import Launcher
 import Primitives

@@ -1,6 +1,3 @@
-import Chain
-import ChainAccess
-import ChainClient
 import ChannelAgents
 import ChannelService
 import ChannelSimulator
@@ -11,7 +8,6 @@ import LabRunner
 import Launcher
 import Primitives
 import Scenarios
-import ServiceHost
 import Simulator
 
 extension Feature {

@@ -1,10 +1,8 @@
 import Chain
-import ChainAccess
 import ChainClient
 import ChannelAgents
 import ChannelService
 import Commands
-import Configuration
 import Crypto
 import JSON
 import Launcher

@@ -1,7 +1,6 @@
 import ChainAccess
 package import ChainClient
 import ChannelAgents
-import Configuration
 import Coordination
 package import Crypto
 import JSON
@@ -9,7 +8,6 @@ import NIOCore
 package import Network
 import OffChain
 package import Primitives
-import RPCServer
 package import ServiceHost
 import Waiting
 

@@ -4,7 +4,6 @@ package import ChainClient
 import ChildChainAgents
 import ChildChainService
 import Configuration
-import Crypto
 import JSON
 package import Launcher
 import NodeAPI

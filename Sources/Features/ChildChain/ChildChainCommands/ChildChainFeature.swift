@@ -9,7 +9,6 @@ package import Commands
 import Configuration
 import JSON
 import Launcher
-import NodeAPI
 import NodeHost
 import Simulator
 

@@ -1,5 +1,4 @@
 package import ChainAccess
-import ChainClient
 import Configuration
 import JSON
 import Platform

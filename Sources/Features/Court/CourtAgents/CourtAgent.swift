@@ -1,4 +1,3 @@
-import Chain
 package import ChainAccess
 import CourtContracts
 package import Primitives

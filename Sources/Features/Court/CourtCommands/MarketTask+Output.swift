@@ -1,5 +1,4 @@
 import Chain
-import Configuration
 import CourtAgents
 import JSON
 import Launcher

@@ -1,12 +1,10 @@
 import ArgumentParser
-import ChainAccess
 import ChainClient
 import Commands
 import Configuration
 import CourtAgents
 import CourtContracts
 import CourtService
-import Crypto
 import JSON
 import Launcher
 import Primitives

@@ -1,5 +1,4 @@
 import ArgumentParser
-import ChainAccess
 import ChainClient
 import Commands
 import Configuration

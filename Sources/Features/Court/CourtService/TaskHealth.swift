@@ -1,5 +1,4 @@
 import Chain
-import ChainAccess
 import ChainClient
 import Configuration
 import CourtAgents

@@ -4,7 +4,6 @@ import Commands
 import Configuration
 import JSON
 import Launcher
-import NativeCalls
 import Platform
 import Primitives
 import Storage

@@ -1,4 +1,3 @@
-import ChainClient
 import Configuration
 import EconomyContracts
 import JSON

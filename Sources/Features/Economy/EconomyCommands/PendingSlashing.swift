@@ -1,8 +1,6 @@
-import ABI
 import Chain
 import ChainAccess
 import ChainClient
-import Configuration
 import Crypto
 import EconomyContracts
 import JSON

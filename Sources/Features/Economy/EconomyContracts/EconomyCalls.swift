@@ -1,5 +1,4 @@
 import ABI
-import Chain
 import Governance
 public import Primitives
 

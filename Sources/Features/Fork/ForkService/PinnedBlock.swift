@@ -1,5 +1,4 @@
 import Chain
-import ChainClient
 import Configuration
 import JSON
 import NodeAPI

@@ -1,6 +1,5 @@
 import Chain
 import ChainAccess
-import ChainClient
 import Configuration
 import GatewayAgents
 import JSON

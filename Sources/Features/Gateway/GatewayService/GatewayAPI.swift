@@ -1,4 +1,3 @@
-import Coordination
 package import JSON
 import NodeAPI
 package import Primitives

@@ -2,7 +2,6 @@ package import ChainClient
 package import Configuration
 import Coordination
 import JSON
-import NodeAPI
 package import NodeHost
 import Platform
 import Primitives

@@ -1,4 +1,3 @@
-import ABI
 package import ChainAccess
 package import Crypto
 package import OffChain

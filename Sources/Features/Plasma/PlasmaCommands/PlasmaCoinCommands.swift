@@ -1,6 +1,5 @@
 import ArgumentParser
 import Chain
-import ChainAccess
 import ChainClient
 import Commands
 import JSON

@@ -1,7 +1,6 @@
 import ArgumentParser
 import Chain
 import ChainAccess
-import ChainClient
 import Commands
 import JSON
 import Launcher

@@ -1,6 +1,5 @@
 import Chain
 import ChainAccess
-import ChainClient
 import Commands
 import Configuration
 import JSON

@@ -7,7 +7,6 @@ import Commands
 import Crypto
 import JSON
 import Launcher
-import OffChain
 import PlasmaAgents
 import PlasmaService
 import Primitives

@@ -1,5 +1,3 @@
-import Chain
-import ChainAccess
 package import Commands
 import Configuration
 import JSON

@@ -1,6 +1,4 @@
-import ChainAccess
 import ChainClient
-import Configuration
 import JSON
 import PlasmaAgents
 import Primitives

@@ -1,7 +1,6 @@
 import Chain
 import ChainAccess
 import ChainClient
-import Configuration
 import JSON
 package import NodeHost
 import OffChain

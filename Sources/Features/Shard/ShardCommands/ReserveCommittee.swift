@@ -1,6 +1,4 @@
 import Chain
-import ChainClient
-import Commands
 import Configuration
 import Crypto
 import JSON

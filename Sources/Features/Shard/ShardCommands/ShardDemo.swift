@@ -1,5 +1,4 @@
 import Chain
-import ChainAccess
 import ChainClient
 import ChildChainAgents
 import ChildChainContracts

@@ -3,7 +3,6 @@ package import Commands
 import JSON
 import Launcher
 import Load
-import NativeCalls
 import ShardContracts
 import ShardService
 import ShardSimulator

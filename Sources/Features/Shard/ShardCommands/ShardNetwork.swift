@@ -1,4 +1,3 @@
-import ABI
 import Chain
 import ChainAccess
 import ChainClient

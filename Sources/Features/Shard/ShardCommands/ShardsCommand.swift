@@ -1,11 +1,9 @@
-import ABI
 import ArgumentParser
 import Chain
 import ChainAccess
 import ChainClient
 import Commands
 import Configuration
-import Crypto
 import JSON
 import Launcher
 import NodeAPI

@@ -1,7 +1,6 @@
 import Chain
 import ChainAccess
 import ChainClient
-import Configuration
 import EthRPC
 import Health
 import JSON
@@ -11,7 +10,6 @@ import NodeHost
 import Primitives
 import RPCServer
 package import ServiceHost
-import Validation
 
 extension ServiceKind {
     package static let shards = ServiceKind("shards", noun: "router")

@@ -1,4 +1,3 @@
-import Calls
 import Chain
 import EthRPC
 import JSON

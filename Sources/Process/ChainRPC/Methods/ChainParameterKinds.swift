@@ -1,5 +1,4 @@
 import JSON
-import RPCServer
 
 extension Parameter.Kind {
     static let parameterValue = Self("string or number", schema: ["anyOf": [JSONSchema.text, ["type": "integer"]]])

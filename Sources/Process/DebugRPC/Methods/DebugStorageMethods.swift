@@ -1,7 +1,6 @@
 import Calls
 import Chain
 import Crypto
-import EVM
 package import EthRPC
 import EthereumChain
 import JSON

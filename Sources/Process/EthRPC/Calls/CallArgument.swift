@@ -2,7 +2,6 @@ import Calls
 import Chain
 package import JSON
 import Primitives
-import RPCServer
 import ToolProfiles
 
 /// The transaction object of eth_call and its like.

@@ -1,4 +1,3 @@
-import Calls
 import JSON
 import NodeAPI
 package import Primitives

@@ -1,5 +1,4 @@
 import Calls
-import Chain
 import JSON
 import NodeAPI
 import Primitives

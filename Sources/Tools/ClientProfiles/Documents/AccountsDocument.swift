@@ -1,5 +1,4 @@
 import Chain
-import Configuration
 import JSON
 import Primitives
 

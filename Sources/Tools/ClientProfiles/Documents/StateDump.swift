@@ -1,5 +1,4 @@
 public import Chain
-import Configuration
 import Crypto
 import JSON
 import Primitives

@@ -1,6 +1,5 @@
 import ArgumentParser
 import Configuration
-import JSON
 
 /// The options that one group of the `SettingTable` declares.
 ///

@@ -3,7 +3,6 @@ import ChainClient
 import ChainRPC
 import Configuration
 import EthRPC
-import EthereumChain
 import Follower
 import JSON
 import Launcher

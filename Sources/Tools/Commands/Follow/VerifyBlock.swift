@@ -3,7 +3,6 @@ import ClientProfiles
 import EthereumChain
 import Follower
 import JSON
-import Launcher
 import Primitives
 
 extension VerifyFaultCommand {

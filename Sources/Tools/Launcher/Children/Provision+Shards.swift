@@ -1,6 +1,4 @@
 internal import Chain
-internal import ChainAccess
-internal import ChainClient
 internal import Configuration
 package import Crypto
 internal import JSON

@@ -1,7 +1,6 @@
 internal import Chain
 package import Configuration
 internal import Primitives
-internal import ToolProfiles
 
 /// Starts a network's chain again as a fork of another block, or of none. Nodes, keys, ports and the chain id stay.
 package struct GenesisReplacement: Sendable {

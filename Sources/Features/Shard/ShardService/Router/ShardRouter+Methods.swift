@@ -2,7 +2,6 @@ import Chain
 import ChainAccess
 import ChainClient
 import Coordination
-import Crypto
 import EthRPC
 import JSON
 import NodeAPI

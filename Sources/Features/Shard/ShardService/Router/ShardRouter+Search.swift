@@ -1,10 +1,8 @@
 import Chain
 import ChainAccess
-import ChainClient
 import JSON
 import Primitives
 import RPCServer
-import ServiceHost
 import ShardAgents
 
 // An account's transactions on all shards, in the format of Otterscan's API.

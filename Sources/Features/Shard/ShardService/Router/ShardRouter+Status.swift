@@ -4,7 +4,6 @@ import ChainClient
 import Health
 package import Primitives
 package import RPCServer
-import ServiceHost
 package import ShardAgents
 import Synchronization
 
