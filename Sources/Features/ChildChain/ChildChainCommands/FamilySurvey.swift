@@ -15,7 +15,10 @@ package enum FamilySurvey {
     package static func lines(of network: LocalNetwork) async -> [String] {
         let parent = await answers(ChildChainAPI.parent(), of: network).first??.chainID
         var lines = parent.map { ["Parent chain: chain \($0)."] } ?? []
-        guard let children = await answers(ChildChainAPI.children(), of: network).first else { return lines }
+        let request: RPCRequest<[ChildReport]> = ChildChainAPI.children()
+        guard let listed = await answers(request.reading(.any), of: network).first else { return lines }
+        let children: [ChildReport]
+        do { children = try request.result(from: listed) } catch { return lines + ["Child chains: \(error)."] }
         let launched = network.folder.children.compactMap { try? LocalNetwork($0.folder) }
         var deleted: Set<UInt64> = []
         do throws(ChainError) { deleted = try network.folder.deletedChainIDs() } catch { lines.append("\(error).") }
