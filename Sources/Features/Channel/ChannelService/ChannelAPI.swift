@@ -71,6 +71,8 @@ package enum ChannelAPI {
 
     package static let fault: Route<FaultRequest, FaultResult> = ServiceAPI.fault(
         .settings("ChannelFaultRequest", blank: (.none, nil, nil)) {
+            // Clients may send null for the fields that a fault does not use.
+            $0.options = []
             $0.required("fault", \.fault, .choice)
             $0.optional("hub", \.hub, .party)
             $0.optional("target", \.target, .party)

@@ -33,6 +33,8 @@ package enum OperatorAPI {
 
     package static let fault: Route<FaultRequest, FaultResult> = ServiceAPI.fault(
         .settings("PlasmaFaultRequest", blank: (.none, nil)) {
+            // Clients may send null for the fields that a fault does not use.
+            $0.options = []
             $0.required("fault", \.fault, .choice)
             $0.optional("transfer", \.transfer, transfer)
         },
