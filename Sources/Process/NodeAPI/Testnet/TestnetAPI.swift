@@ -63,11 +63,16 @@ package enum TestnetAPI {
         "a fault file", schema: JSONSchema.object, read: { $0.valuesByPath }, write: { JSONValue(valuesByPath: $0) })
 
     /// The recipients become a setting of the fault file, whose reader checks them.
+    /// The node refuses the other levels, with the reason.
+    private static let blockLevel: JSONFormat<FaultLevel> = FaultLevel.format.requiring("sealed or proposal") { _ in
+        true
+    }
+
     package static let proposeBlock: MethodDeclaration<(FaultRequest, FaultLevel?, JSONValue?), DryRunResult> = .init(
         "testnet_proposeBlock",
         "Has the validators sign and send the block of a fault file, and returns as testnet_dryRun does once they have.",
         .required("block", fault),
-        .optional("level", JSONFormat(.text, read: FaultLevel.format.read, write: FaultLevel.format.write)),
+        .optional("level", JSONFormat(.text, read: blockLevel.read, write: blockLevel.write)),
         .optional("recipients", JSONFormat(Parameter.Kind("array of node names"), read: { $0 }, write: { $0 })),
         result: "object", DryRunResult.format)
 
