@@ -1,10 +1,12 @@
 import Configuration
+import JSON
 import Lab
 import Primitives
 import Testing
 
 @testable import LabRunner
 @testable import Launcher
+@testable import NodeAPI
 
 struct `The proofs of a run` {
     @Test
@@ -22,7 +24,10 @@ struct `The proofs of a run` {
             if let asked = faults.firstIndex(where: { request.contains($0.hex) }), asked + 1 < faults.count {
                 see(faults[asked + 1])
             }
-            return .ok(#"{"id":0,"result":{"proof":"0x01","proofSize":"0x1","evidence":"0x0102"}}"#)
+            let response: JSONValue = [
+                "id": 0, "result": FaultReport(proofSize: 1, proof: [1], evidence: [1, 2]).json,
+            ]
+            return .ok(String(decoding: response.json(), as: UTF8.self))
         }
         let network = server.network(of: "rn1", .ranger)
         see(faults[0])

@@ -101,7 +101,7 @@ struct `A file of settings` {
         let folder = try TemporaryFolder()
         let file = try folder.write(text, to: "value.json")
         #expect(try JSONValue(file: file) == value)
-        #expect(try JSONValue(parsing: Bytes(text.utf8), file: file) == value)
+        #expect(try JSONValue(parsing: Bytes(text.utf8), file: file).json() == value.json())
     }
 
     @Test(arguments: [
