@@ -19,6 +19,7 @@ SHAPED: list[str] = [
     r"^(children|shards|channels|plasma|court|economy|lab) ",
     r"^node \| (?!healthy|start)",
     r"^node .*(notification|council_(cert|pos|round|scores)|[sS]tatus|explain|[hH]ealth\b|ConsensusInfo)",
+    r"_getProof|_executionWitness",
     r"^follow \| finding|debug_getBalances|_waitFor|^(fork|gateway) .*\| status",
 ]
 # These patterns are searched in "NAME @ KEY PATH".
