@@ -69,7 +69,7 @@ func passingOnHistory(_ table: [RPCMethod], _ context: RPCContext, _ origin: Nod
         let name: String =
             ["klay", "kaia", "erigon"].contains(family) ? "eth" + method.name.dropFirst(family.count) : method.name
         guard let subject = subjects.first(where: { $0.methods.contains(name) })?.subject else { return method }
-        let route: Route = Route(method: name, subject: subject, context: context, origin: origin)
+        let route: HistoryRoute = HistoryRoute(method: name, subject: subject, context: context, origin: origin)
         switch (method.body, subject) {
         case (.reading(let own), .transaction):
             return method.replacing(
@@ -104,7 +104,7 @@ extension JSONWriter {
 }
 
 /// Each function returns nil if the fork's own method must answer. That also reports invalid arguments.
-private struct Route: Sendable {
+private struct HistoryRoute: Sendable {
     let method: String
     let subject: Subject
     let context: RPCContext
