@@ -189,8 +189,10 @@ def document_reference(program: pathlib.Path) -> Iterator[str]:
     for document in documents(discover(program)):
         if by_title.setdefault(document["title"], document)["properties"] != document["properties"]:
             sys.exit(f"two different documents have the title {document['title']}")
+    users = {method["name"]: {document["title"] for document in documents(method)} for method in discover(program)}
     for title, document in sorted(by_title.items()):
         yield f"## {title}"
+        yield "Used by " + ", ".join(f"`{name}`" for name in sorted(users) if title in users[name]) + "."
         yield table(["Field", "Type", "Description"], [
             [f"`{key}`" + ("" if key in document.get("required", []) else "?"), type_text(field), field.get("description", "")]
             for key, field in document["properties"].items()

@@ -115,7 +115,7 @@ package struct CoinReport: JSONDocument {
         $0.required("id", \.id, .coin)
         $0.required("amount", \.amount, .decimal)
         $0.required("status", \.status, .choice)
-        $0.required("receivedAt", \.receivedAt, .integer)
+        $0.required("receivedAt", \.receivedAt, .integer, "A Plasma block number.")
         $0.nullable("checkpoint", \.checkpoint, .integer)
         $0.required("historyBlocks", \.historyBlocks, .integer)
         $0.nullable("missingBlock", \.missingBlock, .integer)
@@ -137,7 +137,7 @@ package struct CoinExitReport: JSONDocument {
         $0.required("block", \.block, .integer)
         $0.nullable("challenger", \.challenger, .string)
         $0.required("deadlineBlock", \.deadlineBlock, .integer)
-        $0.required("deadlineTime", \.deadlineTime, .integer)
+        $0.required("deadlineTime", \.deadlineTime, .integer, "Unix time in seconds.")
     }
 }
 

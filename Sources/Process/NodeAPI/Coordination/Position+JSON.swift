@@ -11,7 +11,8 @@ extension Position: JSONDocument {
         fields.required("era", \.era, .quantity)
         fields.required("eraId", \.eraID, .hash)
         fields.required("height", \.height, .quantity)
-        fields.defaulted("overrides", \.overrides, .array(.quantity))
+        fields.defaulted(
+            "overrides", \.overrides, .array(.quantity), "The id of the latest pending cheat code from each node.")
         fields.check { position, _ in position.overridesHeight = position.height }
         fields.defaulted("overridesHeight", \.overridesHeight, .quantity, "Defaults to the height.")
     }
@@ -19,12 +20,13 @@ extension Position: JSONDocument {
 
 extension PositionRequest: JSONDocument {
     package static let format: JSONFormat<Self> = .object("PositionRequest", blank: Self()) { fields in
-        fields.sparse("targets", \.targets, .array(Position.format))
-        fields.sparse("links", \.links, .array(.string))
-        fields.sparse("replay", \.awaitsReplay, .bool)
-        fields.sparse("agents", \.isForAgents, .bool)
-        fields.optional("pause", \.pause, .quantity)
-        fields.optional("resume", \.resume, .quantity)
+        fields.sparse(
+            "targets", \.targets, .array(Position.format), "The positions to wait for, at most one for each chain.")
+        fields.sparse("links", \.links, .array(.string), "The endpoints of peers that the node must be connected to.")
+        fields.sparse("replay", \.awaitsReplay, .bool, "Whether to wait for the transactions that a rollback has kept.")
+        fields.sparse("agents", \.isForAgents, .bool, "Whether to ask the agents that run in the node.")
+        fields.optional("pause", \.pause, .quantity, "The operation for which a service stops following its chain.")
+        fields.optional("resume", \.resume, .quantity, "The operation whose pause ends.")
     }
 }
 

@@ -30,11 +30,13 @@ extension InjectionRecord {
         fields.computed("cause", .choice, get: { $0.miss?.cause }, set: { $0.miss?.cause = $1 })
         fields.nullable("culprits", \.culprits, .array(.address))
         fields.defaulted("blocks", \.blocks, .array(.hash))
-        fields.defaulted("matches", \.matches, .dictionary(.string, .quantity))
+        fields.defaulted(
+            "matches", \.matches, .dictionary(.string, .quantity), "The number of messages that each rule has matched.")
         fields.nullable("expectedRule", \.expectedRule, .string)
         fields.defaulted("harmless", \.isHarmless, .bool)
         fields.defaulted("proposed", \.hasProposed, .bool)
-        fields.defaulted("forgesHeights", \.forgesHeights, .bool)
+        fields.defaulted(
+            "forgesHeights", \.forgesHeights, .bool, "Whether it signs votes for other heights than its own.")
         fields.defaulted("repeat", \.repeats, .bool)
         fields.defaulted("discarded", \.isDiscarded, .bool)
     }

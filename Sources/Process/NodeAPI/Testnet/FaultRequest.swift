@@ -65,14 +65,16 @@ extension FaultRequest: JSONDocument {
             faultKey, .textArgument, "A custom fault has the fields of a fault file, and needs no name.",
             get: { $0.fault }, set: { $0.fault = $1 })
         fields.optional("level", \.level, FaultLevel.format, "Defaults to the fault's first level.")
-        fields.sparse("height", \.height, FaultHeight.format, "Defaults to the next height.")
+        fields.sparse(
+            "height", \.height, FaultHeight.format,
+            "A hex or decimal height, or +N blocks after the head. Defaults to +1.")
         fields.optional("round", \.round, .quantityArgument, "Defaults to the fault's first round.")
         fields.sparse("seed", \.seed, .quantityArgument)
         fields.optional("node", \.actor, .addressArgument, "The faulty node. Defaults to the one whose turn it is.")
         fields.sparse("check", \.isOnlyChecking, .flagArgument, "Only reports what would be scheduled.")
         fields.sparse("id", \.id, .quantityArgument)
         fields.sparse(absentKey, \.absent, .array(.addressArgument, max: LinkOrder.ordersMax))
-        fields.sparse("flexible", \.isFlexible, .flagArgument)
+        fields.sparse("flexible", \.isFlexible, .flagArgument, "Whether the fault may move to a later height.")
         fields.sparse("repeat", \.repeats, .flagArgument)
         fields.inline(.dictionary(.string, .string)) { $0.edits }
         fields.check { [keys = fields.keys] request, reader throws(JSONMismatch) in
@@ -96,7 +98,7 @@ extension FaultLevel {
 }
 
 extension FaultHeight {
-    fileprivate static let format: JSONFormat<Self> = .text("a quantity or +N") { text in
+    fileprivate static let format: JSONFormat<Self> = .text("a string with a height or +N") { text in
         guard text.hasPrefix("+") else {
             return (Height(text) ?? (try? quantityArgument(.string(text)))).map(Self.absolute)
         }

@@ -30,9 +30,9 @@ extension LinkOrder {
         fields.rejectsUnknownKeys = true
         fields.required("node", \.node, .addressArgument)
         fields.sparse("cut", \.isCut, .flagArgument)
-        fields.sparse("delay", \.delayMilliseconds, .quantityArgument)
-        fields.sparse("jitter", \.jitterMilliseconds, .quantityArgument)
-        fields.sparse("loss", \.lossPercent, .quantityArgument)
+        fields.sparse("delay", \.delayMilliseconds, .quantityArgument, "In milliseconds.")
+        fields.sparse("jitter", \.jitterMilliseconds, .quantityArgument, "In milliseconds.")
+        fields.sparse("loss", \.lossPercent, .quantityArgument, "In percent.")
         fields.check { order, _ throws(JSONMismatch) in
             let limit: UInt64 = delayMillisecondsMax
             guard order.delayMilliseconds <= limit, order.jitterMilliseconds <= limit - order.delayMilliseconds else {

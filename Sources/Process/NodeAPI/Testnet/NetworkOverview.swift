@@ -68,8 +68,8 @@ public struct NetworkLink: Sendable {
     ) { fields in
         fields.required("between", \.ends, .array(.string))
         fields.required("cut", \.isCut, .bool)
-        fields.required("delay", \.delayMilliseconds, .quantity)
-        fields.required("loss", \.lossPercent, .quantity)
+        fields.required("delay", \.delayMilliseconds, .quantity, "In milliseconds.")
+        fields.required("loss", \.lossPercent, .quantity, "In percent.")
     }
 }
 
