@@ -53,7 +53,7 @@ FILE_MASKS: dict[str, str] = {
     r'("(?:hash|signer|stateRoot|timestamp)" : ")\d+': r"\1<of the origin>",
     r'("parameters"\s*:\s*"0x)[0-9a-f]{64,}': r"\1<random>",
     r'("(?:basePort|api|link|pid|port)"\s*:\s*)(?!8545\b|21000\b)\d+': r"\1<number>",
-    r'("(?:timestampMilliseconds|clockOffset|genesis_timestamp)"\s*:\s*"?-?)(?!1700000000)\d+': r"\1<time>",
+    r'("(?:timestampMilliseconds|clockOffset|genesis_timestamp)"\s*:\s*"?)-?(?!1700000000)\d+': r"\1<time>",
 }
 FORMS: dict[str, str] = {
     r"0x[0-9a-f]{40}|<address of [^>]*>": "address",
