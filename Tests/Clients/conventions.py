@@ -114,6 +114,15 @@ class Tree(unittest.TestCase):
         del before["developmentAccounts"]
         self.assertEqual(after, {**before, "logLevel": "debug"})
 
+    def test_another_parent_chain_is_refused(self):
+        parent = {"identity": "0x" + "11" * 32, "council": "0x" + "22" * 32, "committeeSizeMax": 4}
+        with tempfile.TemporaryDirectory() as folder:
+            accepted = []
+            for chain in (9, 9, 8, 9):
+                Path(folder, "manifest.json").write_text(json.dumps({"parent": {"chainId": chain, **parent}}))
+                accepted.append(run("prepare", "--manifest", "manifest.json", "--dir", "net", cwd=folder).returncode == 0)
+        self.assertEqual(accepted, [True, True, False, True])
+
     def test_several_nodes_join_the_council_unless_one_is_misspelled(self):
         with Network(validators=1, rangers=2) as network:
             self.assertEqual(network.exit_code("add", "validator", "rn1", "rn9"), 1)

@@ -318,8 +318,12 @@ public final class SettingTable: Sendable {
             help: "Keep the state of only this many recent blocks. Off unless given."))
 
     public let parent: NetworkSetting<ParentTerms?> = .init(
-        "parent", .optional(.parentTerms), default: nil, traits: [.fixed],
-        "The parent chain of a child chain")
+        "parent", .optional(.parentTerms), default: nil,
+        "The parent chain of a child chain",
+        fixed: {
+            let actual: String = $1.rules.parent == nil ? "no parent chain" : "a different parent chain"
+            return ($0.parent == nil || $0.parent == $1.rules.parent, actual)
+        })
 
     public let parentNode: NodeSetting<String?> = .init(
         "parentNode", .optional(.string), default: nil, traits: [.rootOnly],
