@@ -11,7 +11,7 @@ public struct FaultDescription: Sendable {
     public let levels: [FaultLevel]
     /// The rounds in which it can be committed, the usual one first.
     public let rounds: ClosedRange<UInt64>
-    /// Whose deed it is: "proposer", "validator", "liars" or "ranger".
+    /// The role that performs the fault: "proposer", "validator", "liars" or "ranger".
     public let deed: String
     public let summary: String
     /// What is to be seen when it happens.
