@@ -13,9 +13,10 @@ public struct ChainProtocol {
 
     var name: Bytes { Bytes(wire.dropFirst()) }
 
-    init(genesisHash: Hash32) {
+    /// - Parameter hasHeartbeats: Whether this is the variant with heartbeats, which earlier releases do not select.
+    init(genesisHash: Hash32, hasHeartbeats: Bool = false) {
         self.genesisHash = genesisHash
-        let name = Bytes((Self.family + genesisHash.hex.dropFirst(2)).utf8)
+        let name = Bytes((Self.family + genesisHash.hex.dropFirst(2) + (hasHeartbeats ? "/heartbeat" : "")).utf8)
         wire = [UInt8(name.count)] + name
     }
 

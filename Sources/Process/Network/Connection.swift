@@ -37,6 +37,7 @@ final class Connection: ChannelInboundHandler {
     private(set) var lastHeardAt = NIODeadline.now()
     /// When the frame that is arriving began.
     private(set) var frameBeganAt: NIODeadline?
+    private(set) var monitor: LinkMonitor = .init()
     private var deadline: Scheduled<Void>?
 
     private let switchboard: Switchboard
@@ -85,6 +86,7 @@ final class Connection: ChannelInboundHandler {
         }
         guard phase == .connecting else { return }
         key = proof.key
+        if proof.hasHeartbeats { (monitor.mode, decoder.allowsEmptyFrames) = (.negotiating, true) }
         phase = .awaitingVerdict
         switchboard.authenticated(self, as: proof.key)
     }
@@ -95,6 +97,24 @@ final class Connection: ChannelInboundHandler {
         phase = .live
         deadline?.cancel()
         deadline = nil
+        if monitor.mode == .negotiating { sendControl(observedPorts ?? []) }
+    }
+
+    /// Whether TCP has connected.
+    var hasSocket: Bool { context != nil }
+
+    private var observedPorts: Bytes? { context?.channel.observedPorts(isInbound: isInbound) }
+
+    /// Updates `monitor`, and sends a heartbeat if the peer expects one. Called once per `heartbeatInterval`.
+    func checkLink() {
+        monitor.check(isUnacknowledged: context?.channel.isUnacknowledged(for: limits.heartbeatInterval) == true)
+        if monitor.mode == .proxied, outbox.isEmpty { sendControl([]) }
+    }
+
+    /// Sends a frame that injected link faults, the statistics and the peer's node do not see.
+    private func sendControl(_ frame: Bytes) {
+        outbox.append(frame)
+        switchboard.schedulePump(self)
     }
 
     /// Tells an inbound peer, as the one byte before all frames, whether it may stay.
@@ -157,7 +177,11 @@ final class Connection: ChannelInboundHandler {
         do throws(DisconnectReason) {
             while phase == .live, let frame = try decoder.next(&plain) {
                 hasFinishedFrame = true
-                switchboard.received(frame, on: self)
+                if monitor.mode == .negotiating {
+                    monitor.mode = frame == observedPorts ? .direct : .proxied
+                } else if !frame.isEmpty {
+                    switchboard.received(frame, on: self)
+                }
             }
         } catch {
             return switchboard.end(self, because: error)
@@ -167,6 +191,12 @@ final class Connection: ChannelInboundHandler {
         } else if hasFinishedFrame || frameBeganAt == nil {
             frameBeganAt = lastHeardAt
         }
+    }
+
+    /// Part of a TLS record counts too, because a whole one can take seconds on a slow link.
+    func channelReadComplete(context: ChannelHandlerContext) {
+        monitor.hasRead = true
+        context.fireChannelReadComplete()
     }
 
     // MARK: Sending

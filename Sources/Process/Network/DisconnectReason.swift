@@ -21,7 +21,8 @@ public enum DisconnectReason: Error, Hashable, Sendable {
     case tooManyFromAddress(limit: Int)
     /// The peer did not read: more than `limit` bytes were waiting for it.
     case slowReader(limit: Int)
-    case idle
+    /// Heartbeats or TCP acknowledgments have stopped arriving.
+    case deadLink
     /// The node above judged the peer's messages.
     case penalised(String)
     /// The node above has no more use for this peer, without blame.
@@ -50,7 +51,7 @@ extension DisconnectReason: CustomStringConvertible {
         case .tooManyPeers: "too many peers"
         case .tooManyFromAddress(let limit): "too many connections from one address: limit \(limit)"
         case .slowReader(let limit): "slow reader: more than \(limit.counted("byte")) queued for the peer"
-        case .idle: "idle"
+        case .deadLink: "the link no longer carries packets"
         case .penalised(let why): "penalised: \(why)"
         case .dismissed(let why): "dismissed: \(why)"
         case .shuttingDown: "shutting down"

@@ -8,6 +8,8 @@ struct FrameDecoder {
     static let headerBytes = 4
 
     let frameBytesMax: Int
+    /// Whether an empty frame is a heartbeat instead of an error.
+    var allowsEmptyFrames: Bool = false
     private var header: UInt32 = 0
     private var headerBytesSeen = 0
     private var frame = Bytes()
@@ -55,7 +57,7 @@ struct FrameDecoder {
             header = header << 8 | UInt32(byte)
             headerBytesSeen += 1
         }
-        guard header != 0 else { throw .emptyFrame }
+        guard header != 0 || allowsEmptyFrames else { throw .emptyFrame }
         guard header <= UInt32(frameBytesMax) else {
             throw .frameTooLarge(limit: frameBytesMax, found: Int(header))
         }

@@ -35,7 +35,7 @@ public struct NetworkLimits: Hashable, Sendable {
     public var inboundMax = 64
     /// Of `inboundMax`, how many only council keys may use.
     public var reservedForCouncil = 22
-    /// Connections that we opened or are opening.
+    /// Endpoints that we have connected or are connecting to.
     public var outboundMax = 64
     /// Inbound connections that have not proved who they are; one more pushes the oldest out.
     public var handshakingMax = 32
@@ -54,6 +54,12 @@ public struct NetworkLimits: Hashable, Sendable {
 
     /// How long name resolution and TCP may take when we connect.
     public var connectTimeout: Duration = .seconds(3)
+    /// How long an attempt to connect must have been unanswered before another one may run beside it.
+    public var redialAfter: Duration = .milliseconds(750)
+    /// Concurrent attempts to connect to one endpoint, and concurrent lookups of its name.
+    public var attemptsMax: Int = 6
+    /// Concurrent name lookups. Each takes a thread.
+    public var lookupsMax: Int = 128
     /// How long a peer has, from TCP on, to prove who it is. Also how long after its start a connection counts as
     /// simultaneous with one in the other direction.
     public var handshakeTimeout: Duration = .seconds(5)
@@ -61,8 +67,8 @@ public struct NetworkLimits: Hashable, Sendable {
     public var batchDelay: Duration = .milliseconds(50)
     /// How long a frame may take from its first byte to its last.
     public var frameTimeout: Duration = .seconds(60)
-    /// A peer that says nothing for this long is disconnected; nil leaves that to the pings of the node.
-    public var idleTimeout: Duration?
+    /// How often connections are checked and heartbeats are sent. Both ends must use the same interval.
+    public var heartbeatInterval: Duration = .seconds(1)
     /// A connection that said nothing for this long yields to a new one of the same key.
     public var quietAfter: Duration = .seconds(10)
 

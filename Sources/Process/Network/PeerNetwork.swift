@@ -45,6 +45,8 @@ public final class PeerNetwork: Sendable {
     }
 
     /// Connects to `endpoint`. Ends in one `peerConnected` with this endpoint, or one `connectFailed`.
+    ///
+    /// Calling it again while the endpoint does not answer starts another attempt, and the first to succeed is kept.
     public func connect(to endpoint: Endpoint) {
         switchboard.value.connect(to: endpoint)
     }

@@ -13,6 +13,8 @@ struct Rivalry {
         var isLive: Bool
         var age: TimeAmount
         var silence: TimeAmount
+        /// Whether it has failed its latest checks: see `LinkMonitor`.
+        var isSuspect: Bool = false
     }
 
     let ownKeyIsSmaller: Bool
@@ -39,5 +41,7 @@ struct Rivalry {
         return ownKeyIsSmaller && holder.age.nanoseconds < 2 * simultaneous.nanoseconds
     }
 
-    private func isDead(_ holder: Holder) -> Bool { holder.isLive && holder.silence >= quietAfter }
+    private func isDead(_ holder: Holder) -> Bool {
+        holder.isLive && (holder.isSuspect || holder.silence >= quietAfter)
+    }
 }

@@ -7,7 +7,8 @@ struct Roster {
     private let limits: NetworkLimits
     private var connections: [PeerID: Connection] = [:]
     private var liveByKey: [NodePublicKey: Connection] = [:]
-    private var outbound: [Endpoint: Connection] = [:]
+    /// Oldest first. An endpoint has several only until one of them has completed its handshake.
+    private var outbound: [Endpoint: [Connection]] = [:]
     private var inboundByAddress: [AddressGroup: Int] = [:]
     /// How many connections each address has begun since `windowBeganAt`.
     private var begunInWindow: [AddressGroup: Int] = [:]
@@ -28,11 +29,11 @@ struct Roster {
 
     func live(_ key: NodePublicKey) -> Connection? { liveByKey[key] }
 
-    func outbound(to endpoint: Endpoint) -> Connection? { outbound[endpoint] }
+    func outbound(to endpoint: Endpoint) -> [Connection] { outbound[endpoint] ?? [] }
 
     /// Our connections to `key` that wait for their verdict.
     func awaitingVerdict(of key: NodePublicKey) -> [Connection] {
-        outbound.values.filter { $0.phase == .awaitingVerdict && $0.key == key }.sorted { $0.id < $1.id }
+        outbound.values.joined().filter { $0.phase == .awaitingVerdict && $0.key == key }.sorted { $0.id < $1.id }
     }
 
     /// Counts a connection that `address` begins.
@@ -72,7 +73,7 @@ struct Roster {
             handshakingInbound.append(connection)
             if let group = connection.addressGroup { inboundByAddress[group, default: 0] += 1 }
         } else {
-            outbound[connection.remote] = connection
+            outbound[connection.remote, default: []].append(connection)
         }
     }
 
@@ -91,7 +92,8 @@ struct Roster {
         let wasLive = connection.key.map { liveByKey[$0] === connection } ?? false
         if wasLive, let key = connection.key { liveByKey[key] = nil }
         guard connection.isInbound else {
-            outbound[connection.remote] = nil
+            let others: [Connection] = outbound(to: connection.remote).filter { $0 !== connection }
+            outbound[connection.remote] = others.isEmpty ? nil : others
             return
         }
         if let group = connection.addressGroup, let count = inboundByAddress[group] {

@@ -26,6 +26,9 @@ final class Switchboard {
 
     /// Connects that have not come back from the system.
     private var dialCount = 0
+    /// The endpoints whose names are being looked up. A lookup can outlast its attempt to connect.
+    private var lookups: [PeerID: Endpoint] = [:]
+    private var hasLostProxiedLink: Bool = false
     private var whenDrained: EventLoopPromise<Void>?
 
     /// How many connections the system completes for us before we take them.
@@ -53,7 +56,7 @@ final class Switchboard {
         guard life == .new else { return eventLoop.makeFailedFuture(NetworkFailure.notStartable) }
         let tls: TLSContext
         do throws(NetworkFailure) {
-            tls = try TLSContext(key: configuration.key, genesisHash: configuration.genesisHash)
+            tls = try TLSContext(key: configuration.key, genesisHash: configuration.genesisHash, offersHeartbeats: true)
         } catch {
             return eventLoop.makeFailedFuture(error)
         }
@@ -139,6 +142,7 @@ final class Switchboard {
     private func install(
         _ connection: Connection, in channel: any Channel, _ tls: TLSContext, _ role: TLSSession.Role
     ) throws(DisconnectReason) {
+        try channel.enableKeepalive()
         let handler = try TLSHandler(tls, role, handshakeBytesMax: limits.handshakeBytesMax)
         do {
             try channel.pipeline.syncOperations.addHandlers(handler, connection)
@@ -149,14 +153,22 @@ final class Switchboard {
 
     func connect(to endpoint: Endpoint) {
         guard life == .running else { return fail(endpoint, because: .shuttingDown) }
-        if let there = roster.outbound(to: endpoint) {
+        let attempts: [Connection] = roster.outbound(to: endpoint)
+        if let there = attempts.last, attempts.count >= limits.attemptsMax || !attempts.allSatisfy(isUnanswered) {
             return fail(endpoint, because: .duplicate(of: there.phase == .live ? there.id : nil))
         }
-        guard roster.canDial else { return fail(endpoint, because: .tooManyPeers) }
+        guard roster.canDial || !attempts.isEmpty else { return fail(endpoint, because: .tooManyPeers) }
         let connection = Connection(
             id: makeID(), isInbound: false, remote: endpoint, addressGroup: nil, limits: limits, switchboard: self)
         roster.add(connection)
         dial(connection)
+    }
+
+    /// Whether the packets of `attempt` may have been lost. A new attempt is then faster than TCP's or DNS's backoff.
+    private func isUnanswered(_ attempt: Connection) -> Bool {
+        // Without a proxy, a peer that has accepted TCP is merely busy, and more handshakes would slow it further.
+        attempt.phase == .connecting && (!attempt.hasSocket || hasLostProxiedLink)
+            && .now() - attempt.startedAt >= TimeAmount(limits.redialAfter)
     }
 
     private func fail(_ endpoint: Endpoint, because reason: DisconnectReason) {
@@ -179,9 +191,18 @@ final class Switchboard {
                 }
             }
         let remote = connection.remote
-        let address = try? SocketAddress(ipAddress: remote.host, port: remote.port)
-        let dialled =
-            address.map { bootstrap.connect(to: $0) } ?? bootstrap.connect(host: remote.host, port: remote.port)
+        let dialled: EventLoopFuture<any Channel>
+        if let address = try? SocketAddress(ipAddress: remote.host, port: remote.port) {
+            dialled = bootstrap.connect(to: address)
+        } else if lookups.count < limits.lookupsMax, lookups.values.count(where: { $0 == remote }) < limits.attemptsMax
+        {
+            let lookup: HostLookup = .init(remote, on: eventLoop)
+            lookups[connection.id] = remote
+            lookup.addresses.assumeIsolated().whenComplete { _ in self.lookups[connection.id] = nil }
+            dialled = bootstrap.resolver(lookup).connect(host: remote.host, port: remote.port)
+        } else {
+            return end(connection, because: .io("cannot resolve \(remote.host): earlier lookups are still unanswered"))
+        }
         dialCount += 1
         dialled.assumeIsolated().whenComplete { result in
             self.dialCount -= 1
@@ -211,6 +232,10 @@ final class Switchboard {
     /// The peer on `connection` proved to hold `key`.
     func authenticated(_ connection: Connection, as key: NodePublicKey) {
         guard connection.isInbound else {
+            // The other attempts have not sent our key yet, so the peer does not see a duplicate.
+            for other in roster.outbound(to: connection.remote) where other !== connection {
+                end(other, because: .duplicate(of: nil))
+            }
             // The verdict is the peer's; only this one is plain to us.
             if key == ownKey { end(connection, because: .selfConnection) }
             if filter.isCut(key.address) { end(connection, because: .cutOnPurpose) }
@@ -278,7 +303,7 @@ final class Switchboard {
         let now = NIODeadline.now()
         return Rivalry.Holder(
             isInbound: connection.isInbound, isLive: connection.phase == .live, age: now - connection.startedAt,
-            silence: now - connection.lastHeardAt)
+            silence: now - connection.lastHeardAt, isSuspect: connection.monitor.isSuspect)
     }
 
     // MARK: Frames
@@ -421,20 +446,21 @@ final class Switchboard {
 
     private func scheduleSweep() {
         guard life == .running else { return }
-        let shortest = min(limits.frameTimeout, limits.idleTimeout ?? .seconds(4), .seconds(4))
-        sweeping = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(shortest / 4)) {
+        sweeping = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(limits.heartbeatInterval)) {
             self.sweep(at: .now())
             self.scheduleSweep()
         }
     }
 
-    /// Ends those who began a frame and never finish it, and those who say nothing at all.
-    private func sweep(at now: NIODeadline) {
+    /// Ends those who began a frame and never finish it, and those whose link is dead.
+    func sweep(at now: NIODeadline) {
         for connection in roster.all where connection.phase == .live {
+            connection.checkLink()
             if let began = connection.frameBeganAt, now - began > TimeAmount(limits.frameTimeout) {
                 end(connection, because: .frameTimedOut)
-            } else if let idle = limits.idleTimeout, now - connection.lastHeardAt > TimeAmount(idle) {
-                end(connection, because: .idle)
+            } else if connection.monitor.isDead {
+                if connection.monitor.mode == .proxied { hasLostProxiedLink = true }
+                end(connection, because: .deadLink)
             }
         }
     }
@@ -444,7 +470,7 @@ extension DisconnectReason {
     /// Whether the peer may still read what is on its way, and a goodbye.
     fileprivate var leavesSocketUsable: Bool {
         switch self {
-        case .penalised, .dismissed, .shuttingDown, .idle, .duplicate: true
+        case .penalised, .dismissed, .shuttingDown, .duplicate: true
         default: false
         }
     }

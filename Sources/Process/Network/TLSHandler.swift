@@ -15,6 +15,8 @@ final class TLSHandler: ChannelDuplexHandler {
     /// The peer holds the secret of `key` and means our chain.
     struct Authenticated: Sendable {
         let key: NodePublicKey
+        /// Whether both sides support heartbeats.
+        let hasHeartbeats: Bool
     }
 
     private enum Phase { case idle, handshaking, open, over }

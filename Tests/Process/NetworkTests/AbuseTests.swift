@@ -76,7 +76,7 @@ import Testing
 
     @Test func `a frame that is begun and not finished ends the connection`() async throws {
         var limits = patientLimits
-        limits.frameTimeout = .milliseconds(300)
+        (limits.frameTimeout, limits.heartbeatInterval) = (.milliseconds(300), .milliseconds(75))
         let node = try await TestNode(1, limits: limits)
         try await with(node) {
             let client = try await RawClient(to: node.endpoint, key: nodeKey(2))
@@ -90,17 +90,6 @@ import Testing
                 return client.now.isClosed && node.log.now.disconnected.count == 1
             }
             #expect(node.log.now.disconnected[0].reason == .frameTimedOut)
-        }
-    }
-
-    @Test func `a peer that says nothing is closed where an idle timeout is set`() async throws {
-        var limits = patientLimits
-        limits.idleTimeout = .milliseconds(300)
-        let node = try await TestNode(1, limits: limits)
-        try await with(node) {
-            let client = try await RawClient(to: node.endpoint, key: nodeKey(2))
-            try await wait("it was closed") { client.now.isClosed && node.log.now.disconnected.count == 1 }
-            #expect(node.log.now.disconnected[0].reason == .idle)
         }
     }
 

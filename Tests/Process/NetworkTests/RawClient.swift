@@ -40,13 +40,13 @@ final class RawClient: Sendable {
     var now: State { state.withLock { $0 } }
 
     /// - Parameter key: nil for plain TCP.
-    init(to endpoint: Endpoint, key: NodeKey?, reads: Bool = true) async throws {
+    init(to endpoint: Endpoint, key: NodeKey?, reads: Bool = true, offersHeartbeats: Bool = false) async throws {
         let connected = try await ClientBootstrap(group: testLoops)
             .channelOption(.autoRead, value: reads)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     if let key {
-                        let context = try TLSContext(key: key, genesisHash: genesis)
+                        let context = try TLSContext(key: key, genesisHash: genesis, offersHeartbeats: offersHeartbeats)
                         try channel.pipeline.syncOperations.addHandler(
                             TLSHandler(context, .client, handshakeBytesMax: 1 << 20))
                     }

@@ -21,6 +21,8 @@ let patientLimits = {
     limits.handshakeTimeout = .seconds(60)
     limits.connectTimeout = .seconds(60)
     limits.quietAfter = .seconds(60)
+    limits.heartbeatInterval = .seconds(600)
+    limits.redialAfter = .seconds(60)
     return limits
 }()
 

@@ -1,0 +1,76 @@
+import NIOCore
+import Platform
+import Primitives
+
+/// Decides whether a connection still carries packets (peer-links.md).
+///
+/// It counts checks instead of measuring time, so the time that this process was paused or busy counts only once.
+struct LinkMonitor {
+    enum Mode {
+        /// The peer runs an earlier release, so only TCP acknowledgments can be observed.
+        case legacy
+        /// The peer's first frame has not arrived yet.
+        case negotiating
+        /// TCP acknowledgments come from the peer's own machine, even while the peer is paused.
+        case direct
+        /// A proxy may acknowledge data that it never delivers, so both nodes send heartbeats.
+        case proxied
+    }
+
+    /// After this many failed checks in a row the connection is closed.
+    static let missesMax: Int = 4
+    /// After this many the peer may have closed its end, so a new connection from it replaces this one.
+    static let missesUntilSuspect: Int = 2
+    /// Earlier releases refuse a new connection, and report a duplicate key, until the old one was silent for 10 s.
+    static let legacyMissesMax: Int = 11
+
+    var mode: Mode = .legacy
+    /// Whether bytes have arrived since the last check.
+    var hasRead: Bool = true
+    private var misses: Int = 0
+
+    var isSuspect: Bool { !hasRead && misses >= Self.missesUntilSuspect }
+    var isDead: Bool { misses >= (mode == .legacy ? Self.legacyMissesMax : Self.missesMax) }
+
+    mutating func check(isUnacknowledged: @autoclosure () -> Bool) {
+        let expectsData: Bool = mode == .negotiating || mode == .proxied
+        misses = !hasRead && (expectsData || isUnacknowledged()) ? misses + 1 : 0
+        hasRead = false
+    }
+}
+
+extension Channel {
+    private static var keepaliveSeconds: Int32 { 1 }
+
+    /// Has the kernel probe the connection while it is idle, which wakes neither process.
+    func enableKeepalive() throws(DisconnectReason) {
+        let options: [(ChannelOptions.Types.SocketOption, Int32)] = [
+            (.tcpOption(.init(rawValue: TCPState.keepaliveIdleOption)), Self.keepaliveSeconds),
+            (.tcpOption(.init(rawValue: TCP_KEEPINTVL)), Self.keepaliveSeconds),
+            (.tcpOption(.init(rawValue: TCP_KEEPCNT)), Int32(LinkMonitor.legacyMissesMax)),
+            (.socketOption(.so_keepalive), 1),
+        ]
+        do {
+            for (option, value) in options { try syncOptions?.setOption(option, value: SocketOptionValue(value)) }
+        } catch {
+            throw .io(describe(error))
+        }
+    }
+
+    /// Nil if the system does not report it. Call it on the event loop, where the option is read at once.
+    func isUnacknowledged(for duration: Duration) -> Bool? {
+        let state: EventLoopFuture<TCPState>? = (self as? any SocketOptionProvider)?
+            .unsafeGetSocketOption(level: .tcp, name: .init(rawValue: TCPState.option))
+        var result: Bool?
+        state?.assumeIsolated().whenSuccess { result = $0.isUnacknowledged(for: duration) }
+        return result
+    }
+
+    /// The dialer's and the listener's port. Both ends of a direct connection see the same ones.
+    /// Nil if this end cannot observe acknowledgments, and so needs heartbeats anyway.
+    func observedPorts(isInbound: Bool) -> Bytes? {
+        guard let local = localAddress?.port, let remote = remoteAddress?.port, isUnacknowledged(for: .zero) != nil
+        else { return nil }
+        return (isInbound ? [remote, local] : [local, remote]).flatMap { [UInt8($0 >> 8), UInt8($0 & 0xff)] }
+    }
+}
