@@ -15,6 +15,9 @@ public struct RPCAddress: Hashable, Sendable {
     /// All that nobody may read in an error.
     private var secrets: [String] = []
 
+    /// The node to which the server passes each request on. Nil if it responds itself.
+    package var relayTarget: RelayTarget?
+
     struct Header: Hashable, Sendable {
         let name, value: String
     }
@@ -114,6 +117,16 @@ public struct RPCAddress: Hashable, Sendable {
     private mutating func keepSecret(_ texts: [String]) {
         secrets += texts.filter { $0.utf8.count >= 8 }
     }
+}
+
+/// A member of a network that is reached through another node.
+package struct RelayTarget: Hashable, Sendable {
+    /// Its name, after that of its chain: "cn2" or "shop/cn1".
+    let path: String
+    /// Its address inside the network, for error messages.
+    let endpoint: Endpoint
+
+    package init(_ path: String, at endpoint: Endpoint) { (self.path, self.endpoint) = (path, endpoint) }
 }
 
 extension RPCAddress: CustomStringConvertible, CustomReflectable {

@@ -35,7 +35,7 @@ public final class RPCClient: Sendable {
     private let loop: any EventLoop
     private let connections: NIOLoopBoundBox<HTTPConnections>
 
-    public var endpoint: Endpoint { address.endpoint }
+    public var endpoint: Endpoint { address.relayTarget?.endpoint ?? address.endpoint }
 
     public convenience init(_ address: RPCAddress, _ options: RPCClientOptions = RPCClientOptions()) {
         self.init(address, options, on: MultiThreadedEventLoopGroup.singleton.next())
@@ -50,9 +50,13 @@ public final class RPCClient: Sendable {
     ///
     /// - Parameter timeout: For each call, from the moment it is made, connecting included.
     public convenience init(_ endpoint: Endpoint, timeout: Duration = .seconds(5)) {
+        self.init(RPCAddress(endpoint), timeout: timeout)
+    }
+
+    package convenience init(_ address: RPCAddress, timeout: Duration) {
         var options = RPCClientOptions()
         (options.timeout, options.takesPacked) = (timeout, false)
-        self.init(RPCAddress(endpoint), options)
+        self.init(address, options)
     }
 
     deinit { close() }
@@ -112,7 +116,7 @@ public final class RPCClient: Sendable {
         try await call(EthAPI.blockNumber())
     }
 
-    private func result(of answer: JSONValue) throws(RPCClientError) -> JSONValue {
+    func result(of answer: JSONValue) throws(RPCClientError) -> JSONValue {
         switch try outcome(of: answer) {
         case .success(let result): return result
         case .failure(let refusal): throw .refused(refusal)
@@ -180,8 +184,13 @@ public final class RPCClient: Sendable {
         return (answer.status, try document(try content(of: answer)))
     }
 
-    /// Some servers answer with an error of JSON-RPC and a status to match. The first says more.
     private func document(answering request: ByteBuffer) async throws(RPCClientError) -> JSONValue {
+        guard let target = address.relayTarget else { return try await directDocument(answering: request) }
+        return try await response(to: document(Bytes(request.readableBytesView)), of: target, timeout: options.timeout)
+    }
+
+    /// Some servers answer with an error of JSON-RPC and a status to match. The first says more.
+    func directDocument(answering request: ByteBuffer) async throws(RPCClientError) -> JSONValue {
         let answer = try await exchange(ServerQuestion(body: Bytes(request.readableBytesView)))
         if answer.isGood { return try document(try content(of: answer)) }
         let failure = failure(of: answer)
@@ -193,8 +202,8 @@ public final class RPCClient: Sendable {
 
     private func failure(of answer: ServerAnswer) -> RPCClientError {
         [429, 503].contains(answer.status)
-            ? .busy(endpoint, code: answer.status, retryAfter: answer.retryAfter)
-            : .httpStatus(endpoint, code: answer.status)
+            ? .busy(address.endpoint, code: answer.status, retryAfter: answer.retryAfter)
+            : .httpStatus(address.endpoint, code: answer.status)
     }
 
     private func content(of answer: ServerAnswer) throws(RPCClientError) -> Bytes {

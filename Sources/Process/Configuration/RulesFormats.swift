@@ -1,9 +1,9 @@
-import Chain
-import JSON
+package import Chain
+package import JSON
 import Primitives
 
 extension JSONFormat<ChainRules> {
-    static let chainRules: JSONFormat<ChainRules> = .settings("ChainRules", blank: .defaults) { fields in
+    package static let chainRules: JSONFormat<ChainRules> = .settings("ChainRules", blank: .defaults) { fields in
         fields.defaulted("transactionGasMax", \.transactionGasMax, .unsigned)
         fields.defaulted("blockReward", \.blockReward, .amount)
         fields.defaulted("rewardSplit", \.rewardSplit, .rewardSplit)
@@ -32,7 +32,7 @@ extension JSONFormat<ChainRules> {
 
 extension ChainRules {
     /// The chain id and the funds are placeholders.
-    static let defaults: ChainRules = .init(chainID: 1, pocFund: .zero, kirFund: .zero)
+    package static let defaults: ChainRules = .init(chainID: 1, pocFund: .zero, kirFund: .zero)
 }
 
 extension JSONFormat<Int> {

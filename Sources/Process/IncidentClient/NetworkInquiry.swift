@@ -1,6 +1,6 @@
 import Chain
 package import ChainAccess
-import ChainClient
+package import ChainClient
 import FaultProofs
 package import Incidents
 import JSON
@@ -13,11 +13,11 @@ package struct NetworkInquiry: Sendable {
     package struct Member: Sendable {
         let name: String
         let address: Address
-        let rpc: Endpoint
+        let rpc: RPCAddress
         let absence: String?
 
         /// - Parameter absence: Why it cannot be asked, such as "stopped". Nil if it may be running.
-        package init(name: String, address: Address, rpc: Endpoint, absence: String?) {
+        package init(name: String, address: Address, rpc: RPCAddress, absence: String?) {
             (self.name, self.address, self.rpc, self.absence) = (name, address, rpc, absence)
         }
     }

@@ -73,6 +73,14 @@ struct HostTestnet: TestnetService {
 
     func holdDrill() async -> FaultRefusal? { await host.planDrill().map { FaultRefusal($0) } }
 
+    func followLinkFaults(of network: any LaunchedNetwork, _ log: Logger) async {
+        await network.followLinkFaults { orders in
+            if case .failure(let refusal) = await setLinks(orders, seed: 0) { log.warning("\(refusal)") }
+        } onError: {
+            log.warning("\($0)")
+        }
+    }
+
     func setLinks(_ orders: [LinkOrder], seed: UInt64) async -> Result<Int, FaultRefusal> {
         var rules: [Address: LinkRule] = [:]
         for order in orders {

@@ -49,7 +49,7 @@ extension Coordinator {
         let members: [NetworkInquiry.Member] = network.roster.map { node in
             let absence: ProcessAbsence? = network.absence(of: node.process)
             return .init(
-                name: node.name, address: node.address, rpc: node.rpc,
+                name: node.name, address: node.address, rpc: RPCAddress(node.rpc),
                 absence: absence == .unknown ? nil : absence?.rawValue)
         }
         do { return try await question(NetworkInquiry(members)) } catch {

@@ -5,6 +5,7 @@ package import Health
 import JSON
 package import NodeAPI
 package import Primitives
+package import RPCServer
 
 /// The network that a launcher started this node in. The program supplies it, so that a node does not import the launcher.
 package protocol LaunchedNetwork: NetworkService {
@@ -24,6 +25,12 @@ package protocol LaunchedNetwork: NetworkService {
     var routerEndpoint: Endpoint { get }
     /// The file that lists the descendants that were deleted. It may not exist.
     var deletedChainsPath: String { get }
+    /// The JSON-RPC address of a node in this tree of chains, such as "cn2" or "shop/cn1".
+    func address(ofMember path: String) throws -> RPCAddress
+    /// Runs until it is cancelled, and reports the faults on this node's links whenever it finds that it has missed a change.
+    func followLinkFaults(_ apply: ([LinkOrder]) async -> Void, onError report: (String) -> Void) async
+    /// The methods by which commands learn about the network.
+    var methods: [RPCMethod] { get }
     /// The verdict of `status`. Nil if this node cannot even query itself, so that silence says nothing about the others.
     func health() async -> HealthReport?
 }

@@ -194,6 +194,9 @@ package struct RunningNode: Sendable {
             await host.recover(by: rollbacks)
         }
         agents = extensions.flatMap(\.agents).map { agent in Task { await agent() } }
+        if settings.allowFaultInjection, let neighbours {
+            agents.append(Task { [host, log] in await HostTestnet(host: host).followLinkFaults(of: neighbours, log) })
+        }
         log.info(
             "\(settings.role.rawValue) \(key.publicKey.address) listens on \(listening), JSON-RPC on \(settings.rpc)")
     }
@@ -289,6 +292,7 @@ package struct RunningNode: Sendable {
         configuration.identity = NodeIdentity(
             address: key.publicKey.address, protocolVersion: ChainProtocol.version)
         configuration.featureMethods = extensions.compactMap(\.methods) + [{ _ in coordinator.methods }]
+        if let neighbours { configuration.featureMethods.append { _ in neighbours.methods + [neighbours.relayMethod] } }
         if settings.allowFaultInjection {
             configuration.featureMethods.append { coordinator.customFaultMethods($0) + coordinator.injectionMethods }
         }

@@ -88,6 +88,9 @@ package struct Feature: Sendable {
     static func install(_ features: [Feature]) {
         list.withLock { $0 = features }
         InstalledFeatures.install(features.compactMap(\.chain))
+        ServiceRecord.install { network in
+            try network.services().map { ServiceRecord(name: $0.name, url: $0.url, isDisabled: $0.isDisabled) }
+        }
         EntryPoint.install(features.compactMap(\.entryPoint))
         if let pin = features.compactMap(\.pinOrigin).first {
             OriginPinning.install { manifest, accounts, folder in

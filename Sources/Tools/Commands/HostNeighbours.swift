@@ -7,44 +7,39 @@ import Launcher
 import NodeAPI
 import NodeHost
 import Primitives
-import Synchronization
+import RPCServer
 import Waiting
 
 /// The test network that a node was launched in, as JSON-RPC asks for it.
 final class HostNeighbours: LaunchedNetwork {
-    private let begun: LocalNetwork
-    private let name: String
-    private let commands: CommandRun
-    /// Every cheat code needs the record, and parsing it takes far longer than reading it.
-    private let parsed: Mutex<(file: Bytes, network: LocalNetwork)?> = Mutex(nil)
-    private let wasStartedByLauncher: Atomic<Bool> = Atomic(false)
+    private let own: OwnNetwork
+    private let service: RosterService
+    private let dataDirectory: String
+    private let commands: CommandRun?
     private let healthChecks: SharedWork<HealthReport?> = SharedWork()
 
-    /// nil where the node belongs to no network of a launcher.
-    init?(name: String, keyPath: String) {
-        guard let network = LocalNetwork(ofKey: keyPath, named: name) else { return nil }
-        (begun, self.name) = (network, name)
-        commands = CommandRun(network, askedOf: name)
+    init(_ own: OwnNetwork, _ settings: NodeConfiguration) {
+        (self.own, service, dataDirectory) = (own, RosterService(own, settings), settings.dataDirectory)
+        commands = own.members.local.map { CommandRun($0, askedOf: own.name) }
     }
 
-    /// As it is now: nodes come and go.
-    private var network: LocalNetwork {
-        guard let file = try? SettingsFile.read(begun.folder.recordPath) else { return begun }
-        return parsed.withLock { known in
-            if known?.file != file, let network = try? LocalNetwork(begun.folder) { known = (file, network) }
-            return known?.network ?? begun
-        }
+    private var network: any NetworkView { own.members }
+    private var name: String { own.name }
+
+    var methods: [RPCMethod] { service.methods }
+    var roster: [RosterEntry] { network.entries }
+    var hasOwnProcesses: Bool { own.isLaunched }
+
+    func address(ofMember path: String) throws -> RPCAddress {
+        let names: [Substring] = path.split(separator: "/")
+        let parent: String? = names.count > 1 ? names.dropLast().joined(separator: "/") : nil
+        let network: any NetworkView = network
+        let chain: any NetworkView = parent == network.location.child ? network : try network.chain(at: parent)
+        return chain.address(of: try chain.record.node(String(names.last ?? "")))
     }
 
-    /// Started or not.
-    var roster: [RosterEntry] { network.roster }
-
-    /// A supervisor or a container leaves no process id.
-    var hasOwnProcesses: Bool {
-        if wasStartedByLauncher.load(ordering: .relaxed) { return true }
-        guard NodeProcess(name, in: begun.folder).state == .running else { return false }
-        wasStartedByLauncher.store(true, ordering: .relaxed)
-        return true
+    func followLinkFaults(_ apply: ([LinkOrder]) async -> Void, onError report: (String) -> Void) async {
+        await service.followLinkFaults(apply, onError: report)
     }
 
     func absence(of process: LaunchedProcess) -> ProcessAbsence? {
@@ -56,28 +51,23 @@ final class HostNeighbours: LaunchedNetwork {
         }
     }
 
-    var linkOrders: [LinkOrder] {
-        Links(network).faults(of: name).map { peer, fault in
-            LinkOrder(
-                node: peer, isCut: fault.isCut, delayMilliseconds: UInt64(fault.delay.inMilliseconds),
-                jitterMilliseconds: UInt64(fault.jitter.inMilliseconds), lossPercent: fault.lossPercent)
-        }
-    }
+    var linkOrders: [LinkOrder] { network.launched.map { Links($0).orders(for: name) } ?? [] }
 
-    var impersonationPath: String? { begun.record.hosts == nil ? begun.folder.impersonationPath : nil }
+    var impersonationPath: String? { network.launched?.folder.impersonationPath }
 
     var descendants: [LaunchedChain] {
+        let network: any NetworkView = network
         // A chain whose files cannot be read cannot run either.
-        begun.folder.descendants.compactMap { name, folder in
-            guard let network = try? LocalNetwork(folder), let genesis = try? network.genesis() else { return nil }
+        return network.descendantNames.compactMap { name in
+            guard let chain = try? network.descendant(name), let rules = try? chain.rules() else { return nil }
             return LaunchedChain(
-                name: name, directory: folder.path, rules: genesis.rules, roster: network.roster)
+                name: name, directory: chain.local?.folder.path ?? "", rules: rules, roster: chain.entries)
         }
     }
 
     var routerEndpoint: Endpoint { network.routerEndpoint }
 
-    var deletedChainsPath: String { begun.folder.top.deletedChainsPath }
+    var deletedChainsPath: String { (own.folder?.top ?? NetworkFolder(dataDirectory)).deletedChainsPath }
 
     var featureCommands: [String] { Feature.installed.flatMap { $0.dashboardCommands } }
 
@@ -86,8 +76,8 @@ final class HostNeighbours: LaunchedNetwork {
 
     func health() async -> HealthReport? {
         await healthChecks.result { [self] in
-            let health: NetworkHealth = await NetworkHealth(
-                of: hasOwnProcesses ? network : network.supervised, silenceMax: Self.silenceMax)
+            guard let view = try? own.view() else { return nil }
+            let health: NetworkHealth = await NetworkHealth(of: view, silenceMax: Self.silenceMax)
             return health.statuses.contains { $0.node.name == name && $0.height != nil } ? health.report : nil
         }
     }
@@ -99,7 +89,7 @@ final class HostNeighbours: LaunchedNetwork {
             NetworkNode(
                 name: node.name, role: node.role.rawValue, address: node.address, account: node.rewardAddress,
                 url: node.url,
-                process: areProcesses ? network.process(node).state.rawValue : nil)
+                process: areProcesses ? network.presence(of: node).rawValue : nil)
         }
     }
 
@@ -112,8 +102,9 @@ final class HostNeighbours: LaunchedNetwork {
     }
 
     func children() async -> [NetworkChild] {
-        begun.folder.children.compactMap { name, folder in
-            guard let record = try? folder.record(), let first = record.nodes.first else { return nil }
+        let network: any NetworkView = network
+        return network.descendantNames.filter { !$0.contains("/") }.compactMap { name in
+            guard let record = try? network.descendant(name).record, let first = record.nodes.first else { return nil }
             return NetworkChild(name: name, chainID: record.chainID, url: first.url)
         }
     }
@@ -124,7 +115,7 @@ final class HostNeighbours: LaunchedNetwork {
     private static let deadline = Duration.seconds(20)
 
     func run(_ words: [String]) async -> Result<NetworkOutcome, FaultRefusal> {
-        guard await canRun() else {
+        guard hasOwnProcesses, let commands else {
             return .failure(
                 FaultRefusal("this node was not started by `firetower up`, so it cannot control other nodes"))
         }
@@ -137,11 +128,12 @@ final class HostNeighbours: LaunchedNetwork {
     }
 }
 
-extension LocalNetwork {
-    fileprivate var roster: [RosterEntry] {
+extension NetworkView {
+    fileprivate var entries: [RosterEntry] {
         record.nodes.map {
             RosterEntry(
-                LaunchedProcess($0.name, in: folder.path), address: $0.address, isRanger: $0.role == .ranger,
+                LaunchedProcess($0.name, in: local?.folder.path ?? ""), address: $0.address,
+                isRanger: $0.role == .ranger,
                 rpc: $0.rpc, listen: $0.listen)
         }
     }

@@ -13,7 +13,7 @@ struct NetworkHealth {
     let statuses: [NodeStatus]
     let condition: ChainCondition
     let report: HealthReport
-    private let directory: String
+    private let location: NetworkLocation
 
     /// A node may have to ask the nodes of other chains.
     private static let timeout = Duration.seconds(8)
@@ -24,26 +24,26 @@ struct NetworkHealth {
     private static let pollInterval = Duration.milliseconds(250)
 
     /// - Parameter silenceMax: A node that takes longer to return its status counts as not responding.
-    init(of network: LocalNetwork, silenceMax: Duration = .seconds(2)) async {
+    init(of network: any NetworkView, silenceMax: Duration = .seconds(2)) async {
         let reader = StatusReader(network, timeout: silenceMax)
         statuses = await reader.read()
         reader.close()
         let surroundings: ChainSurroundings = ChainSurroundings(network)
-        (condition, directory) = (ChainCondition(statuses, in: surroundings), network.folder.path)
+        (condition, location) = (ChainCondition(statuses, in: surroundings), network.location)
         let compared: NetworkChecks = NetworkChecks(
             statuses, ChainCondition(statuses, in: surroundings.withoutPaths), chainID: network.record.chainID)
         let responding = statuses.filter { $0.state == .running && $0.trouble == nil }.map(\.node)
-        let asked = responding.map { node in Task { await Self.ownChecks(of: node) } }
+        let asked = responding.map { node in Task { await Self.ownChecks(of: node, in: network) } }
         var checks: [HealthCheck] = compared.checks
         for answer in asked { checks += await answer.value }
         for hook in Feature.installed.compactMap(\.healthChecks) where !responding.isEmpty {
-            checks += await hook(network)
+            if let local = network.local { checks += await hook(local) }
         }
         report = HealthReport(checks, validatorGroups: compared.validatorGroups)
     }
 
     /// Repeats the checks for a while if their result may be temporary, as it is directly after a start or a rollback.
-    static func settled(of network: LocalNetwork) async -> NetworkHealth {
+    static func settled(of network: any NetworkView) async -> NetworkHealth {
         let start = ContinuousClock.now
         while true {
             let health = await NetworkHealth(of: network)
@@ -79,12 +79,12 @@ struct NetworkHealth {
     }
 
     private func printable(_ text: String) -> String {
-        Invocation.pastable(WatchFrame.cut(text.hasSuffix(" ") ? String(text.dropLast()) : text, 600), in: directory)
+        Invocation.pastable(WatchFrame.cut(text.hasSuffix(" ") ? String(text.dropLast()) : text, 600), in: location)
     }
 
     /// What only the node itself can tell: the checks of its features, and whether it is catching up.
-    private static func ownChecks(of node: NodeRecord) async -> [HealthCheck] {
-        let client: RPCClient = RPCClient(node.rpc, timeout: timeout)
+    private static func ownChecks(of node: NodeRecord, in network: any NetworkView) async -> [HealthCheck] {
+        let client: RPCClient = network.client(node, timeout: timeout)
         defer { client.close() }
         do throws(RPCClientError) {
             guard let report = try await client.nodeHealth() else {

@@ -34,7 +34,7 @@ struct RunCommand: AsyncParsableCommand {
             program: NodeRunner.Program(
                 features: Feature.installed.compactMap(\.node),
                 connectOrigin: Feature.installed.compactMap(\.connectOrigin).first),
-            neighbours: HostNeighbours(name: settings.name, keyPath: settings.keyPath), log: log)
+            neighbours: try OwnNetwork(of: settings, configuredBy: file).map { HostNeighbours($0, settings) }, log: log)
         let start = Task {
             try requireDigests()
             try await runner.start()

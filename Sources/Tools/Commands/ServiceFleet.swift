@@ -156,7 +156,7 @@ extension ServiceFleet {
     package func findingLines(of reports: [ServiceReport]) -> [String] {
         reports.flatMap { report -> [String] in
             (report.health?.findings ?? []).map { finding -> String in
-                let advice: String = Invocation.pastable(finding.advice, in: network.folder.path)
+                let advice: String = Invocation.pastable(finding.advice, in: network.location)
                 return "\(report.name): \(finding.message). \(advice)"
             }
         }

@@ -29,12 +29,12 @@ struct StatusCommand: AsyncParsableCommand {
             if check, status.exitCode != 0 { throw ExitCode(status.exitCode) }
             return
         }
-        var network: LocalNetwork = try options.network()
-        if await network.isSupervised() { network = network.supervised }
-        let health = check ? await NetworkHealth.settled(of: network) : await NetworkHealth(of: network)
+        let network: LocalNetwork = try options.network()
+        let view: any NetworkView = try await network.observed()
+        let health = check ? await NetworkHealth.settled(of: view) : await NetworkHealth(of: view)
         let (statuses, condition) = (health.statuses, health.condition)
         // Processes on other hosts cannot be seen from here.
-        let services: [NetworkProcess] = network.record.hosts == nil ? try network.services() : []
+        let services: [NetworkProcess] = try view.launched?.services() ?? []
         if json {
             var fields: [String: JSONValue] = [
                 "health": health.report.json, "services": .array(services.map(\.json)),

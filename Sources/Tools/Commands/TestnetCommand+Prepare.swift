@@ -60,6 +60,7 @@ struct PrepareCommand: ResultCommand {
         }
         let up = Up(options.folder, executable: try ThisProgram.path(), deadline: .zero)
         let network = try up.prepare(wishes) { say($0) }
+        try network.writeRosters()
         for line in Reports.nodes(network) { say(line) }
         guard let kubernetes else { return try network.overview() }
         let text = try Kubernetes(network, image: image ?? "firetower").yaml()

@@ -87,7 +87,7 @@ struct ConditionWords {
 
     /// `arguments` as a command that can be pasted.
     func command(_ arguments: String) -> String {
-        surroundings.directory.map { "`\(Invocation.testnet(arguments, in: $0))`" } ?? "`firetower \(arguments)`"
+        surroundings.location.map { "`\($0.command(arguments))`" } ?? "`firetower \(arguments)`"
     }
 
     /// Nodes with one and the same hindrance, in the network's order.

@@ -47,7 +47,7 @@ public struct ChainCondition: Sendable {
 
 extension ChainCondition {
     /// Asks every node of `network` once.
-    public init(of network: LocalNetwork) async {
+    package init(of network: any NetworkView) async {
         let reader = StatusReader(network)
         defer { reader.close() }
         self.init(await reader.read(), in: ChainSurroundings(network))
@@ -62,25 +62,22 @@ public struct ChainSurroundings: Sendable {
     var isParted: Bool
     /// Seconds since 1970.
     var now: UInt64
-    /// The network's folder. Nil to write commands as "firetower heal", without paths.
-    var directory: String? = Invocation.usualDirectory
+    /// Nil to write commands as "firetower heal", without paths.
+    var location: NetworkLocation? = .init()
 
     /// For a health report, which must read the same in every process, and which nodes send to any client.
     package var withoutPaths: ChainSurroundings {
-        ChainSurroundings(blockPeriod: blockPeriod, isParted: isParted, now: now, directory: nil)
+        ChainSurroundings(blockPeriod: blockPeriod, isParted: isParted, now: now, location: nil)
     }
 }
 
 extension ChainSurroundings {
     /// Those of `network` at this moment.
-    public init(_ network: LocalNetwork) {
-        let first = network.record.nodes.first.map { network.folder.configPath(of: $0.name) }
-        let settings = first.flatMap { try? NodeConfiguration(file: $0) }
+    package init(_ network: any NetworkView) {
         let isBusy = network.record.blockTime > .zero
         self.init(
-            blockPeriod: isBusy
-                ? network.record.blockTime : .milliseconds(Int64(clamping: settings?.idlePeriodMilliseconds ?? 1_000)),
-            isParted: Links(network).areCut, now: System.wallMilliseconds() / 1_000, directory: network.folder.path)
+            blockPeriod: isBusy ? network.record.blockTime : (try? network.blockIntervalMax()) ?? .seconds(1),
+            isParted: Links(network).areCut, now: System.wallMilliseconds() / 1_000, location: network.location)
     }
 }
 

@@ -60,9 +60,11 @@ extension LocalNetwork {
         else { return nil }
         self = network
     }
+}
 
+extension NetworkView {
     /// The links that are disturbed now, by the names of their ends.
-    public var disturbedLinks: [(edge: Links.Edge, disturbance: Links.Disturbance)] {
+    package var disturbedLinks: [(edge: Links.Edge, disturbance: Links.Disturbance)] {
         Links(self).inForce.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 }

@@ -23,10 +23,10 @@ struct ConsoleFollower {
     private(set) var recent: [String] = []
 
     /// The lines that are new since the last call. The first call only finds out where to start.
-    mutating func follow(_ statuses: [NodeStatus]) async -> [String] {
+    mutating func follow(_ statuses: [NodeStatus], of network: any NetworkView) async -> [String] {
         var fresh: [String] = []
         for node in statuses.filter({ $0.height != nil }).map(\.node) where !unsupported.contains(node.name) {
-            let client = clients[node.name] ?? RPCClient(node.rpc, timeout: Self.timeout)
+            let client = clients[node.name] ?? network.client(node, timeout: Self.timeout)
             clients[node.name] = client
             do throws(RPCClientError) {
                 let answer = try await client.call(DebugAPI.consoleLogs(cursors[node.name]))

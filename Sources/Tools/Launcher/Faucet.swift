@@ -7,12 +7,12 @@ package import Primitives
 
 /// Pays other accounts from a network's development accounts.
 package struct Faucet: Sendable {
-    private let network: LocalNetwork
+    private let network: any NetworkView
     private let chain: ChainClient
 
     private static let depositTimeout = Duration.seconds(30)
 
-    package init(_ network: LocalNetwork, on chain: ChainClient) { (self.network, self.chain) = (network, chain) }
+    package init(_ network: any NetworkView, on chain: ChainClient) { (self.network, self.chain) = (network, chain) }
 
     /// The keys of the development accounts that no account update has replaced.
     package func usableKeys() async throws(TestnetError) -> [AccountKey] {
@@ -66,7 +66,7 @@ package struct Faucet: Sendable {
 
     /// A new child chain has no KLAY until its first deposits arrive, a few seconds after `up`.
     private func balancesAfterDeposits(of keys: [AccountKey]) async throws(TestnetError) -> [UInt256] {
-        let (isChild, end) = (network.parentNode != nil, ContinuousClock.now + Self.depositTimeout)
+        let (isChild, end) = (network.hasParent, ContinuousClock.now + Self.depositTimeout)
         var notice = WaitNotice(chain)
         while true {
             let found = try await balances(of: keys)
@@ -91,10 +91,12 @@ extension LocalNetwork {
             throw .operation("a development account has an invalid private key", reason: error.description)
         }
     }
+}
 
+extension NetworkView {
     /// Advice for when the development accounts have too little.
     package var wayToMoney: String {
-        parentNode == nil
+        !hasParent
             ? "start over with a new chain: \(command("reset"))"
             : "deposit funds from the parent chain, or wait for pending deposits"
     }

@@ -128,7 +128,7 @@ extension FaultLab {
     /// Nodes know only the addresses of the others, and not why they are absent.
     private func explain(_ refusal: String) -> String {
         let text: String = network.record.nodes.filter { !network.isRunning($0) }.reduce(refusal) { text, node in
-            text.replacing(node.address.short, with: "\(node.name) (\(network.process(node).state.rawValue))")
+            text.replacing(node.address.short, with: "\(node.name) (\(network.presence(of: node).rawValue))")
         }
         return network.record.nodes.naming(text)
     }
@@ -157,7 +157,7 @@ extension FaultLab {
 }
 
 extension FaultDefinition {
-    package func resolved(in network: LocalNetwork) throws(FaultFileError) -> FaultDefinition {
+    package func resolved(in network: any NetworkView) throws(FaultFileError) -> FaultDefinition {
         try resolved(among: network.record.nodes.map { ($0.name, $0.address, $0.role == .council, $0.rewardAddress) })
     }
 }

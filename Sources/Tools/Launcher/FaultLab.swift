@@ -64,9 +64,9 @@ public enum HeightWish: Hashable, Sendable {
 
 /// Orders faults and reads what rangers found.
 public struct FaultLab: Sendable {
-    let network: LocalNetwork
+    let network: any NetworkView
 
-    public init(_ network: LocalNetwork) {
+    package init(_ network: any NetworkView) {
         self.network = network
     }
 
@@ -109,8 +109,8 @@ public struct FaultLab: Sendable {
         return NetworkInquiry(
             network.record.nodes.map {
                 .init(
-                    name: $0.name, address: $0.address, rpc: $0.rpc,
-                    absence: network.isRunning($0) ? nil : network.process($0).state.rawValue)
+                    name: $0.name, address: $0.address, rpc: network.address(of: $0),
+                    absence: network.isRunning($0) ? nil : network.presence(of: $0).rawValue)
             })
     }
 

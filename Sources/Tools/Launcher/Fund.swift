@@ -4,19 +4,19 @@ internal import ChainClient
 internal import Configuration
 internal import JSON
 internal import NodeAPI
-public import Primitives
+package import Primitives
 
-extension LocalNetwork {
+extension NetworkView {
     /// Adds `amount` peb to an account: minted on a development chain, and otherwise paid by the development accounts.
     ///
     /// - Returns: The new balance.
-    public func fund(_ address: Address, with amount: UInt256) async throws(TestnetError) -> UInt256 {
+    package func fund(_ address: Address, with amount: UInt256) async throws(TestnetError) -> UInt256 {
         guard record.nodes.contains(where: { isRunning($0) }) else {
             throw .operation(
                 "cannot fund \(address)", reason: "no node is running; start the network with \(command("up"))")
         }
         let chain = chainClient()
-        guard try genesis().rules.isForDevelopment else {
+        guard try rules().isForDevelopment else {
             try await Faucet(self, on: chain).pay([(address, amount)])
             return try await onChain { () throws(ChainError) in try await chain.balance(of: address) }
         }
@@ -25,7 +25,7 @@ extension LocalNetwork {
         return try await chain.reportingStalls { () throws(TestnetError) in
             // Agents and proofs see an override only once a block has it. A block must not take transactions that a
             // test holds back, though.
-            let needsBlock = try await genesis().rules.hasOverrides ? miningMode() != .manual : false
+            let needsBlock = try await rules().hasOverrides ? miningMode() != .manual : false
             return try await onChain { () throws(ChainError) in
                 let minted = try await chain.requestOnce(mint, thenRead: balance)
                 do throws(ChainError) {

@@ -25,9 +25,7 @@ public enum Invocation {
 
     /// `arguments` for the network in `directory`: "firetower down --dir 'my net'".
     public static func testnet(_ arguments: String, in directory: String = usualDirectory) -> String {
-        let (top, child) = NetworkFolder(directory).place
-        return alone(arguments) + (top == usualDirectory ? "" : " --dir \(quoted(top))")
-            + (child.map { " --child \($0)" } ?? "")
+        NetworkLocation(directory: directory).command(arguments)
     }
 
     /// `arguments` for this program itself, without a network: "/opt/firetower verify-fault FILE".
@@ -37,23 +35,23 @@ public enum Invocation {
 
     /// `text` of a node, which knows neither folder nor program and writes "`firetower faults`", with commands that can
     /// be pasted.
-    package static func pastable(_ text: String, in directory: String) -> String {
+    package static func pastable(_ text: String, in location: NetworkLocation) -> String {
         let mark = "`firetower "
         let parts = text.split(separator: mark, omittingEmptySubsequences: false)
         return parts.dropFirst().reduce(String(parts.first ?? "")) { text, part in
             let command = String(part.prefix { $0 != "`" })
-            return text + "`" + pastable(command: command, in: directory) + part.dropFirst(command.count)
+            return text + "`" + pastable(command: command, in: location) + part.dropFirst(command.count)
         }
     }
 
-    private static func pastable(command: String, in directory: String) -> String {
+    private static func pastable(command: String, in location: NetworkLocation) -> String {
         if command.hasPrefix("verify-fault") { return alone(command) }
         // A node names its own child, but the option takes the path from the root chain.
         let parts = command.split(separator: " --child ").map(String.init)
-        guard parts.count == 2, let parent = NetworkFolder(directory).place.child else {
-            return testnet(command, in: directory)
-        }
-        return testnet("\(parts[0]) --child \(parent)/\(parts[1])", in: NetworkFolder(directory).place.top)
+        guard parts.count == 2, let parent = location.child else { return location.command(command) }
+        var root: NetworkLocation = location
+        root.child = nil
+        return root.command("\(parts[0]) --child \(parent)/\(parts[1])")
     }
 
     private static var script: String? { environmentValue(variable) }

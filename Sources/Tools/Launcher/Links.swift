@@ -1,21 +1,21 @@
 internal import ChainClient
 internal import Configuration
 internal import Coordination
-internal import JSON
-internal import NodeAPI
-package import Primitives
+package import JSON
+package import NodeAPI
+internal import Primitives
 
 /// Disturbs the links between the nodes of a running network: each node filters its own (`testnet_setLinks`).
 ///
-/// What is in force is kept in the network's folder, so that one command adds to another. A node gets its part
+/// What is in force is stored with the network, so that one command adds to another. A node gets its part
 /// when it starts or resumes.
 public struct Links: Sendable {
-    let network: LocalNetwork
+    let network: any NetworkView
 
     /// A second process with the key of a node.
     private let twin: NodeRecord?
 
-    public init(_ network: LocalNetwork, twin: NodeRecord? = nil) { (self.network, self.twin) = (network, twin) }
+    package init(_ network: any NetworkView, twin: NodeRecord? = nil) { (self.network, self.twin) = (network, twin) }
 
     /// Two nodes by name, in the order of the names.
     public struct Edge: Hashable, Comparable, Sendable, CustomStringConvertible {
@@ -38,6 +38,12 @@ public struct Links: Sendable {
         public var lossPercent: UInt64 = 0
 
         public init() {}
+
+        fileprivate func order(for peer: Address) -> LinkOrder {
+            LinkOrder(
+                node: peer, isCut: isCut, delayMilliseconds: delay.wholeMilliseconds,
+                jitterMilliseconds: jitter.wholeMilliseconds, lossPercent: lossPercent)
+        }
     }
 
     /// Which links a command is about.
@@ -111,7 +117,7 @@ public struct Links: Sendable {
     }
 
     /// What was last ordered. A file that cannot be read is reported by the next command.
-    var inForce: [Edge: Disturbance] { (try? load()) ?? [:] }
+    var inForce: [Edge: Disturbance] { (try? network.linkFaults()) ?? [:] }
 
     /// Whether a partition is in force.
     var areCut: Bool { inForce.values.contains(where: \.isCut) }
@@ -130,18 +136,30 @@ public struct Links: Sendable {
 
     // MARK: State
 
-    private var path: String { network.folder.linksPath }
+    /// Refuses faults that a node could not apply when it starts.
+    package func check(_ faults: Faults) throws(TestnetError) {
+        let nodesMax: Int = TestnetManifest.councilMax + TestnetManifest.rangersMax
+        guard faults.count <= nodesMax * nodesMax,
+            faults.keys.allSatisfy({ [$0.low, $0.high].allSatisfy(PlainName.isOne) })
+        else { throw .operation("invalid link faults", reason: "too many links, or a name that no node can have") }
+        for fault in faults.values {
+            do { _ = try LinkOrder.list.read(LinkOrder.list.write([fault.order(for: .zero)])) } catch {
+                throw .operation("invalid link faults", reason: error.description)
+            }
+        }
+    }
 
     private func change(
         seed: UInt64 = 0, _ body: (inout [Edge: Disturbance]) -> Void
     ) async throws(TestnetError) {
+        try await network.refresh()
         let running: [NodeRecord] = network.record.nodes.filter(network.isRunning)
         guard !running.isEmpty else { throw network.isDown }
-        let before: [Edge: Disturbance] = try load()
+        let before: [Edge: Disturbance] = try network.linkFaults()
         var state: [Edge: Disturbance] = before
         body(&state)
         // Stored first, so that a node that starts meanwhile reads the new state.
-        try store(state.filter { $0.value != Disturbance() })
+        try await network.store(linkFaults: state.filter { $0.value != Disturbance() })
         do throws(TestnetError) {
             _ = try await together((network.record.nodes + (twin.map { [$0] } ?? [])).filter(network.isRunning)) {
                 node throws(TestnetError) in
@@ -150,38 +168,22 @@ public struct Links: Sendable {
                 }
             }
         } catch {
-            try store(before)
+            try await network.store(linkFaults: before)
             throw error
         }
     }
 
-    private func store(_ state: [Edge: Disturbance]) throws(TestnetError) {
-        if state.isEmpty {
-            System.removeFile(path)
-        } else {
-            let document = StoredLink.file.write(state)
-            try configured { () throws(ConfigurationError) in
-                try SettingsFile.write(document.json(pretty: true), to: path)
-            }
-        }
-    }
-
     /// The faults on the links of one node.
-    package func faults(of name: String) -> [(peer: Address, fault: Disturbance)] {
+    package func orders(for name: String) -> [LinkOrder] {
         let state: [Edge: Disturbance] = inForce
         // Other nodes cannot tell twins apart, so each twin filters its own links.
         return network.record.nodes.filter { $0.address != twin?.address }.compactMap { peer in
-            state[Edge(name, peer.name)].map { (peer.address, $0) }
+            state[Edge(name, peer.name)]?.order(for: peer.address)
         }
     }
 
     private func send(to node: NodeRecord, seed: UInt64) async throws(RPCClientError) {
-        let orders: [LinkOrder] = faults(of: node.name).map { peer, fault in
-            LinkOrder(
-                node: peer, isCut: fault.isCut, delayMilliseconds: fault.delay.wholeMilliseconds,
-                jitterMilliseconds: fault.jitter.wholeMilliseconds, lossPercent: fault.lossPercent)
-        }
-        _ = try await network.client(node).call(TestnetAPI.setLinks(orders, seed))
+        _ = try await network.client(node).call(TestnetAPI.setLinks(orders(for: node.name), seed))
     }
 
     /// Gives a node the changes that it has missed while it was paused.
@@ -212,13 +214,9 @@ public struct Links: Sendable {
         return groups.sorted { $0.count { $0.role == .council } > $1.count { $0.role == .council } }
     }
 
-    private func load() throws(TestnetError) -> [Edge: Disturbance] {
-        guard System.exists(path) else { return [:] }
-        let document: JSONValue = try configured { () throws(ConfigurationError) in try JSONValue(file: path) }
-        do { return try StoredLink.file.read(document) } catch {
-            throw .operation("cannot read \(path)", reason: "\(error); remove the file")
-        }
-    }
+    package typealias Faults = [Edge: Disturbance]
+
+    package static var format: JSONFormat<Faults> { StoredLink.file }
 }
 
 /// An entry of the file that lists the disturbed links.

@@ -1,5 +1,5 @@
 package import Chain
-public import ChainClient
+internal import ChainClient
 internal import Configuration
 internal import Primitives
 
@@ -28,9 +28,6 @@ public struct LocalNetwork: Sendable {
     /// The nodes whose process exists, paused ones too.
     public var runningNodes: [NodeRecord] { record.nodes.filter { process($0).state != .stopped } }
 
-    /// Whether a node can be asked: its process runs, or others have started it, and only its answer will tell.
-    public func isRunning(_ node: NodeRecord) -> Bool { record.hosts != nil || process(node).state == .running }
-
     /// Refuses to start or end what others start and end.
     public func requireOwnProcesses(to doing: String) throws(TestnetError) {
         guard record.hosts != nil else { return }
@@ -39,10 +36,6 @@ public struct LocalNetwork: Sendable {
             reason:
                 "the nodes of this network run on separate hosts; start them with Docker Compose, Kubernetes or "
                 + "`\(Invocation.alone("run --config …"))`")
-    }
-
-    public func client(_ node: NodeRecord, timeout: Duration = .seconds(5)) -> RPCClient {
-        RPCClient(node.rpc, timeout: timeout)
     }
 
     /// Starts a node's process and waits until its JSON-RPC answers, for as long as it makes progress.

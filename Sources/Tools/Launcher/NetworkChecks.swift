@@ -92,13 +92,6 @@ package struct NetworkChecks {
 }
 
 extension LocalNetwork {
-    /// This network if a supervisor runs its nodes. They leave no process ids, so only a response shows that one runs.
-    package var supervised: LocalNetwork {
-        var record: NetworkRecord = record
-        record.hosts = record.hosts ?? .byName
-        return LocalNetwork(folder: folder, record: record)
-    }
-
     /// Whether its nodes run, although no launcher has started them.
     package func isSupervised() async -> Bool {
         guard runningNodes.isEmpty else { return false }

@@ -17,6 +17,11 @@ public struct NetworkRecord: Sendable {
     public var accounts: [AccountRecord]
     /// Where the nodes run, if others than this launcher start them; nil: they are processes on this machine.
     public var hosts: NodeHosts?
+    /// The supervisor that `prepare` has written files for.
+    package var supervisor: Supervisor?
+
+    static let blank: NetworkRecord = .init(
+        chainID: 0, genesisHash: .zero, basePort: 0, blockTime: .zero, mnemonic: "", nodes: [], accounts: [])
 
     /// The node of that name.
     public func node(_ name: String) throws(TestnetError) -> NodeRecord {
@@ -117,11 +122,7 @@ extension NetworkRecord: JSONDocument {
     static let marker: JSONObject.Member = .init("firetower", "testnet")
 
     /// Addresses are written as JSON-RPC writes them: scripts compare the two.
-    package static let format: JSONFormat<NetworkRecord> = .object(
-        "NetworkRecord",
-        blank: .init(
-            chainID: 0, genesisHash: .zero, basePort: 0, blockTime: .zero, mnemonic: "", nodes: [], accounts: [])
-    ) { fields in
+    package static let format: JSONFormat<NetworkRecord> = .object("NetworkRecord", blank: blank) { fields in
         for constant in [marker, JSONObject.Member("version", 1)] {
             let format: JSONFormat<Void> = .constant(constant.value)
             fields.derived(constant.name, format) { _ in }
@@ -136,6 +137,7 @@ extension NetworkRecord: JSONDocument {
         fields.defaulted("nodes", \.nodes, .array(NodeRecord.format))
         fields.defaulted("accounts", \.accounts, .array(AccountRecord.format).concealed)
         fields.optional("hosts", \.hosts, NodeHosts.format)
+        fields.optional("supervisor", \.supervisor, Supervisor.format)
     }
 }
 

@@ -10,9 +10,9 @@ internal import Providers
 
 /// The launcher's side of `rollback` and `recover`. A node coordinates them.
 public struct NetworkRollback: Sendable {
-    private let network: LocalNetwork
+    private let network: any NetworkView
 
-    public init(_ network: LocalNetwork) {
+    package init(_ network: any NetworkView) {
         self.network = network
     }
 
@@ -76,7 +76,7 @@ public struct NetworkRollback: Sendable {
         guard !silent.isEmpty, !statuses.contains(where: { $0.node.role == .ranger && $0.height != nil }) else {
             return
         }
-        guard network.record.hosts != nil || !network.runningNodes.isEmpty else { throw network.isDown }
+        guard statuses.contains(where: { $0.state != .stopped }) else { throw network.isDown }
         throw .operation(
             "cannot tell whether a node has halted",
             reason: "no response from \(silent.enumeration); see \(network.command("status"))")
@@ -85,13 +85,13 @@ public struct NetworkRollback: Sendable {
     /// The command that recovers this network; nil if no node has halted because of a fault, and for a child chain,
     /// whose parent decides.
     public func recoveryAdvice() async -> String? {
-        guard network.parentNode == nil else { return nil }
+        guard !network.hasParent else { return nil }
         do { return try await fault()?.recoveryAdvice(command: network.command) } catch { return "\(error)" }
     }
 
     /// - Throws: For a child chain, whose parent decides.
     public func requireOwnDecision() throws(TestnetError) {
-        guard network.parentNode != nil else { return }
+        guard network.hasParent else { return }
         throw .operation(
             "a child chain cannot roll back on its own",
             reason:
@@ -122,8 +122,7 @@ public struct NetworkRollback: Sendable {
             // If blocks come by themselves, the next one shows that the council works.
             let isTimed: Bool = try await chain.miningMode() == .timed
             if isTimed {
-                for node in running
-                where network.record.hosts == nil ? !absent.contains(where: { $0.name == node.name }) : node == guide {
+                for node in running where !absent.contains(where: { $0.name == node.name }) {
                     try await wait(for: node, above: height)
                 }
             }

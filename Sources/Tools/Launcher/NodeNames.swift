@@ -20,12 +20,12 @@ extension [NodeRecord] {
     }
 }
 
-extension LocalNetwork {
+extension NetworkView {
     /// What people call the accounts that `up` lists, and those of the two funds that every block pays.
     var accountNames: [(address: Address, name: String)] {
         let funded = record.accounts.enumerated().map { ($1.address, "account \($0)") }
         // Names only help: without the genesis the funds go by their addresses.
-        guard let rules = try? GenesisFile(file: folder.genesisPath).genesis.rules else { return funded }
+        guard let rules = try? rules() else { return funded }
         return funded + [(rules.pocFund, "the PoC fund"), (rules.kirFund, "the KIR fund")]
     }
 }

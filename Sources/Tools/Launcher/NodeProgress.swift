@@ -4,12 +4,12 @@ internal import NodeAPI
 internal import Primitives
 internal import Waiting
 
-extension LocalNetwork {
+extension NetworkView {
     /// `arguments` as a command for this network that people can paste, between the marks that set it apart in a text.
-    public func command(_ arguments: String) -> String { "`\(Invocation.testnet(arguments, in: folder.path))`" }
+    package func command(_ arguments: String) -> String { "`\(location.command(arguments))`" }
 
     /// What to say to whoever asks something of a network without a single process.
-    public var isDown: TestnetError {
+    package var isDown: TestnetError {
         .operation("the network is not running", reason: "start it with \(command("up"))")
     }
 

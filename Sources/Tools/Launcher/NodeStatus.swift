@@ -12,7 +12,7 @@ internal import Waiting
 /// One node at one moment, seen from outside.
 public struct NodeStatus: Sendable {
     public let node: NodeRecord
-    public let logPath: String
+    public let logPath: String?
     /// Nil where no process is known.
     public var processID: Int32?
     public var state: ProcessState
@@ -92,7 +92,7 @@ public struct NodeStatus: Sendable {
             "error": text(trouble), "height": number(height), "round": number(certificate?.round),
             "hash": text(head?.summary.hash.hex),
             "peers": number(peers), "rpcUrl": .string(node.url), "wsUrl": text(node.webSocketURL),
-            "log": .string(logPath),
+            "log": text(logPath),
             "stoppedAt": number(stopped?.lastGoodHeight), "stopReason": text(stopped?.reason),
             "stopFault": text(stopped?.fault?.hex), "halted": text(halted),
             "keyClashes": .texts(keyClashes),
@@ -120,14 +120,14 @@ extension [NodeStatus] {
 
 /// Asks the nodes of a network how they are, over connections that it keeps.
 public final class StatusReader: Sendable {
-    public let network: LocalNetwork
+    package let network: any NetworkView
     private let clients: [String: RPCClient]
 
     /// - Parameter timeout: A node that is silent for longer counts as not answering.
-    public init(_ network: LocalNetwork, timeout: Duration = .seconds(2)) {
+    package init(_ network: any NetworkView, timeout: Duration = .seconds(2)) {
         self.network = network
         clients = [String: RPCClient](
-            network.record.nodes.map { ($0.name, RPCClient($0.rpc, timeout: timeout)) },
+            network.record.nodes.map { ($0.name, network.client($0, timeout: timeout)) },
             uniquingKeysWith: { first, _ in first })
     }
 
@@ -137,7 +137,10 @@ public final class StatusReader: Sendable {
 
     /// One entry a node, in the record's order; asks all at the same time.
     public func read() async -> [NodeStatus] {
-        await withTaskGroup(of: (Int, NodeStatus).self) { group in
+        do { try await network.refresh() } catch {
+            return network.record.nodes.map { NodeStatus(node: $0, logPath: nil, state: .running, trouble: "\(error)") }
+        }
+        return await withTaskGroup(of: (Int, NodeStatus).self) { group in
             for (index, node) in network.record.nodes.enumerated() {
                 group.addTask { (index, await self.status(of: node)) }
             }
@@ -159,13 +162,13 @@ public final class StatusReader: Sendable {
     }
 
     private func status(of node: NodeRecord) async -> NodeStatus {
-        let process = network.process(node)
-        let identity = process.identity
+        let presence: NodePresence = network.presence(of: node)
         var status = NodeStatus(
-            node: node, logPath: network.folder.logPath(of: node.name),
-            state: identity?.state ?? (network.isRunning(node) ? .running : .stopped))
-        guard status.state != .stopped else { return status }
-        status.processID = identity?.id
+            node: node, logPath: network.local?.folder.logPath(of: node.name),
+            state: ProcessState(rawValue: presence.rawValue) ?? .running)
+        if presence == .unreachable { status.trouble = "no response from \(node.rpc)" }
+        guard presence == .running || presence == .paused else { return status }
+        status.processID = network.launched?.process(node).identity?.id
         // A paused process cannot answer; waiting for it would only slow the others' rows.
         guard status.state == .running, let client = clients[node.name] else { return status }
         do throws(RPCClientError) {

@@ -94,17 +94,18 @@ public struct Readiness: Sendable {
     }
 }
 
-extension LocalNetwork {
+extension NetworkView {
     /// No command waits for an empty block that takes longer.
-    private static let idlePeriodMax = Duration.seconds(10)
+    private static var idlePeriodMax: Duration { .seconds(10) }
 
     /// Whether blocks come as soon as there is a transaction, and hardly ever without one.
     func sealsOnlyTransactions() throws(TestnetError) -> Bool {
         try blockIntervalMax() > Self.idlePeriodMax && record.blockTime == .zero
     }
+}
 
-    /// The longest time between two blocks of a healthy council.
-    func blockIntervalMax() throws(TestnetError) -> Duration {
+extension LocalNetwork {
+    package func blockIntervalMax() throws(TestnetError) -> Duration {
         try validatorSettings().map { .milliseconds($0.idlePeriodMilliseconds) } ?? record.blockTime
     }
 
@@ -130,7 +131,7 @@ extension RPCClient {
     }
 }
 
-extension LocalNetwork {
+extension NetworkView {
     /// Nil for a node that does not respond, or whose version reports none.
     package func positions(of nodes: [NodeRecord], timeout: Duration = .seconds(5)) async -> [Position?] {
         let asked: [Task<Position?, Never>] = nodes.map { node in

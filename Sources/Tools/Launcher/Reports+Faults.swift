@@ -1,6 +1,6 @@
 import Configuration
 internal import FaultProofs
-public import Incidents
+package import Incidents
 internal import JSON
 internal import NodeAPI
 internal import Primitives
@@ -8,8 +8,8 @@ internal import Primitives
 // What commands print of faults.
 extension Reports {
     /// One line for each incident, with the id that `faults show` takes. The unresolved one comes first.
-    public static func flags(
-        _ flags: [FaultLab.Flag], of injections: [InjectionOutcome], _ network: LocalNetwork
+    package static func flags(
+        _ flags: [FaultLab.Flag], of injections: [InjectionOutcome], _ network: any NetworkView
     ) -> [String] {
         let observers = FaultLab(network).observers
         let isUnguarded = !observers.contains { $0.role == .ranger }

@@ -42,8 +42,8 @@ public enum Reports {
     }
 
     /// The table of nodes, and below it how the chain does.
-    public static func status(
-        _ statuses: [NodeStatus], _ condition: ChainCondition, of network: LocalNetwork
+    package static func status(
+        _ statuses: [NodeStatus], _ condition: ChainCondition, of network: any NetworkView
     ) -> [String] {
         var table = Table("NODE", "STATE", "PID", "HEIGHT", "ROUND", "HEAD", "PEERS", "VALIDATED", "PROOFS", "JSON-RPC")
         for status in statuses {
@@ -56,13 +56,15 @@ public enum Reports {
                 status.node.url)
         }
         let troubles = statuses.compactMap { status in
-            status.trouble.map { "\(status.node.name): \($0)\n\(LogTail(path: status.logPath))" }
+            status.trouble.map {
+                "\(status.node.name): \($0)" + (network.launched.map { "\n\($0.process(status.node).log)" } ?? "")
+            }
         }
         return table.lines + ["", condition.text] + notices(statuses, network) + troubles
     }
 
     /// What people should not miss: a chain that nodes do not trust any more, and keys in two places.
-    private static func notices(_ statuses: [NodeStatus], _ network: LocalNetwork) -> [String] {
+    private static func notices(_ statuses: [NodeStatus], _ network: any NetworkView) -> [String] {
         var notices: [String] = []
         var advices: [String] = []
         // Of one fault nodes may have different proofs, and one is enough.
@@ -72,9 +74,9 @@ public enum Reports {
                 stopped.fault.map {
                     " \(network.command("faults show \($0.hex.prefix(10))")) explains the fault and how to save the proof."
                 } ?? ""
-            let advice = Invocation.pastable(WatchFrame.cut(stopped.advice, 600), in: network.folder.path)
+            let advice = Invocation.pastable(WatchFrame.cut(stopped.advice, 600), in: network.location)
             notices.append(
-                network.parentNode == nil
+                !network.hasParent
                     ? "\(advice)\(proof) To roll back this network, run \(network.command("recover"))."
                     : "\(proof.dropFirst()) A ranger submits the proof to the parent chain, which decides on "
                         + "the rollback.")
@@ -90,13 +92,13 @@ public enum Reports {
     }
 
     /// An explanation for people, with names in the place of addresses that belong to the network.
-    public static func explanation(_ text: [String], _ network: LocalNetwork) -> [String] {
+    package static func explanation(_ text: [String], _ network: any NetworkView) -> [String] {
         let accounts = network.accountNames
         return text.map { line in
             let named = accounts.reduce(network.record.nodes.naming(line)) { line, account in
                 line.replacing(account.address.hex, with: account.name)
             }
-            return Invocation.pastable(WatchFrame.cut(named, 1_000), in: network.folder.path)
+            return Invocation.pastable(WatchFrame.cut(named, 1_000), in: network.location)
         }
     }
 }

@@ -4,11 +4,11 @@ internal import Waiting
 
 /// The live view of a network: redrawn in place on a terminal, one line an event elsewhere.
 public struct Watch: Sendable {
-    let network: LocalNetwork
+    let network: any NetworkView
 
     static let interval = Duration.milliseconds(250)
 
-    public init(_ network: LocalNetwork) {
+    package init(_ network: any NetworkView) {
         self.network = network
     }
 
@@ -28,7 +28,7 @@ public struct Watch: Sendable {
         repeat {
             let statuses = await reader.read()
             let fresh = await flags.follow(statuses)
-            let messages = await console.follow(statuses)
+            let messages = await console.follow(statuses, of: network)
             let condition = ChainCondition(statuses, in: ChainSurroundings(network))
             let frame = WatchFrame(
                 record: network.record, statuses: statuses, condition: condition, flags: flags.all,
@@ -52,7 +52,7 @@ public struct Watch: Sendable {
 
 /// Reads a ranger's list of faults whenever its count has changed.
 struct FlagFollower {
-    private let network: LocalNetwork
+    private let network: any NetworkView
     private var counts: [String: Int] = [:]
     private var seen: Set<String> = []
     /// In the order in which they appeared; at most `flagsMax`, the oldest go first.
@@ -60,7 +60,7 @@ struct FlagFollower {
 
     static let flagsMax = 1000
 
-    init(_ network: LocalNetwork) {
+    init(_ network: any NetworkView) {
         self.network = network
     }
 

@@ -153,9 +153,9 @@ struct `A network's folder` {
         let text = "Save it (`firetower faults save`), and `firetower verify-fault` checks it."
         let pastable =
             "Save it (`scripts/testnet faults save --dir net`), and `scripts/testnet verify-fault` checks it."
-        #expect(Invocation.pastable(text, in: "net") == pastable)
-        #expect(Invocation.pastable("`firetower heal`", in: ".testnet") == "`scripts/testnet heal`")
-        #expect(Invocation.pastable("Nothing to do.", in: "net") == "Nothing to do.")
+        #expect(Invocation.pastable(text, in: .init(directory: "net")) == pastable)
+        #expect(Invocation.pastable("`firetower heal`", in: .init(directory: ".testnet")) == "`scripts/testnet heal`")
+        #expect(Invocation.pastable("Nothing to do.", in: .init(directory: "net")) == "Nothing to do.")
     }
 
     @Test

@@ -1,4 +1,4 @@
-import JSON
+package import JSON
 public import Primitives
 
 /// How the link to one node shall be disturbed.
@@ -42,7 +42,8 @@ extension LinkOrder {
         }
     }
 
-    static let list: JSONFormat<[Self]> = JSONFormat.array(format, max: ordersMax).map { orders throws(JSONMismatch) in
+    package static let list: JSONFormat<[Self]> = JSONFormat.array(format, max: ordersMax).map {
+        orders throws(JSONMismatch) in
         guard Set(orders.map(\.node)).count == orders.count else {
             throw JSONMismatch("a node is listed more than once")
         }

@@ -15,8 +15,8 @@ extension NetworkFolder {
     package func shard(_ number: UInt8) throws(TestnetError) -> NetworkFolder { try child(Self.name(ofShard: number)) }
 }
 
-extension LocalNetwork {
-    package func isShard() throws(TestnetError) -> Bool { try genesis().rules.shard != nil }
+extension NetworkView {
+    package func isShard() throws(TestnetError) -> Bool { try rules().shard != nil }
 
     /// Where the router listens, if the network has shards: on the port below the first node's.
     package var routerEndpoint: Endpoint {

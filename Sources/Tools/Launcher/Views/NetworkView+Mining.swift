@@ -3,10 +3,10 @@ internal import ChainClient
 internal import Configuration
 internal import Waiting
 
-extension LocalNetwork {
-    private static let miningInterval = Duration.milliseconds(100)
+extension NetworkView {
+    private static var miningInterval: Duration { .milliseconds(100) }
     /// A step may cut off the node that holds the request.
-    private static let miningTimeout: Duration = .seconds(5)
+    private static var miningTimeout: Duration { .seconds(5) }
 
     func miningMode() async throws(TestnetError) -> MiningMode {
         try await onChain { () throws(ChainError) in try await chainClient().miningMode() }
@@ -32,7 +32,7 @@ extension LocalNetwork {
         repeat {
             guard isNeeded() else { return }
             let nodes: [RPCAddress] = (Links(self).groups.first ?? []).filter { $0.role == .council }.map {
-                RPCAddress($0.rpc)
+                address(of: $0)
             }
             // It fails while the chain has halted or stalled, which the caller observes by itself.
             if !nodes.isEmpty { _ = await ChainClient(nodes, chainID: record.chainID, options).requestBlock() }

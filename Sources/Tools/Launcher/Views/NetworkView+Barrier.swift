@@ -5,9 +5,9 @@ import JSON
 import NodeAPI
 import Primitives
 
-extension LocalNetwork {
+extension NetworkView {
     /// How much longer than its own timeout a coordinator may take to respond.
-    private static let responseMargin: Duration = .seconds(5)
+    private static var responseMargin: Duration { .seconds(5) }
 
     /// Returns once every reachable node has all that any of them had, and they are connected (coordination.md).
     ///
@@ -45,7 +45,9 @@ extension LocalNetwork {
         }
         throw isDown
     }
+}
 
+extension LocalNetwork {
     /// Continues a paused node, with the link faults that are in force now.
     package func resume(_ node: NodeRecord) async throws(TestnetError) {
         try await setPaused(false, node)

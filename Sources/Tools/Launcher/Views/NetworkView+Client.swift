@@ -3,7 +3,7 @@ package import ChainClient
 internal import Configuration
 internal import Synchronization
 
-extension LocalNetwork {
+extension NetworkView {
     /// A client of all nodes of this network, which explains on standard error why it waits for a block.
     ///
     /// It starts with a running node: `preferred` if that one runs, else a validator, else a ranger. In a
@@ -29,23 +29,23 @@ extension LocalNetwork {
         options.explainStall = { await stallDiagnosis() }
         // Without a readable configuration, the nodes have not started.
         options.hasLongIdlePeriod = { (try? sealsOnlyTransactions()) == true }
-        return ChainClient(nodes.map { RPCAddress($0.rpc) }, chainID: record.chainID, options)
+        return ChainClient(nodes.map { address(of: $0) }, chainID: record.chainID, options)
     }
 
     /// A client that asks only this node.
     package func chainClient(of node: NodeRecord, timeout: Duration = .seconds(30)) -> ChainClient {
         var options: ChainClient.Options = ChainClient.Options()
         options.timeout = timeout
-        return ChainClient([RPCAddress(node.rpc)], chainID: record.chainID, options)
+        return ChainClient([address(of: node)], chainID: record.chainID, options)
     }
 
     /// Concurrent waits on one client all notice the same stall. Only the first reports it.
-    private static let waitReportGap = Duration.seconds(10)
+    private static var waitReportGap: Duration { .seconds(10) }
 
     /// Why the chain makes no block, judged by all nodes as `status` does. Nil if it is live.
     private func stallDiagnosis() async -> String? {
         // Another command may have added or removed a node in the meantime.
-        let network = (try? LocalNetwork(folder)) ?? self
+        let network = (try? chain(at: location.child)) ?? self
         let reader = StatusReader(network)
         defer { reader.close() }
         let condition = ChainCondition(await reader.read(), in: ChainSurroundings(network))

@@ -1,0 +1,48 @@
+package import ArgumentParser
+import ChainClient
+package import Launcher
+import Platform
+
+/// Selects a running network by its directory, or by the URL of any of its nodes.
+package struct NetworkOptions: ParsableArguments {
+    private static let variable: String = "FIRETOWER_RPC_URL"
+
+    @OptionGroup package var place: FolderOptions
+
+    @Option(
+        name: .customLong("rpc-url"),
+        help: ArgumentHelp(
+            "The JSON-RPC URL of any node of the network, in place of --dir (default: $\(Self.variable)).",
+            valueName: "url"))
+    private var givenURL: String?
+
+    package init() {}
+
+    /// Nil if the network is selected by its directory. An option takes precedence over the variable.
+    package var url: String? {
+        givenURL
+            ?? (place.givenDirectory == nil ? environmentValue(Self.variable).flatMap { $0.isEmpty ? nil : $0 } : nil)
+    }
+
+    package func validate() throws {
+        guard givenURL == nil || place.givenDirectory == nil else {
+            throw ValidationError("--rpc-url cannot be combined with --dir")
+        }
+        _ = try entry()
+    }
+
+    private func entry() throws -> RPCAddress? {
+        do throws(RPCAddressError) { return try url.map(RPCAddress.init(parsing:)) } catch {
+            throw ValidationError("\(givenURL == nil ? Self.variable : "--rpc-url"): \(error)")
+        }
+    }
+
+    package func open() async throws -> any NetworkView {
+        guard let entry = try entry() else { return try await place.network().observed() }
+        // Advice must not repeat a password or a path, which may be a key.
+        let shown: String = entry == (try RPCAddress(parsing: "\(entry)")) ? "\(entry)" : "URL"
+        let network: RemoteNetwork = try await .init(
+            through: entry, options: givenURL == nil ? [] : ["--rpc-url", shown])
+        return try place.child.map(network.chain) ?? network
+    }
+}

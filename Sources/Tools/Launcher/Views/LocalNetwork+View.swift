@@ -1,0 +1,67 @@
+package import Chain
+package import ChainClient
+internal import Configuration
+internal import JSON
+internal import Primitives
+
+extension LocalNetwork: NetworkView {
+    package var location: NetworkLocation {
+        var location: NetworkLocation = .init(directory: folder.path)
+        if record.hosts != nil { location.supervisor = record.supervisor ?? Supervisor(.other) }
+        return location
+    }
+
+    package var local: LocalNetwork? { self }
+
+    /// Nodes on other hosts leave no process id, and count as running. `observed()` asks them.
+    package func presence(of node: NodeRecord) -> NodePresence {
+        record.hosts == nil ? process(node).presence : .running
+    }
+
+    package func address(of node: NodeRecord) -> RPCAddress { RPCAddress(node.rpc) }
+
+    /// Process ids and files are read at each use.
+    package func refresh() {}
+
+    package var hasParent: Bool { parentNode != nil }
+
+    private static let knownRules: Memo<Hash32, ChainRules> = .init(generationMax: 64)
+
+    package func rules() throws(TestnetError) -> ChainRules {
+        try Self.knownRules.value(for: record.genesisHash) { () throws(TestnetError) in try genesis().rules }
+    }
+
+    package func loadGenesis() throws(TestnetError) -> Genesis { try genesis() }
+
+    package func chain(at path: String?) throws(TestnetError) -> LocalNetwork {
+        try LocalNetwork(path.map(folder.top.child) ?? folder.top)
+    }
+
+    package var descendantNames: [String] { folder.descendants.map(\.name) }
+
+    package func linkFaults() throws(TestnetError) -> Links.Faults {
+        let path: String = folder.linksPath
+        guard System.exists(path) else { return [:] }
+        let document: JSONValue = try configured { () throws(ConfigurationError) in try JSONValue(file: path) }
+        do { return try Links.format.read(document) } catch {
+            throw .operation("cannot read \(path)", reason: "\(error); remove the file")
+        }
+    }
+
+    package func store(linkFaults: Links.Faults) throws(TestnetError) {
+        guard !linkFaults.isEmpty else { return System.removeFile(folder.linksPath) }
+        try configured { () throws(ConfigurationError) in
+            try SettingsFile.write(Links.format.write(linkFaults).json(pretty: true), to: folder.linksPath)
+        }
+    }
+}
+
+extension NodeProcess {
+    var presence: NodePresence {
+        switch state {
+        case .running: .running
+        case .paused: .paused
+        case .stopped: .stopped
+        }
+    }
+}

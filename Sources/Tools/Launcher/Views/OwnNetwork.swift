@@ -1,0 +1,62 @@
+package import Configuration
+internal import JSON
+internal import Primitives
+internal import Synchronization
+
+/// What a node knows about its network: from the directory that it shares with the others, or from its own roster.
+package final class OwnNetwork: Sendable {
+    package let name: String
+    /// Nil if the node has only its own files.
+    package let folder: NetworkFolder?
+    private let rosterPath: String
+    /// Every cheat code needs the members, and parsing their file takes far longer than reading it.
+    private let parsed: Mutex<(file: Bytes, view: any NetworkView)>
+    private let wasStartedByLauncher: Atomic<Bool> = .init(false)
+
+    /// Nil for a node that was set up by hand.
+    package init?(of settings: NodeConfiguration, configuredBy file: String) throws(TestnetError) {
+        let path: String = SettingsPath.resolve(NetworkRoster.fileName, besides: file)
+        let folder: NetworkFolder? = LocalNetwork(ofKey: settings.keyPath, named: settings.name)?.folder
+        guard folder != nil || System.exists(path) else { return nil }
+        let view: any NetworkView = try Self.load(folder, path)
+        (name, self.folder, rosterPath) = (settings.name, folder, path)
+        parsed = Mutex(([], view))
+    }
+
+    private static func load(_ folder: NetworkFolder?, _ rosterPath: String) throws(TestnetError) -> any NetworkView {
+        if let folder { return try LocalNetwork(folder) }
+        return try RemoteNetwork { () throws(TestnetError) in
+            try configured { () throws(ConfigurationError) in try NetworkRoster.format.load(file: rosterPath) }
+        }
+    }
+
+    /// The present members, without asking them. While their file is being replaced, the last ones count.
+    package var members: any NetworkView {
+        let file: Bytes? = try? SettingsFile.read(folder?.recordPath ?? rosterPath)
+        return parsed.withLock { known in
+            if let file, known.file != file, let view = try? Self.load(folder, rosterPath) { known = (file, view) }
+            return known.view
+        }
+    }
+
+    /// Whether the launcher has started this node. Another supervisor leaves no process id.
+    package var isLaunched: Bool {
+        if wasStartedByLauncher.load(ordering: .relaxed) { return true }
+        guard let folder, NodeProcess(name, in: folder).state == .running else { return false }
+        wasStartedByLauncher.store(true, ordering: .relaxed)
+        return true
+    }
+
+    /// A view that knows which nodes run, once it is refreshed.
+    package func view() throws(TestnetError) -> any NetworkView {
+        if isLaunched { return members }
+        guard let local = members.local else { return try Self.load(nil, rosterPath) }
+        return try RemoteNetwork(local: local, roster: local.roster)
+    }
+
+    package func refreshedView() async throws(TestnetError) -> any NetworkView {
+        let view: any NetworkView = try view()
+        try await view.refresh()
+        return view
+    }
+}
