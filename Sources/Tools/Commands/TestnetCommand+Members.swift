@@ -22,7 +22,7 @@ struct VoteCommand: ResultCommand {
             valueName: "height"))
     var height: HeightArgument?
     @OptionGroup var program: ExecutableOptions
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
     private var known: ChainParameter? { ChainParameter(name: parameter) }
@@ -41,10 +41,13 @@ struct VoteCommand: ResultCommand {
         guard let known, let values = known.values(named: value) else {
             preconditionFailure("`validate` has checked them")
         }
-        let membership = Membership(try options.network(), executable: try program.path()) { say($0) }
+        let network: any NetworkView = try await options.open()
         let first: Height = try await interruptible { () throws(TestnetError) in
-            try await membership.set(known, to: values, from: height?.wish)
+            try await network.vote(on: known, for: values, from: height?.wish)
         }
+        say(
+            "\(known.name) is \(values.map(\.description).joined(separator: "/")) from "
+                + (first == 0 ? "now on" : "block \(first) on"))
         return [
             "parameter": .string(known.name), "values": .texts(values), "height": first == 0 ? .null : .integer(first),
         ]

@@ -83,7 +83,7 @@ extension LabHands {
             switch motion {
             case .addNew(let name), .add(let name): _ = try await membership.join(name)
             case .remove(let name): try await membership.leave(name)
-            case .set(let parameter, let values): try await membership.set(parameter, to: values, from: nil)
+            case .set(let parameter, let values): try await network.vote(on: parameter, for: values)
             }
         }
         if let failure { throw .operation("the vote did not pass", reason: failure) }

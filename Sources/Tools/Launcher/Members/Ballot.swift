@@ -10,14 +10,15 @@ internal import Primitives
 
 /// Casts the votes of the validators whose keys the launcher has: those of the network's mnemonic.
 struct Ballot: Sendable {
-    let network: LocalNetwork
+    let network: any NetworkView
     let chain: ChainClient
 
     /// - Parameter node: A node that has the whole chain.
-    init(_ network: LocalNetwork, through node: NodeRecord) {
+    init(_ network: any NetworkView, through node: NodeRecord) {
         (self.network, chain) = (network, network.chainClient(preferring: node))
     }
 
+    static let timeout: Duration = .seconds(60)
     /// The gas that a vote may take in a council of any size.
     private static let gas: Gas = 4_000_000
     /// A decision can raise the base fee at once. Votes that are still pending then must not stay in the pool, because
@@ -32,9 +33,9 @@ struct Ballot: Sendable {
     /// reward, the development accounts pay. If there are no empty blocks to earn from, its account is funded.
     ///
     /// - Parameter deadline: How long no new block and no new vote may come.
-    func decide(_ decision: CouncilDecision, within deadline: Duration) async throws(TestnetError) {
+    func decide(_ decision: CouncilDecision, within deadline: Duration = Self.timeout) async throws(TestnetError) {
         if case .set(let parameter, let values, _) = decision, values != [0],
-            let reason = try parameter.objection(under: network.genesis().rules)
+            let reason = try parameter.objection(under: network.rules())
         {
             throw .operation(decision.complaint, reason: reason)
         }
@@ -164,11 +165,15 @@ struct Ballot: Sendable {
         var keys: [Address: AccountKey] = [:]
         let wallet = HDWallet(mnemonic: network.record.mnemonic)
         for key in try network.rewardKeys(wallet) + network.developmentKeys() { keys[key.address] = key }
+        guard !keys.isEmpty else {
+            throw .operation(
+                "cannot sign the votes", reason: "set \(RemoteNetwork.mnemonicVariable) to the network's mnemonic")
+        }
         return keys
     }
 
     private func isUnpaid() throws(TestnetError) -> Bool {
-        let rules = try network.genesis().rules
+        let rules = try network.rules()
         return rules.blockReward.isZero || rules.rewardSplit.proposer == 0
     }
 }
@@ -184,7 +189,7 @@ extension CouncilDecision {
     }
 }
 
-extension LocalNetwork {
+extension NetworkView {
     /// The accounts that are paid for blocks, as far as the launcher chose them.
     fileprivate func rewardKeys(_ wallet: HDWallet) throws(TestnetError) -> [AccountKey] {
         var missing = Set(record.nodes.compactMap(\.rewardAddress))

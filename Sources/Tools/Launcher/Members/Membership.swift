@@ -1,10 +1,10 @@
-public import Chain
+package import Chain
 internal import ChainClient
 public import Configuration
 package import Crypto
 internal import Governance
 internal import JSON
-public import Primitives
+package import Primitives
 
 /// Nodes that come to a network and leave it while it runs.
 public struct Membership: Sendable {
@@ -19,9 +19,6 @@ public struct Membership: Sendable {
     ) {
         (self.network, self.executable, self.hooks, self.report) = (network, executable, hooks, report)
     }
-
-    /// How long the chain may stand still while members vote.
-    private static let deadline = Duration.seconds(60)
 
     /// Makes a new node, starts it and waits until it answers. A new member of the council is voted in then.
     ///
@@ -40,7 +37,7 @@ public struct Membership: Sendable {
             .wait(for: node, identity, height: 0, within: Readiness.deadline)
         if role == .council {
             // With a seat and without the chain it would be a vote that is missing.
-            let ballot = Ballot(network, through: try await voice(except: node, else: "add a validator"))
+            let ballot = Ballot(network, through: try await network.voice(except: node, else: "add a validator"))
             let (head, readiness) = (try await ballot.head(), Readiness(network: network, report: report))
             try await ballot.chain.reportingStalls { () throws(TestnetError) in
                 _ = try await readiness.wait(for: node, identity, height: head, within: Readiness.deadline)
@@ -94,7 +91,8 @@ public struct Membership: Sendable {
     /// Votes a validator out of the council. Its node keeps running, and follows the chain.
     public func leave(_ name: String) async throws(TestnetError) {
         let node: NodeRecord = try network.record.node(name)
-        try await voteOut(node.address, named: name, through: voice(except: node, else: "remove it from the council"))
+        try await voteOut(
+            node.address, named: name, through: network.voice(except: node, else: "remove it from the council"))
     }
 
     /// Refuses names that mean nobody.
@@ -117,7 +115,7 @@ public struct Membership: Sendable {
         defer { _ = lock }
         network = try LocalNetwork(network.folder)
         if let stranger = stranger(name) {
-            return try await voteOut(stranger, named: name, through: voice(else: "vote"))
+            return try await voteOut(stranger, named: name, through: network.voice(else: "vote"))
         }
         let node = try network.record.node(name)
         try network.requireOwnProcesses(to: "remove \(name)")
@@ -130,7 +128,7 @@ public struct Membership: Sendable {
         }
         // Members may also have voted a ranger in, by JSON-RPC.
         if node.role == .council || network.runningNodes.contains(where: { $0 != node }) {
-            let voice = try await voice(except: node, else: "remove it from the council")
+            let voice = try await network.voice(except: node, else: "remove it from the council")
             try await voteOut(node.address, named: name, through: voice)
         }
         report(try await network.process(node).stop().text(name))
@@ -140,29 +138,6 @@ public struct Membership: Sendable {
     }
 
     // MARK: Votes
-
-    /// Lets all members vote that `parameter` has these values, from a height on; from the next one where it is nil.
-    ///
-    /// - Returns: The first block with the new value, or 0 if it applies at once.
-    @discardableResult
-    public func set(_ parameter: ChainParameter, to values: [UInt256], from wish: HeightWish?)
-        async throws(TestnetError) -> Height
-    {
-        guard try network.genesis().rules.hasParameterVotes else {
-            throw .operation(
-                "the council cannot vote on \(parameter.name)",
-                reason: "this chain was created without parameter votes; to start over with a new chain: "
-                    + network.command("reset"))
-        }
-        let ballot = Ballot(network, through: try await voice(else: "start the vote"))
-        var height = Height(0)
-        if let wish { height = wish.height(from: try await ballot.head()) }
-        try await ballot.decide(.set(parameter, values, from: height), within: Self.deadline)
-        report(
-            "\(parameter.name) is \(values.map(\.description).joined(separator: "/")) from "
-                + (height == 0 ? "now on" : "block \(height) on"))
-        return height
-    }
 
     private func requireVotes() throws(TestnetError) {
         let genesis = try network.genesis()
@@ -179,14 +154,14 @@ public struct Membership: Sendable {
             try NodeKeyFile.read(network.folder.keyPath(of: node.name))
         }
         guard let reward = node.rewardAddress else { return }
-        let ballot = Ballot(network, through: try await voice(except: node, else: "add it to the council"))
+        let ballot = Ballot(network, through: try await network.voice(except: node, else: "add it to the council"))
         guard try await !ballot.members().contains(node.address) else {
             return report("\(node.name) is already in the council")
         }
         for hook in hooks {
             if let line = try await hook.beforeVote?(node, network, ballot.chain) { report(line) }
         }
-        try await ballot.decide(.add(key.publicKey, rewardAddress: reward), within: Self.deadline)
+        try await ballot.decide(.add(key.publicKey, rewardAddress: reward))
         report(
             "\(node.name) joined the council, which now has \(try await ballot.members().count.counted("validator"))")
     }
@@ -201,30 +176,9 @@ public struct Membership: Sendable {
         guard members.count > 1 else {
             throw .operation("cannot remove \(name)", reason: "it is the last validator in the council")
         }
-        try await ballot.decide(.remove(member), within: Self.deadline)
+        try await ballot.decide(.remove(member))
         report("\(name) left the council, which now has \((members.count - 1).counted("validator"))")
     }
-
-    /// A running node to ask and to send votes through: one that has the whole chain.
-    private func voice(
-        except node: NodeRecord? = nil, else purpose: String
-    ) async throws(TestnetError) -> NodeRecord {
-        let reader = StatusReader(network)
-        let statuses = await reader.read().filter { $0.node != node && $0.height != nil }
-        reader.close()
-        let head = statuses.compactMap(\.height).max() ?? 0
-        let current = statuses.filter { ($0.height ?? 0) + Self.lagMax >= head }.map(\.node)
-        guard let voice = current.first(where: { $0.role == .council }) ?? current.first else {
-            throw .operation(
-                "cannot \(purpose)",
-                reason: "no other node is responding; see \(network.command("status")), and start stopped nodes with "
-                    + network.command("up"))
-        }
-        return voice
-    }
-
-    /// Blocks that a node may be behind the others and still count as up to date.
-    private static let lagMax: Height = 2
 
     // MARK: Files
 

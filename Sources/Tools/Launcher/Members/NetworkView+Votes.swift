@@ -1,0 +1,47 @@
+package import Chain
+internal import Configuration
+internal import Governance
+package import Primitives
+
+extension NetworkView {
+    /// Has all validators vote for new values of a parameter, and returns when the vote has passed.
+    ///
+    /// - Returns: The first block with the new values, or 0 if they apply at once.
+    @discardableResult
+    package func vote(on parameter: ChainParameter, for values: [UInt256], from start: HeightWish? = nil)
+        async throws(TestnetError) -> Height
+    {
+        guard try rules().hasParameterVotes else {
+            throw .operation(
+                "the council cannot vote on \(parameter.name)",
+                reason: "this chain was created without parameter votes; to start over with a new chain: "
+                    + command("reset"))
+        }
+        let ballot: Ballot = .init(self, through: try await voice(else: "start the vote"))
+        var height: Height = 0
+        if let start { height = start.height(from: try await ballot.head()) }
+        try await ballot.decide(.set(parameter, values, from: height))
+        return height
+    }
+
+    /// A running node to ask and to send votes through: one that has the whole chain.
+    func voice(
+        except node: NodeRecord? = nil, else purpose: String
+    ) async throws(TestnetError) -> NodeRecord {
+        let reader = StatusReader(self)
+        let statuses = await reader.read().filter { $0.node != node && $0.height != nil }
+        reader.close()
+        let head = statuses.compactMap(\.height).max() ?? 0
+        let current = statuses.filter { ($0.height ?? 0) + Self.lagMax >= head }.map(\.node)
+        guard let voice = current.first(where: { $0.role == .council }) ?? current.first else {
+            throw .operation(
+                "cannot \(purpose)",
+                reason: "no other node is responding; see \(command("status")), and start stopped nodes with "
+                    + command("up"))
+        }
+        return voice
+    }
+
+    /// Blocks that a node may be behind the others and still count as up to date.
+    private static var lagMax: Height { 2 }
+}
