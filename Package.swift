@@ -323,9 +323,10 @@ let tools: [Target] = [
     shell(
         "Launcher",
         uses: [
-            "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "FaultProofs",
-            "ChainAccess", "NativeCalls", "Governance", "CourtAgents", "Coordination", "Ranger", "Incidents",
-            "Misconduct", "NodeAPI", "ToolProfiles", "Providers", "Configuration", "ChainClient", "IncidentClient",
+            "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation",
+            "FaultProofs", "ChainAccess", "NativeCalls", "Governance", "CourtAgents", "SystemContracts", "Coordination",
+            "Ranger", "Incidents", "Misconduct", "NodeAPI", "ToolProfiles", "Providers", "Configuration", "ChainClient",
+            "IncidentClient",
         ]),
     // The load generator: signs and sends thousands of transactions a second, and measures their inclusion.
     shell(

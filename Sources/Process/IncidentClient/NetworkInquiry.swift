@@ -4,7 +4,7 @@ package import ChainClient
 import FaultProofs
 package import Incidents
 import JSON
-import NodeAPI
+package import NodeAPI
 package import Primitives
 import Ranger
 
@@ -22,13 +22,18 @@ package struct NetworkInquiry: Sendable {
         }
     }
 
+    /// Checks what a node reports against its proofs, and throws `.failed` if they do not hold.
+    package typealias Verification = @Sendable ([FaultReport], RPCClient) async throws(ChainError) -> [FaultReport]
     private typealias Answer = (view: HeightView, records: [InjectionRecord], skew: Duration)
 
     private static let timeout: Duration = .seconds(5)
 
     private let members: [Member]
+    private let verify: Verification
 
-    package init(_ members: [Member]) { self.members = members }
+    package init(_ members: [Member], verifying verify: @escaping Verification = { reports, _ in reports }) {
+        (self.members, self.verify) = (members, verify)
+    }
 
     /// - Parameter height: Nil for the height of the present halt or stall, or else that of the latest block.
     package func explanation(of height: Height?) async throws(ChainError) -> HeightExplanation {
@@ -42,7 +47,7 @@ package struct NetworkInquiry: Sendable {
         let answers: [Answer] = try await ask { client, answer throws(ChainError) in
             try await answer.view.readStatus(client)
             try await answer.view.readConsensus(at: height, client)
-            try await answer.view.readProofs(client)
+            try await answer.view.readProofs(client, verify)
         }
         return HeightExplanation(of: height, answers.map(\.view))
     }
@@ -50,7 +55,7 @@ package struct NetworkInquiry: Sendable {
     /// The unresolved injections first, and otherwise the latest first.
     package func injections() async throws(ChainError) -> [InjectionSummary] {
         let answers: [Answer] = try await ask { client, answer throws(ChainError) in
-            try await answer.view.readProofs(client)
+            try await answer.view.readProofs(client, verify)
             answer.records = try await client.injectionRecords(of: answer.view.address)
         }
         return InjectionOutcome.all(in: answers.flatMap(\.records)).map { InjectionSummary($0, answers.map(\.view)) }
@@ -89,12 +94,12 @@ package struct NetworkInquiry: Sendable {
 
     /// A node that fails counts as absent.
     ///
-    /// - Throws: If no node has answered.
+    /// - Throws: If no node has answered, or one has reported a fault that its proof does not show.
     private func ask(
         _ read: @escaping @Sendable (RPCClient, inout Answer) async throws(ChainError) -> Void
     ) async throws(ChainError) -> [Answer] {
         var answers: [Answer] = members.map { (HeightView(name: $0.name, address: $0.address), [], .zero) }
-        var failure: ChainError?
+        var failures: [ChainError] = []
         await withTaskGroup(of: (Int, Result<Answer, ChainError>).self) { group in
             for (index, member) in members.enumerated() {
                 answers[index].view.absence = member.absence
@@ -110,11 +115,14 @@ package struct NetworkInquiry: Sendable {
             for await (index, result) in group {
                 switch result {
                 case .success(let answer): answers[index] = answer
-                case .failure(let error): (answers[index].view.absence, failure) = ("not responding", error)
+                case .failure(let error):
+                    answers[index].view.absence = "not responding"
+                    failures.append(error)
                 }
             }
         }
-        if let failure, answers.allSatisfy({ $0.view.absence != nil }) { throw failure }
+        for failure in failures { if case .failed = failure { throw failure } }
+        if let failure = failures.last, answers.allSatisfy({ $0.view.absence != nil }) { throw failure }
         return answers
     }
 }
@@ -141,12 +149,14 @@ extension HeightView {
         rounds = reports.map { $0.summary(at: height, quorum: council.quorum) }
     }
 
-    fileprivate mutating func readProofs(_ client: RPCClient) async throws(ChainError) {
+    fileprivate mutating func readProofs(_ client: RPCClient, _ verify: NetworkInquiry.Verification)
+        async throws(ChainError)
+    {
         let faults: [FaultReport]
         do throws(RPCClientError) { faults = try await client.provenFaults() } catch {
             throw .unavailable(reason: error.description)
         }
-        for fault in faults where fault.isDrill != true {
+        for fault in try await verify(faults, client) where fault.isDrill != true {
             var proof: ProofSummary = .init(
                 id: fault.id, rule: fault.rule, era: fault.era ?? 0, height: fault.height, block: fault.block,
                 guilty: fault.guilty)

@@ -15,11 +15,11 @@ struct ExplainCommand: ResultCommand {
 
     @Argument(help: "A block number (default: that of the present halt or stall, or else the latest block).")
     var height: UInt64?
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        let network: LocalNetwork = try options.network()
+        let network: any NetworkView = try await options.open()
         let explanation: HeightExplanation = try await FaultLab(network).inquiry().explanation(of: height)
         for line in explanation.lines { say(line) }
         if [.invalid, .forked].contains(explanation.ending),

@@ -19,7 +19,7 @@ struct FaultFileOptions: ParsableArguments {
     /// The named fault or the file, with the values of --set.
     ///
     /// - Parameter network: Nil if the names of nodes are not to be checked.
-    func definition(named name: String?, seed: UInt64, level: String? = nil, in network: LocalNetwork?)
+    func definition(named name: String?, seed: UInt64, level: String? = nil, in network: (any NetworkView)?)
         throws(TestnetError) -> FaultDefinition
     {
         var source: FaultFile?

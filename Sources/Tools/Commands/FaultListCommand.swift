@@ -10,7 +10,6 @@ import Misconduct
 import NodeAPI
 import Primitives
 import Scenarios
-import Storage
 import Waiting
 
 struct FaultListCommand: AsyncParsableCommand {
@@ -41,7 +40,7 @@ struct FaultListCommand: AsyncParsableCommand {
     var since: UInt64 = 0
     @Flag(help: "Print a JSON array with one object per fault and ranger. The field \"ranger\" names the ranger.")
     var json = false
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
 
     /// What a test says that must be known.
     private var wanted: [ExpectedFault] {
@@ -78,16 +77,22 @@ struct FaultListCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        guard !expect.isEmpty else { return try await show(flags(of: FaultLab(options.network()))) }
-        let (verdict, flags) = try await answering { try await judge() }
-        try await answering { try await show(flags) }
+        guard !expect.isEmpty else {
+            let network: any NetworkView = try await options.open()
+            return try await show(flags(of: FaultLab(network)), in: network)
+        }
+        let verdict: FaultVerdict = try await answering {
+            let network: any NetworkView = try await options.open()
+            let (verdict, flags) = try await judge(network)
+            try await show(flags, in: network)
+            return verdict
+        }
         // Beside a document, not in it.
         if json { Console.complain(verdict.text + "\n") } else { say(verdict.text) }
         guard verdict.isMet else { throw ExitCode.failure }
     }
 
-    private func show(_ flags: [FaultLab.Flag]) async throws {
-        let network = try options.network()
+    private func show(_ flags: [FaultLab.Flag], in network: any NetworkView) async throws {
         if json {
             sayJSON(.array(flags.map { $0.json(network.record.name(of:)) }))
         } else {
@@ -101,20 +106,24 @@ struct FaultListCommand: AsyncParsableCommand {
     }
 
     /// A stopped or paused node cannot be asked, but its database shows whether it knows more than the others.
-    private func requireNothingNew(onDisksOf network: LocalNetwork) async throws {
+    private func requireNothingNew(onDisksOf network: any NetworkView) async throws {
         let absent: [NodeRecord] = network.record.nodes.filter { !network.isRunning($0) }
         let known: [FaultLab.Flag] = absent.isEmpty ? [] : try await FaultLab(network).flags()
         for node in absent {
-            let path: String = "\(network.folder.directory(of: node.name))/data/chain.sqlite"
-            guard System.exists(path) else { continue }
-            let stored: [StoredFault]
+            let stored: [StoredConviction]?
             do {
-                stored = try StoreReader(path: path).read { view throws(StorageError) in
-                    try view.newestFaults(countMax: ChainStore.faultsMax)
-                }
+                stored = try await network.storedConvictions(of: node)
             } catch {
                 throw TestnetError.operation(
                     "cannot check for faults", reason: "\(node.name) is not running, and \(error)")
+            }
+            guard let stored else {
+                // Behind a broken link, it may be the only node that has seen a fault.
+                guard network.presence(of: node) == .stopped else {
+                    throw TestnetError.operation("cannot check for faults", reason: "\(node.name) does not respond")
+                }
+                Console.complain("note: \(node.name) is stopped, and its database cannot be read from here\n")
+                continue
             }
             for fault in stored where fault.height >= since {
                 let guilty: [Address] = known.filter { $0.height == fault.height }.flatMap(\.fault.guilty)
@@ -130,15 +139,18 @@ struct FaultListCommand: AsyncParsableCommand {
     }
 
     /// Asks until the answer is as expected, or the time is over.
-    private func judge() async throws -> (FaultVerdict, [FaultLab.Flag]) {
-        let (lab, wanted) = (FaultLab(try options.network()), try self.wanted)
+    private func judge(_ network: any NetworkView) async throws -> (FaultVerdict, [FaultLab.Flag]) {
+        let (lab, wanted) = (FaultLab(network), try self.wanted)
         let poll: Poll = Poll(every: .milliseconds(100), atMost: wait?.duration ?? .zero)
         while true {
             let flags = try await flags(of: lab)
             let verdict = FaultVerdict(wanted, flags, undone: undone ?? .optional)
-            if !verdict.isFinal, await poll.next() { continue }
+            if !verdict.isFinal, await poll.next() {
+                try await network.refresh()
+                continue
+            }
             try Task.checkCancellation()
-            if verdict.isMet { try await requireNothingNew(onDisksOf: options.network()) }
+            if verdict.isMet { try await requireNothingNew(onDisksOf: network) }
             return (verdict, flags)
         }
     }

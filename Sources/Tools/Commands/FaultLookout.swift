@@ -8,7 +8,7 @@ import Misconduct
 struct FaultLookout {
     private let fault: Injection.Fault
     private let level: String
-    private let network: LocalNetwork
+    private let network: any NetworkView
     /// By name, the running rangers that can detect it.
     private let rangers: [String]
     /// Who will not notice the fault; nil where every ranger can.
@@ -16,7 +16,7 @@ struct FaultLookout {
     var custom: FaultDefinition?
 
     /// - Throws: Where there are rangers and none of them looks at such faults any more.
-    init(for fault: Injection.Fault, at level: String, in network: LocalNetwork) async throws(TestnetError) {
+    init(for fault: Injection.Fault, at level: String, in network: any NetworkView) async throws(TestnetError) {
         (self.fault, self.level, self.network) = (fault, level, network)
         let watchmen = try await FaultLab(network).watchmen()
         guard !(watchmen.watching.isEmpty && watchmen.standing.isEmpty) else {

@@ -73,7 +73,7 @@ struct InjectCommand: AsyncParsableCommand {
     @Flag(name: .customLong("print"), help: "Inject nothing, and print the fault as a file.")
     var printsFile: Bool = false
 
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
 
     private var name: String? { fault ?? (edits.isGiven ? Injection.Fault.custom.rawValue : nil) }
 
@@ -129,7 +129,7 @@ struct InjectCommand: AsyncParsableCommand {
     }
 
     private func showStatus() async throws {
-        let inquiry: NetworkInquiry = try FaultLab(options.network()).inquiry()
+        let inquiry: NetworkInquiry = try await FaultLab(options.open()).inquiry()
         let injections: [InjectionSummary] = try await inquiry.injections()
         guard !json else { return sayJSON(.array(injections.map(\.json))) }
         for (node, skew) in try await inquiry.skews() {
@@ -146,7 +146,7 @@ struct InjectCommand: AsyncParsableCommand {
     }
 
     private func cancel() async throws {
-        let network: LocalNetwork = try options.network()
+        let network: any NetworkView = try await options.open()
         let count: UInt64 = try await FaultLab(network).callOff()
         let underWay: [InjectionSummary] = try await FaultLab(network).inquiry().injections().filter(\.outcome.isArmed)
         let absent: [String] = network.record.council.filter { !network.isRunning($0) }.map(\.name)
@@ -218,7 +218,7 @@ struct InjectCommand: AsyncParsableCommand {
     /// The code of the level that --level gives by name or by code.
     private var levelCode: String? { level.map { Self.levelCodes[$0.lowercased()] ?? $0.uppercased() } }
 
-    private func order(of fault: Injection.Fault, in network: LocalNetwork) throws(TestnetError) -> FaultOrder {
+    private func order(of fault: Injection.Fault, in network: any NetworkView) throws(TestnetError) -> FaultOrder {
         let custom: FaultDefinition? =
             fault == .custom ? try edits.definition(named: name, seed: seed, level: level, in: network) : nil
         var order: FaultOrder = FaultOrder(
@@ -228,8 +228,8 @@ struct InjectCommand: AsyncParsableCommand {
         return order
     }
 
-    private func prepare(_ name: String) async throws -> (Injection.Fault, FaultOrder, LocalNetwork, FaultLookout) {
-        let (fault, network): (Injection.Fault, LocalNetwork) = try (known(name), options.network())
+    private func prepare(_ name: String) async throws -> (Injection.Fault, FaultOrder, any NetworkView, FaultLookout) {
+        let (fault, network): (Injection.Fault, any NetworkView) = try await (known(name), options.open())
         let order: FaultOrder = try order(of: fault, in: network)
         var lookout: FaultLookout = try await FaultLookout(
             for: fault, at: order.level ?? fault.levels[0].rawValue, in: network)
@@ -239,7 +239,7 @@ struct InjectCommand: AsyncParsableCommand {
 
     private func preview(_ name: String) async throws {
         let result: DryRunResult = try await answering {
-            let network: LocalNetwork = try options.network()
+            let network: any NetworkView = try await options.open()
             return try await FaultLab(network).dryRun(order(of: known(name), in: network))
         }
         guard !json else { return sayJSON(result.json) }
@@ -253,7 +253,7 @@ struct InjectCommand: AsyncParsableCommand {
     // MARK: With an answer
 
     private func ask(_ name: String, for patience: Duration) async throws {
-        let answer = try await answering { () async throws -> FaultAnswer in
+        let (answer, network) = try await answering { () async throws -> (FaultAnswer, any NetworkView) in
             let (fault, order, network, lookout) = try await prepare(name)
             let requirement = require?.requirement ?? .any
             guard requirement == .any || !network.record.rangers.isEmpty else {
@@ -268,7 +268,7 @@ struct InjectCommand: AsyncParsableCommand {
             let result = await untilInterrupted { () async -> Result<FaultAnswer, TestnetError> in
                 do throws(TestnetError) {
                     return .success(
-                        try await trial.run(in: network, check: LabProofs.check) { scheduled in
+                        try await trial.run(in: network) { scheduled in
                             guard !isQuiet else { return }
                             say(Self.announcement(fault, order.custom, scheduled))
                             if let caution = lookout.caution { say(caution) }
@@ -277,9 +277,9 @@ struct InjectCommand: AsyncParsableCommand {
                     return .failure(error)
                 }
             }
-            return try result.get()
+            return (try result.get(), network)
         }
-        if json { sayJSON(answer.json) } else { for line in answer.lines(in: try options.network()) { say(line) } }
+        if json { sayJSON(answer.json) } else { for line in answer.lines(in: network) { say(line) } }
         // 128 and the number of SIGINT.
         if answer.isInterrupted { throw ExitCode(130) }
         guard answer.isAsExpected else { throw ExitCode.failure }

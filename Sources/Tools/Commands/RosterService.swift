@@ -1,6 +1,7 @@
 import ChainClient
 import Configuration
 import JSON
+import LabRunner
 import Launcher
 import NodeAPI
 import Primitives
@@ -35,6 +36,11 @@ final class RosterService: Sendable {
             .asking(RosterAPI.genesis) { _ throws(RPCError) in
                 try await Self.served { try JSONValue(file: self.settings.genesisPath) }
             },
+            .asking(StoredConviction.method) { name throws(RPCError) in
+                let members: any NetworkView = self.network.members
+                return try await Self.served { try members.local?.convictions(inDatabaseOf: members.record.node(name)) }
+            },
+            .immediate(LoggedNotice.method) { LoggedNotice.recent(after: $0 ?? 0) },
             .asking(RosterAPI.links) { _ throws(RPCError) in
                 guard self.network.isLaunched else { return self.links.withLock { $0 } }
                 return try await Self.served { LinkState(try self.network.members.linkFaults()) }

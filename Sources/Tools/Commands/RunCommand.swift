@@ -2,6 +2,7 @@ import ArgumentParser
 import ChainClient
 import Configuration
 import Crypto
+import LabRunner
 import Launcher
 import Logging
 import NodeHost
@@ -62,5 +63,8 @@ struct RunCommand: AsyncParsableCommand {
 
 /// Standard error for log lines.
 struct ErrorStream: TextOutputStream, Sendable {
-    mutating func write(_ text: String) { Console.complain(text) }
+    mutating func write(_ text: String) {
+        Console.complain(text)
+        LoggedNotice.record(text)
+    }
 }

@@ -19,7 +19,7 @@ struct SkewCommand: ResultCommand {
     var ahead: DurationArgument?
     @Option(help: ArgumentHelp("How far the clock is behind.", valueName: "time"))
     var behind: DurationArgument?
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
     func validate() throws {
@@ -31,7 +31,7 @@ struct SkewCommand: ResultCommand {
 
     func result() async throws -> JSONValue {
         let skew: Duration = (ahead?.duration ?? .zero) - (behind?.duration ?? .zero)
-        try await FaultLab(options.network()).skewClock(of: node, by: skew)
+        try await FaultLab(options.open()).skewClock(of: node, by: skew)
         let state: String? = ahead.map { "\($0) ahead" } ?? behind.map { "\($0) behind" }
         say("the clock of \(node) is \(skew == .zero ? "correct" : state ?? "correct")")
         return ["node": .string(node), "skewMilliseconds": .integer(skew.milliseconds)]

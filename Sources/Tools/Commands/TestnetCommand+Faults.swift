@@ -24,10 +24,10 @@ struct FaultShowCommand: AsyncParsableCommand {
     var id: String?
     @Flag(help: "Print the ranger's JSON response unchanged.")
     var json = false
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
 
     func run() async throws {
-        let network = try options.network()
+        let network = try await options.open()
         let (id, answer) = try await FaultLab(network).explanation(id)
         guard !json else { return sayJSON(answer.json) }
         say("fault \(id)")
@@ -50,11 +50,11 @@ struct FaultSaveCommand: ResultCommand {
     var file: String
     @Flag(help: "Include the genesis, so that the proof can be verified without a genesis file.")
     var bundle = false
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        let network = try options.network()
+        let network = try await options.open()
         let (id, evidence) = try await FaultLab(network).evidence(id)
         let saved: JSONValue = [
             "id": .string("\(id)"), "file": .string(file), "genesisHash": .string(network.record.genesisHash.hex),
@@ -62,12 +62,13 @@ struct FaultSaveCommand: ResultCommand {
         guard bundle else {
             try SettingsFile.write(evidence, to: file)
             say("wrote proof \(id) to \(file) (\(evidence.count.counted("byte")))")
-            let genesis = Invocation.quoted(network.folder.genesisPath)
+            let genesis = Invocation.quoted(network.local?.folder.genesisPath ?? "genesis.json")
             let check = Invocation.alone("verify-fault \(Invocation.quoted(file)) --genesis \(genesis)")
             say("to verify it offline: \(check)")
+            if network.local == nil { say("if you do not have the genesis file, save the proof with --bundle") }
             return saved
         }
-        let genesis = try GenesisFile(file: network.folder.genesisPath).genesis
+        let genesis = try await network.loadGenesis()
         var whole = try FaultBundle(checking: evidence)
         whole.genesis = genesis
         let bytes = whole.rlp

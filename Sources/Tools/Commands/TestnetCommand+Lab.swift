@@ -1,16 +1,12 @@
 import ArgumentParser
-import Chain
 import ChainClient
 import Configuration
-import Crypto
-import FaultProofs
 import Lab
 import LabRunner
 import Launcher
 import Platform
 import Primitives
 import Scenarios
-import SystemContracts
 
 struct RunScenarioCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -118,7 +114,7 @@ extension LabSession {
             for hook in Feature.installed.compactMap(\.afterUp) { try await hook(network, true) }
             try await ChildStarter(executable: executable).start(below: network) { _ in }
         }
-        self.init(scenarios, executable: executable, keeps: keeps, check: LabProofs.check, hooks: hooks)
+        self.init(scenarios, executable: executable, keeps: keeps, hooks: hooks)
     }
 }
 
@@ -127,21 +123,5 @@ extension LabReport {
     fileprivate func requireEnd() throws(ExitCode) {
         // 128 and the number of SIGINT.
         if isInterrupted { throw ExitCode(130) }
-    }
-}
-
-enum LabProofs {
-    /// Checks a proof as `node verify-fault` does, in this process.
-    static let check: ProofCheck = { evidence, genesisPath in
-        let begin = ContinuousClock.now
-        do {
-            let genesis = try GenesisFile(file: genesisPath).genesis
-            let start = ContinuousClock.now
-            let chain = try genesis.spec(features: InstalledFeatures.all)
-            _ = try verify(try FaultBundle(checking: evidence), genesis: genesis, spec: { _ in chain }, scheme: P256())
-            return (ContinuousClock.now - start, nil)
-        } catch {
-            return (ContinuousClock.now - begin, error.readableDescription)
-        }
     }
 }

@@ -18,7 +18,7 @@ struct PartitionCommand: ResultCommand {
 
     @Argument(parsing: .remaining, help: "Groups of comma-separated node names, with / between the groups.")
     var sides: [String]
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
     private var parsed: [[String]] {
@@ -34,7 +34,7 @@ struct PartitionCommand: ResultCommand {
     }
 
     func result() async throws -> JSONValue {
-        let network = try options.network()
+        let network = try await options.open()
         let cut = try await Links(network).partition(parsed)
         say("cut: \(cut.map(\.description).joined(separator: " "))")
         say(
@@ -62,7 +62,7 @@ struct DelayCommand: ResultCommand {
     var jitter = DurationArgument(.zero)
     @Option(help: ArgumentHelp("The seed for the jitter. The same seed gives the same delays.", valueName: "number"))
     var seed: UInt64 = 0
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
     func validate() throws {
@@ -72,7 +72,7 @@ struct DelayCommand: ResultCommand {
     }
 
     func result() async throws -> JSONValue {
-        let network = try options.network()
+        let network = try await options.open()
         let edges = try await Links(network).delay(
             links.choice, by: delay.duration, jitter: jitter.duration, seed: seed)
         let names = edges.map(\.description).joined(separator: " ")
@@ -95,11 +95,11 @@ struct HealCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "heal", abstract: "Remove all partitions and delays.")
 
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        let network: LocalNetwork = try options.network()
+        let network: any NetworkView = try await options.open()
         try await Links(network).heal()
         let absent: [Absence] =
             try await interruptible { () throws(TestnetError) in try await network.barrier()?.absent } ?? []

@@ -22,11 +22,11 @@ struct RecoverCommand: ResultCommand {
     var keep = false
     @Flag(help: "Print what would be done, and change nothing.")
     var dryRun = false
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        let network = try options.network()
+        let network = try await options.open()
         let way = NetworkRollback(network)
         try way.requireOwnDecision()
         guard let fault = try await way.fault() else {
@@ -49,10 +49,11 @@ struct RecoverCommand: ResultCommand {
             Console.complain(
                 "warning: the smaller council may make no block until you start \(away.enumeration)\n")
         }
-        for (name, child) in network.folder.descendants where try !LocalNetwork(child).genesis().rules.hasTreeRules {
+        for name in network.descendantNames where try !network.descendant(name).rules().hasTreeRules {
             Console.complain(
                 "warning: the child chain \(name) has the rules of an older version, and will receive no more "
-                    + "messages. Withdraw its funds afterwards with \(Invocation.testnet("reset", in: child.path))\n")
+                    + "messages. Withdraw its funds afterwards with \(try network.descendant(name).location.command("reset"))\n"
+            )
         }
         let removed: JSONValue = .texts(guilty.map(\.name))
         guard !dryRun else { return ["recovered": false, "height": .integer(fault.lastGood), "removed": removed] }
@@ -80,11 +81,11 @@ struct RollbackCommand: ResultCommand {
     var height: UInt64
     @Flag(help: "Return the transactions of the discarded blocks to the transaction pool.")
     var keepTransactions = false
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        let way = NetworkRollback(try options.network())
+        let way = NetworkRollback(try await options.open())
         let (height, keeps) = (height, keepTransactions)
         let outcome = try await interruptible { () throws(TestnetError) in
             try await way.rollBack(from: height, keepsTransactions: keeps)

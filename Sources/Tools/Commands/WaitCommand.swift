@@ -20,14 +20,14 @@ struct WaitCommand: AsyncParsableCommand {
     var timeout: DurationArgument?
     @Flag(help: "Print a JSON object with the fields \"position\" and \"absent\".")
     var json: Bool = false
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
 
     func validate() throws {
         guard timeout?.duration != .zero else { throw ValidationError("--timeout: expected more than 0") }
     }
 
     func run() async throws {
-        let (network, timeout): (LocalNetwork, Duration?) = (try options.network(), timeout?.duration)
+        let (network, timeout): (any NetworkView, Duration?) = (try await options.open(), timeout?.duration)
         let result = try await interruptible { () throws(TestnetError) in
             try await network.barrier(includingServices: true, timeout: timeout)
         }

@@ -111,7 +111,7 @@ public struct FaultAnswer: Sendable {
     // MARK: For people
 
     /// What to print.
-    public func lines(in network: LocalNetwork) -> [String] {
+    package func lines(in network: any NetworkView) -> [String] {
         var lines: [String] = unmatchedRules.map { "The rule \($0) never matched." }
         for attempt in outcome?.missedAttempts ?? [] {
             let reason: String = attempt.miss.map { "\($0.node.short): \($0.reason)" } ?? "it was missed"
@@ -147,7 +147,7 @@ public struct FaultAnswer: Sendable {
         return lines + assessment.wrongAccusations.map { "FALSE ACCUSATION: \(network.record.nodes.naming($0))." }
     }
 
-    private func silence(in network: LocalNetwork) -> [String] {
+    private func silence(in network: any NetworkView) -> [String] {
         guard !isInterrupted else {
             return [
                 "Interrupted before any node detected the fault. If it has not occurred yet, it still will; "

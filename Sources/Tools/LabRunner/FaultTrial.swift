@@ -52,8 +52,8 @@ public struct FaultTrial: Sendable {
     ///
     /// - Parameter ordered: Is told where the fault is going to happen.
     /// - Throws: Where the fault could not be ordered: then nothing has happened.
-    public func run(
-        in network: LocalNetwork, check: @escaping ProofCheck,
+    package func run(
+        in network: any NetworkView,
         ordered: @Sendable @escaping (FaultLab.Scheduled) -> Void
     ) async throws(TestnetError) -> FaultAnswer {
         let nodes = network.record.nodes.filter { network.isRunning($0) }
@@ -78,8 +78,8 @@ public struct FaultTrial: Sendable {
                 }
                 let isStuck = await watch(scenario(scheduled, seenBy: observers[0]), network, notebook)
                 let isInterrupted = Task.isCancelled
-                var seen = await ProofReader(network: network, notebook: notebook, check: check).run()
-                await seen.readRecordsOfAccused(among: nodes)
+                var seen = await ProofReader(network: network, notebook: notebook).run()
+                await seen.readRecordsOfAccused(among: nodes, of: network)
                 return .success(
                     FaultAnswer(
                         self, scheduled, seen, rangers: network.record.rangers.map(\.name), isStuck: isStuck,
@@ -92,7 +92,7 @@ public struct FaultTrial: Sendable {
     }
 
     private func commit(
-        in network: LocalNetwork, _ notebook: LabNotebook
+        in network: any NetworkView, _ notebook: LabNotebook
     ) async throws(TestnetError) -> FaultLab.Scheduled {
         // What was there before must be known, or it would be taken for what comes of the fault.
         let oracles: [Observations.Oracle] = [.flags, .notices] + (needsCounts ? [.scores, .rejections] : [])
@@ -129,7 +129,7 @@ public struct FaultTrial: Sendable {
     }
 
     /// - Returns: Whether the chain stood still before the fault could happen.
-    private func watch(_ scenario: Scenario, _ network: LocalNetwork, _ notebook: LabNotebook) async -> Bool {
+    private func watch(_ scenario: Scenario, _ network: any NetworkView, _ notebook: LabNotebook) async -> Bool {
         var progress = Patience(Self.standstill, from: .now)
         var (isStuck, attempts): (Bool, Int) = (false, 0)
         await wait(notebook, atMost: nil) { seen in
@@ -166,10 +166,10 @@ public struct FaultTrial: Sendable {
     }
 }
 
-extension LocalNetwork {
+extension NetworkView {
     /// Whether a node may still take part: a paused one may go on.
     fileprivate func exists(_ name: String) -> Bool {
-        record.hosts != nil || NodeProcess(name, in: folder).state != .stopped
+        record.nodes.contains { $0.name == name && presence(of: $0) != .stopped }
     }
 }
 

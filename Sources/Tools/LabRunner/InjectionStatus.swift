@@ -21,11 +21,11 @@ extension Observations.Act {
 
 extension Observations {
     /// A proof can be read before the record of its culprit, and would then look like an accusation of an honest node.
-    mutating func readRecordsOfAccused(among nodes: [NodeRecord]) async {
+    mutating func readRecordsOfAccused(among nodes: [NodeRecord], of network: any NetworkView) async {
         let accused: Set<Address> = Set(flags.flatMap(\.guilty))
         for node in nodes
         where accused.contains(node.address) && !acts.contains(where: { $0.culprits.contains(node.name) }) {
-            let client: RPCClient = RPCClient(node.rpc, timeout: LabWatch.patience)
+            let client: RPCClient = network.client(node, timeout: LabWatch.patience)
             defer { client.close() }
             do throws(ChainError) { tell(try await client.injectionRecords(of: node.address), of: node.address) } catch
             {

@@ -10,16 +10,15 @@ package struct LabSession: Sendable {
     let scenarios: [Scenario]
     let executable: String
     let keeps: Bool
-    let check: ProofCheck
     let hooks: ScenarioHooks
 
     /// - Parameters:
     ///   - executable: The program that nodes run.
     ///   - keeps: Whether the networks' folders stay, for a look at logs and databases.
     package init(
-        _ scenarios: [Scenario], executable: String, keeps: Bool, check: @escaping ProofCheck, hooks: ScenarioHooks
+        _ scenarios: [Scenario], executable: String, keeps: Bool, hooks: ScenarioHooks
     ) {
-        (self.scenarios, self.executable, self.keeps, self.check) = (scenarios, executable, keeps, check)
+        (self.scenarios, self.executable, self.keeps) = (scenarios, executable, keeps)
         self.hooks = hooks
     }
 
@@ -54,7 +53,7 @@ package struct LabSession: Sendable {
         let begin = ContinuousClock.now
         do throws(TestnetError) {
             let runner = ScenarioRunner(
-                scenario, executable: executable, directory: directory, check: check, hooks: hooks)
+                scenario, executable: executable, directory: directory, hooks: hooks)
             let outcome = try await runner.run(keeps: keeps, report: report)
             if keeps { report("kept the network in \(directory)") }
             return LabReport.Row(scenario, assessment: outcome.assessment, failure: nil, took: outcome.took)

@@ -18,7 +18,7 @@ internal import Waiting
 /// Asks each node of a network what it sees whenever it reports an event, and tells it to the notebook. What it means
 /// is not its business.
 struct LabWatch: Sendable {
-    let network: LocalNetwork
+    let network: any NetworkView
     let notebook: LabNotebook
     /// Who is asked.
     let nodes: [NodeRecord]
@@ -29,7 +29,7 @@ struct LabWatch: Sendable {
 
     /// - Parameter nodes: nil: all of them.
     init(
-        _ network: LocalNetwork, _ notebook: LabNotebook, nodes: [NodeRecord]? = nil, skipsPast: Bool = false,
+        _ network: any NetworkView, _ notebook: LabNotebook, nodes: [NodeRecord]? = nil, skipsPast: Bool = false,
         readsCounts: Bool = true
     ) {
         (self.network, self.notebook, self.skipsPast) = (network, notebook, skipsPast)
@@ -55,7 +55,7 @@ struct LabWatch: Sendable {
             skipsPast ? await network.positions(of: nodes, timeout: Self.patience).compactMap { $0?.era }.max() : nil
         // The blocks of a fork's origin are not watched.
         let first: Height
-        do throws(TestnetError) { first = skipsPast ? 0 : try network.genesis().height } catch {
+        do throws(TestnetError) { first = skipsPast ? 0 : try await network.loadGenesis().height } catch {
             return notebook.tell { $0.trouble("\(error)") }
         }
         await withTaskGroup(of: Void.self) { group in
@@ -77,13 +77,15 @@ struct LabWatch: Sendable {
         var rollbacks = 0
         /// Nil for a node that began after the watch.
         var log: LogCursor?
+        /// The number of the latest notice, if the log is not on this machine.
+        var notice: UInt64 = 0
         var eventCursor: UInt64?
         /// The version of its injection records.
         var injections: UInt64?
     }
 
     private func watch(_ node: NodeRecord, from era: UInt64?, after first: Height) async {
-        let client = RPCClient(node.rpc, timeout: Self.patience)
+        let client = network.client(node, timeout: Self.patience)
         defer { client.close() }
         var known = Known(head: first)
         var isBegun = !skipsPast
@@ -108,6 +110,9 @@ struct LabWatch: Sendable {
                     await readRecords(node, client, known)
                 {
                     known.injections = injections
+                }
+                if network.launched == nil, let notices = try await newNotices(client, &known) {
+                    tell(notices, of: node)
                 }
                 if readsCounts, isCounting { try await readCounts(node, client) }
             } catch {
@@ -160,7 +165,8 @@ struct LabWatch: Sendable {
         known.past = known.head
         known.era = era
         known.faults = UInt64(try results.value(of: RangerAPI.status()).faultCount)
-        known.log = LogCursor(atEndOf: network.folder.logPath(of: node.name))
+        known.log = network.launched.map { LogCursor(atEndOf: $0.folder.logPath(of: node.name)) }
+        if known.log == nil { _ = try await newNotices(client, &known) }
         return known
     }
 
@@ -250,25 +256,26 @@ struct LabWatch: Sendable {
 
     // MARK: Log and process
 
-    /// Words by which a node's log says what `Expectation.Notice` means.
-    static let words: [(notice: Expectation.Notice, text: String)] = [
-        (.keyClash, "same key"), (.voteLogRepaired, "vote log tail repaired"),
-        (.stoppedFollowing, "STOPPED at block"), (.proposalRefused, "refused the proposal"),
-        (.tooFewSeals, " seals"), (.unrequestedOverride, "that no client requested"),
-    ]
-
     private func readLog(_ node: NodeRecord, _ known: inout Known) {
-        if known.log == nil { known.log = LogCursor(network.folder.logPath(of: node.name)) }
-        let lines: [String] = known.log?.nextLines() ?? []
+        guard let folder = network.launched?.folder else { return }
+        if known.log == nil { known.log = LogCursor(folder.logPath(of: node.name)) }
+        tell((known.log?.nextLines() ?? []).flatMap(LoggedNotice.all), of: node)
+    }
+
+    /// Nil if the node runs an earlier release. Its notices then count as unread.
+    private func newNotices(_ client: RPCClient, _ known: inout Known) async throws(RPCClientError) -> [LoggedNotice]? {
+        let request: RPCRequest<[LoggedNotice]> = LoggedNotice.method(known.notice)
+        let notices: [LoggedNotice]? = try await client.mixedBatch([request.raw]).valueUnlessRefused(of: request)
+        known.notice = notices?.last?.number ?? known.notice
+        return notices
+    }
+
+    private func tell(_ notices: [LoggedNotice], of node: NodeRecord) {
         notebook.tell { seen in
-            // Contracts choose the text of console.log lines.
-            for line in lines where !line.contains("console.log [") {
-                for (notice, word) in Self.words where line.contains(word) {
-                    let plain = line.lowercased()
-                    let about = seen.nodes.first { plain.contains($0.address.hex) || plain.contains($0.address.short) }
-                    seen.tell(
-                        Observations.Notice(node: node.name, at: seen.now, notice: notice, about: about?.address))
-                }
+            for logged in notices {
+                let about = seen.nodes.first { other in logged.subjects.contains { $0.hasPrefix(other.address.short) } }
+                seen.tell(
+                    Observations.Notice(node: node.name, at: seen.now, notice: logged.notice, about: about?.address))
             }
             seen.tellReading(of: .notices, at: node.name)
         }
@@ -276,7 +283,7 @@ struct LabWatch: Sendable {
 
     private func readProcess(_ node: NodeRecord) {
         // In a container or on another machine it cannot be seen from here.
-        guard network.record.hosts == nil else { return }
+        guard let network = network.launched else { return }
         // A step may start or end the process while it is inspected, so this is asked before and after.
         let wasResting = notebook.isResting(node.name)
         guard let identity = network.process(node).identity, identity.state != .stopped else {

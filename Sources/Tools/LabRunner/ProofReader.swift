@@ -1,22 +1,26 @@
 internal import ChainClient
 internal import Configuration
+internal import FaultProofs
 internal import JSON
 internal import Lab
 internal import Launcher
 internal import NodeAPI
-public import Primitives
+internal import Primitives
 
-/// Checks the evidence of a fault against a genesis file, with nothing else.
-///
-/// - Returns: How long the check took, and why the proof shows nothing, or nil.
-public typealias ProofCheck =
-    @Sendable (_ evidence: Bytes, _ genesisPath: String) -> (took: Duration, refusal: String?)
+/// Returns what the evidence of a fault proves, and how long the check took.
+typealias ProofCheck = @Sendable (_ evidence: Bytes) async throws -> (fault: ProvenFault, took: Duration)
 
 /// Takes the proof of each fault that was seen from a node that holds it, and checks it here.
 struct ProofReader {
-    let network: LocalNetwork
+    let network: any NetworkView
     let notebook: LabNotebook
-    let check: ProofCheck
+    private let check: ProofCheck
+
+    init(network: any NetworkView, notebook: LabNotebook, check: ProofCheck? = nil) {
+        (self.network, self.notebook, self.check) = (
+            network, notebook, check ?? ProofVerifier(network).fault(provenBy:)
+        )
+    }
 
     /// - Returns: All that was seen by the end, with each fault that was: more may come while others are read.
     func run() async -> Observations {
@@ -43,6 +47,20 @@ struct ProofReader {
         }
     }
 
+    /// The proof must show what the nodes have reported under its id, because a culprit may have passed that on.
+    private func verdict(on evidence: Bytes, of id: Hash32) async -> (took: Duration?, refusal: String?) {
+        do {
+            // Once for the caches, once for the clock.
+            _ = try await check(evidence)
+            let (fault, took): (ProvenFault, Duration) = try await check(evidence)
+            let isAsReported: Bool = notebook.observations.flags.filter { $0.id == id }.allSatisfy {
+                ($0.kind, $0.rule, $0.height, $0.block, Set($0.guilty))
+                    == (fault.kind.name, fault.rule, fault.height, fault.block, Set(fault.guilty))
+            }
+            return (took, isAsReported ? nil : "it proves this instead: \(fault.headline)")
+        } catch { return (nil, error.readableDescription) }
+    }
+
     private func read(_ flag: Observations.Flag) async throws(TestnetError) -> Observations.Proof {
         let node = try network.record.node(flag.node)
         let client = network.client(node)
@@ -51,9 +69,7 @@ struct ProofReader {
             guard let fault = try await client.call(RangerAPI.fault(flag.id)), let evidence = fault.evidenceFile else {
                 throw .malformed(node.rpc, reason: "it returned no proof")
             }
-            // Once for the caches, once for the clock.
-            _ = check(evidence, network.folder.genesisPath)
-            let (took, refusal) = check(evidence, network.folder.genesisPath)
+            let (took, refusal): (Duration?, String?) = await verdict(on: evidence, of: flag.id)
             return Observations.Proof(
                 id: flag.id, byteCount: Int(clamping: fault.proofSize), verifying: took, refusal: refusal)
         } catch {

@@ -16,14 +16,13 @@ public struct ScenarioRunner: Sendable {
     public let executable: String
     /// The network's folder; it must not exist.
     public let directory: String
-    let check: ProofCheck
     let hooks: ScenarioHooks
 
     init(
-        _ scenario: Scenario, executable: String, directory: String, check: @escaping ProofCheck, hooks: ScenarioHooks
+        _ scenario: Scenario, executable: String, directory: String, hooks: ScenarioHooks
     ) {
         (self.scenario, self.executable, self.directory) = (scenario, executable, directory)
-        (self.check, self.hooks) = (check, hooks)
+        self.hooks = hooks
     }
 
     /// What came of a run.
@@ -91,7 +90,7 @@ public struct ScenarioRunner: Sendable {
         let hands = LabHands(
             network: network, executable: executable, scenario: scenario, notebook: notebook,
             shared: ScenarioNetwork(network, executable: executable, notebook: notebook), hooks: hooks)
-        let proofs = ProofReader(network: network, notebook: notebook, check: check)
+        let proofs = ProofReader(network: network, notebook: notebook)
         await withTaskGroup(of: Void.self) { group in
             group.addTask { await LabWatch(network, notebook).run() }
             if needsMining { group.addTask { await network.keepMining(every: scenario.blockTime) } }
@@ -106,7 +105,7 @@ public struct ScenarioRunner: Sendable {
         }
         if Task.isCancelled { notebook.tell { $0.trouble("the run was interrupted") } }
         var seen: Observations = await proofs.run()
-        await seen.readRecordsOfAccused(among: network.record.nodes.filter(network.isRunning))
+        await seen.readRecordsOfAccused(among: network.record.nodes.filter(network.isRunning), of: network)
         var assessment: Assessment = assess(scenario, seen)
         guard !assessment.isGreen, !Task.isCancelled else { return assessment }
         do {

@@ -1,3 +1,4 @@
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import FaultProofs
@@ -65,9 +66,10 @@ public enum HeightWish: Hashable, Sendable {
 /// Orders faults and reads what rangers found.
 public struct FaultLab: Sendable {
     let network: any NetworkView
+    private let verifier: ProofVerifier
 
     package init(_ network: any NetworkView) {
-        self.network = network
+        (self.network, verifier) = (network, ProofVerifier(network))
     }
 
     public struct Scheduled: Sendable {
@@ -111,7 +113,7 @@ public struct FaultLab: Sendable {
                 .init(
                     name: $0.name, address: $0.address, rpc: network.address(of: $0),
                     absence: network.isRunning($0) ? nil : network.presence(of: $0).rawValue)
-            })
+            }, verifying: verifier.verified)
     }
 
     func call<Value: Sendable>(_ request: RPCRequest<Value>, on nodes: [NodeRecord]) async throws(TestnetError)
@@ -224,6 +226,8 @@ public struct FaultLab: Sendable {
         let others: [Flag] = try await together(validators) { node throws(TestnetError) -> [Flag] in
             do throws(TestnetError) { return try await flags(of: node) } catch {
                 if requiringValidators { throw error }
+                // A proof that does not hold is not the same as silence.
+                if case .chain = error { throw error }
                 return []
             }
         }.flatMap(\.self)
@@ -232,10 +236,14 @@ public struct FaultLab: Sendable {
         return own + others.filter { other in !own.contains { $0.covers(other) } }
     }
 
-    private func flags(of node: NodeRecord) async throws(TestnetError) -> [Flag] {
-        try await ask(node) { client throws(RPCClientError) in try await client.provenFaults() }.map {
-            Flag(ranger: node.name, fault: $0)
+    func flags(of node: NodeRecord) async throws(TestnetError) -> [Flag] {
+        let reports: [FaultReport] = try await ask(node) { client throws(RPCClientError) in
+            try await client.provenFaults()
         }
+        return try await onChain { () throws(ChainError) in
+            try await verifier.verified(reports, from: network.client(node))
+        }
+        .map { Flag(ranger: node.name, fault: $0) }
     }
 
     /// What the fault means whose id begins with `id`, or the first in rank, in lines for people, from a ranger that has
@@ -266,7 +274,11 @@ public struct FaultLab: Sendable {
         let match = try match(id, among: flags)
         for flag in flags where flag.id == match {
             let fault: FaultReport? = try await call(RangerAPI.fault(match), on: [network.record.node(flag.ranger)])[0]
-            if let evidence = fault?.evidenceFile { return (match, evidence) }
+            guard let evidence = fault?.evidenceFile else { continue }
+            guard network.launched == nil else { return (match, evidence) }
+            do {
+                if flag.fault.states(try await verifier.fault(provenBy: evidence).fault) { return (match, evidence) }
+            } catch { throw .operation("cannot save fault \(match)", reason: error.readableDescription) }
         }
         throw .operation("cannot save fault \(match)", reason: "no ranger returned its proof")
     }

@@ -59,6 +59,7 @@ public struct NetworkRollback: Sendable {
             try requireWitness(among: statuses)
             return nil
         }
+        if network.launched == nil { try await requireProof(of: stop, at: node) }
         let chain: ChainClient = network.chainClient(of: node)
         return try await onChain { () throws(ChainError) in
             Fault(
@@ -68,6 +69,17 @@ public struct NetworkRollback: Sendable {
                     stop.signers.contains($0.address)
                 })
         }
+    }
+
+    /// Nobody loses a seat on the word of the node that passes the report on.
+    private func requireProof(of stop: StopReport, at node: NodeRecord) async throws(TestnetError) {
+        let proven: [Address] = try await FaultLab(network).flags(of: node).filter { $0.height == stop.height }
+            .flatMap(\.fault.guilty)
+        let unproven: [String] = stop.signers.filter { !proven.contains($0) }.map { network.record.name(of: $0.hex) }
+        guard !unproven.isEmpty else { return }
+        throw .operation(
+            "cannot confirm why \(node.name) has halted",
+            reason: "its report accuses \(unproven.enumeration) without a proof. Ask through another node")
     }
 
     /// Validators that have sealed an invalid block report nothing, so only a ranger can answer for a silent node.

@@ -83,7 +83,7 @@ package enum System {
     package static var processID: Int { Int(getpid()) }
 
     /// Milliseconds since 1970, by the machine's clock.
-    static func wallMilliseconds() -> UInt64 {
+    package static func wallMilliseconds() -> UInt64 {
         UInt64(max(0, Date().timeIntervalSince1970 * 1000))
     }
 

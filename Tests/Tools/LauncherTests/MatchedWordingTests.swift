@@ -14,7 +14,7 @@ import Testing
 /// The lab and the load generator recognize some messages of a node by their text. Rewording one must fail a test.
 struct `Wording that tools match on` {
     private func notices(in line: String) -> [Lab.Expectation.Notice] {
-        LabWatch.words.filter { line.contains($0.text) }.map(\.notice)
+        LoggedNotice.words.filter { line.contains($0.text) }.map(\.notice)
     }
 
     @Test func `is found in a node's log`() {

@@ -4,6 +4,7 @@ import Lab
 import Primitives
 import Testing
 
+@testable import FaultProofs
 @testable import LabRunner
 @testable import Launcher
 @testable import NodeAPI
@@ -31,8 +32,13 @@ struct `The proofs of a run` {
         }
         let network = server.network(of: "rn1", .ranger)
         see(faults[0])
-        let seen = await ProofReader(network: network, notebook: notebook) { evidence, _ in
-            (.zero, evidence == [1, 2] ? nil : "not the evidence")
+        let seen = await ProofReader(network: network, notebook: notebook) { evidence in
+            #expect(evidence == [1, 2])
+            return (
+                ProvenFault(
+                    kind: .pair, rule: "E1", height: 9, round: nil, block: .zero, guilty: [], expected: "", found: "",
+                    isSealed: false, transactionIndex: nil), .zero
+            )
         }.run()
         #expect(seen.troubles.isEmpty && seen.proofs.allSatisfy { $0.refusal == nil && $0.byteCount == 1 })
         #expect(seen.flags.map(\.id) == faults && seen.proofs.map(\.id) == faults)

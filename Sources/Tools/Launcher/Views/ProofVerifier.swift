@@ -1,0 +1,83 @@
+internal import Chain
+internal import ChainAccess
+internal import ChainClient
+internal import Configuration
+internal import Crypto
+package import FaultProofs
+internal import JSON
+internal import NodeAPI
+package import Primitives
+internal import SystemContracts
+internal import Validation
+
+/// Verifies fault proofs against the genesis, as `verify-fault` does. The node that passes a proof on may be a culprit.
+package actor ProofVerifier {
+    private let network: any NetworkView
+    private var genesis: Task<Genesis, any Error>?
+    /// Most nodes report the same proofs, and each is fetched once.
+    private var checks: [Hash32: Task<ProvenFault, any Error>] = [:]
+
+    private static let checksMax: Int = 8_192
+
+    package init(_ network: any NetworkView) { self.network = network }
+
+    /// What the evidence proves, and how long it took to verify.
+    package func fault(provenBy evidence: Bytes) async throws -> (fault: ProvenFault, took: Duration) {
+        let loading: Task<Genesis, any Error> = genesis ?? Task { [network] in try await network.loadGenesis() }
+        genesis = loading
+        if case .failure = await loading.result { genesis = nil }
+        let genesis: Genesis = try await loading.value
+        let start: ContinuousClock.Instant = .now
+        let chain: ChainSpec = try genesis.spec(features: InstalledFeatures.all)
+        let fault: ProvenFault = try verify(
+            FaultBundle(checking: evidence), genesis: genesis, spec: { _ in chain }, scheme: P256())
+        return (fault, .now - start)
+    }
+
+    /// The reports of one node, with the texts that their proofs yield.
+    ///
+    /// - Throws: If a proof is missing or invalid, or shows something else than its report says.
+    func verified(_ reports: [FaultReport], from client: RPCClient) async throws(ChainError) -> [FaultReport] {
+        // These nodes are this user's own processes, and are asked directly.
+        guard network.launched == nil else { return reports }
+        var verified: [FaultReport] = []
+        for var report in reports {
+            do {
+                let fault: ProvenFault = try await fault(report.id, from: client)
+                guard report.states(fault) else {
+                    throw ChainError.malformed("it proves this instead: \(fault.headline)")
+                }
+                (report.summary, report.expected, report.found) = (fault.headline, fault.expected, fault.found)
+                verified.append(report)
+            } catch {
+                throw .failed(
+                    "cannot verify fault \(report.id.short), which \(client.address) has passed on",
+                    reason: "\(error.readableDescription). Ask through another node, preferably a ranger")
+            }
+        }
+        return verified
+    }
+
+    private func fault(_ id: Hash32, from client: RPCClient) async throws -> ProvenFault {
+        if case .success(let fault) = await checks[id]?.result { return fault }
+        if checks.count >= Self.checksMax { checks = [:] }
+        let check: Task<ProvenFault, any Error> = Task {
+            guard let evidence = try await client.call(RangerAPI.fault(id))?.evidenceFile else {
+                throw ChainError.malformed("the node has returned no proof")
+            }
+            return try await fault(provenBy: evidence).fault
+        }
+        checks[id] = check
+        return try await check.value
+    }
+}
+
+extension FaultReport {
+    /// Earlier releases report neither the era nor whether the block was sealed.
+    func states(_ fault: ProvenFault) -> Bool {
+        (kind, rule, height, block, Set(guilty)) == (
+            fault.kind, fault.rule, fault.height, fault.block, Set(fault.guilty)
+        )
+            && era ?? fault.era == fault.era && isSealed ?? fault.isSealed == fault.isSealed
+    }
+}
