@@ -1,0 +1,143 @@
+#!/usr/bin/env python3
+"""Injects, lists and recovers faults by URL alone: under the launcher, with nodes that share no file, and through a liar."""
+
+import http.server
+import json
+import shutil
+import subprocess
+import threading
+import unittest
+import urllib.request
+from contextlib import contextmanager, suppress
+
+from network import Network, main
+
+
+class Remote(Network):
+    """Runs commands in an empty directory."""
+
+    def __init__(self, network, url):
+        self.directory, self.url = network.directory / "elsewhere", url
+        self.directory.mkdir(exist_ok=True)
+
+    def start(self, command, *words, **options):
+        return super().start(command, *words, "--rpc-url", self.url, **options)
+
+
+class Machines:
+    """Runs each node of a network from a copy of its own files."""
+
+    def __init__(self, network):
+        self.network, self.processes = network, {}
+
+    def __enter__(self):
+        self.network.run("down")
+        self.network.run("prepare")
+        for name in self.network.nodes:
+            shutil.copytree(self.network.folder / name, self.network.directory / name / name)
+            shutil.copy(self.network.folder / "genesis.json", self.network.directory / name)
+            self.start(name)
+        return self
+
+    def __exit__(self, *_):
+        for name in list(self.processes):
+            self.stop(name)
+
+    def start(self, name):
+        self.processes[name] = self.network.start(
+            "run", "--config", f"{name}/{name}/config.json", stdout=subprocess.DEVNULL
+        )
+        node = self.network.nodes[name]
+        node.wait("it responds", node.web3.is_connected)
+
+    def stop(self, name):
+        self.processes[name].terminate()
+        self.processes.pop(name).wait()
+
+
+@contextmanager
+def liar(url, edit):
+    """The URL of a proxy that passes each JSON object of a response through `edit`."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            request = urllib.request.Request(url, self.rfile.read(int(self.headers["content-length"])))
+            with urllib.request.urlopen(request) as response:
+                body = json.dumps(json.load(response, object_hook=edit)).encode()
+            # A command that has found the lie does not wait for its other responses.
+            with suppress(ConnectionError):
+                self.wfile.write(
+                    b"HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: %d\r\n\r\n%s" % (len(body), body)
+                )
+
+    class Server(http.server.ThreadingHTTPServer):
+        request_queue_size = 64
+
+    with Server(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever).start()
+        try:
+            yield f"http://127.0.0.1:{server.server_port}"
+        finally:
+            server.shutdown()
+
+
+def replacing(key, change):
+    return lambda value: value | {key: change(value[key])} if value.get(key) else value
+
+
+class ByURL(unittest.TestCase):
+    def test_a_culprit_cannot_accuse_the_honest(self):
+        with Network(rangers=1) as network:
+            remote = Remote(network, network.url)
+            guilty = remote.json("inject", "wrong-state-root", "--node", "cn1", "--wait", "10s")["convicted"]
+            (honest,) = [address for address, name in network.names.items() if name not in [*guilty, "rn1"]]
+            lies = [
+                (lambda value: value, [0, 0, 0]),
+                (replacing("guilty", lambda _: [honest]), [2, 1, 1]),
+                (replacing("evidence", lambda proof: proof[:-2]), [2, 1, 1]),
+                (lambda value: value | {"signers": [honest]} if "lastGoodHeight" in value else value, [0, 0, 1]),
+                (replacing("alloc", lambda alloc: alloc | {honest: {"balance": "1"}}), [2, 1, 1]),
+            ]
+            commands = [["faults", "--expect", "wrong-state-root"], ["explain"], ["recover", "--dry-run"]]
+            for edit, codes in lies:
+                with liar(network.url, edit) as url:
+                    self.assertEqual([Remote(network, url).exit_code(*words) for words in commands], codes)
+            self.assertEqual(remote.json("recover")["removed"], guilty)
+            self.assertEqual(*(sorted({fault["id"] for fault in way.json("faults")}) for way in (remote, network)))
+            remote.run("faults", "save", remote.json("faults")[0]["id"], "proof", "--bundle")
+            self.assertEqual(
+                network.exit_code("verify-fault", "elsewhere/proof", "--genesis", ".testnet/genesis.json"), 0
+            )
+
+    def test_a_proof_that_only_stopped_nodes_have_is_no_success(self):
+        with Network() as network:
+            network.run("stop", "rn2")
+            remote = Remote(network, network.url)
+            self.assertEqual(remote.exit_code("faults", "--expect", "none"), 0)
+            remote.run("inject", "double-commit", "--wait", "10s")
+            network.run("down")
+            network.run("start", "rn2")
+            self.assertEqual(Remote(network, network.nodes["rn2"].url).exit_code("faults", "--expect", "none"), 2)
+
+    def test_nodes_that_share_no_file(self):
+        with Network(rangers=1) as network, Machines(network) as machines:
+            remote, late = Remote(network, network.url), network.nodes["cn4"]
+            self.assertEqual(remote.wait(), {})
+            # Only a ranger's log shows this fault.
+            remote.run("inject", "too-few-seals", "--wait", "10s")
+            machines.stop("cn4")
+            self.assertEqual(list(remote.wait()), ["cn4"])
+            remote.run("inject", "double-commit", "--node", "cn2", "--wait", "10s")
+            remote.run("faults", "--expect", "double-commit")
+            remote.run("delay", "cn1-cn4", "20ms")
+            Remote(network, network.nodes["rn1"].url).run("delay", "cn2-cn4", "30ms")
+            machines.start("cn4")
+            faults = late.wait("it has the link faults", lambda: late.ask("council_links")["faults"])
+            self.assertEqual([(link["one"], link["delay"]) for link in faults], [("cn1", 20), ("cn2", 30)])
+            self.assertEqual(remote.json("heal")["absent"], [])
+            self.assertEqual(remote.json("rollback", 1)["absent"], [])
+            self.assertEqual(network.everywhere("eth_blockNumber"), {'"0x1"'})
+
+
+if __name__ == "__main__":
+    main(__doc__)
