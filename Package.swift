@@ -858,9 +858,11 @@ extension [SwiftSetting] {
         // Little time is spent in these, and less code is compiled sooner.
         let small = ["ChainAccess", "ChainClient", "ChainRPC", "Follower", "Misconduct", "NodeHost", "OffChain"] + busy
         if small.contains(module) || module.hasSuffix("Agents") { release += ["-Osize"] }
-        #if arch(x86_64)
-            if module == "Accelerated" { always += ["-Xcc", "-mbmi", "-Xcc", "-mbmi2", "-Xcc", "-mavx2"] }
-        #endif
+        // Clang applies these only if the target is x86-64. `#if arch` would test the machine that runs the build.
+        if module == "Accelerated" {
+            always += ["-mbmi", "-mbmi2", "-mavx2"].flatMap { ["-Xcc", "-Xarch_x86_64", "-Xcc", $0] }
+            always += ["-Xcc", "-Qunused-arguments"]
+        }
         return [
             .unsafeFlags(always + debug, .when(configuration: .debug)),
             .unsafeFlags(always + release, .when(configuration: .release)),
