@@ -124,7 +124,7 @@ package struct RelayTarget: Hashable, Sendable {
     /// Its name, after that of its chain: "cn2" or "shop/cn1".
     let path: String
     /// Its address inside the network, for error messages.
-    let endpoint: Endpoint
+    package let endpoint: Endpoint
 
     package init(_ path: String, at endpoint: Endpoint) { (self.path, self.endpoint) = (path, endpoint) }
 }

@@ -44,7 +44,7 @@ package struct Feature: Sendable {
     /// The address through which clients use this chain together with others, if the feature gives it one.
     package var entryPoint: EntryPoint.Source?
     /// Mints KLAY on the root, and sends it to a development account behind that entry point.
-    package var deposit: (@Sendable (LocalNetwork, UInt256, AccountKey) async throws -> Void)?
+    package var deposit: (@Sendable (any NetworkView, UInt256, AccountKey) async throws -> Void)?
     /// Runs in `up` once the network produces blocks.
     package var afterUp: (@Sendable (LocalNetwork, _ isNew: Bool) async throws -> Void)?
     /// Runs before `reset --child` deletes a chain, unless that is forced. If it throws, the chain is kept. Later
@@ -57,7 +57,7 @@ package struct Feature: Sendable {
     /// Fields for each node's object in `status --json`.
     package var statusFields: (@Sendable (LocalNetwork) async -> [String: JSONValue])?
     /// Runs `load` on a network that the feature routes for. It returns nil for any other.
-    package var load: (@Sendable (LocalNetwork, LoadOptions) async throws -> LoadSummary?)?
+    package var load: (@Sendable (any NetworkView, LoadOptions) async throws -> LoadSummary?)?
     /// By name, what `simulate --feature` runs. Each loads its contracts, and returns the run of one seed.
     package var simulations: [String: @Sendable () throws -> SimulationRun] = [:]
     /// What `add` does for a new node.

@@ -22,15 +22,18 @@ struct FundCommand: ResultCommand {
     var amount: KLAYArgument
     @Flag(help: "With shards: fund the account only on the root chain.")
     var rootOnly: Bool = false
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
     func validate() throws {
-        guard !rootOnly || options.child == nil else { throw ValidationError("--root-only conflicts with --child") }
+        guard !rootOnly || options.place.child == nil else {
+            throw ValidationError("--root-only conflicts with --child")
+        }
     }
 
     func result() async throws -> JSONValue {
-        let network: LocalNetwork = try options.network()
+        let opened: any NetworkView = try await options.open()
+        let network: any NetworkView = rootOnly && opened.local == nil ? try opened.chain(at: nil) : opened
         let (address, peb): (Address, UInt256) = (try account.address(in: network), amount.peb)
         var fields: [String: JSONValue] = ["address": .string(address.hex)]
         let entry: EntryPoint? = rootOnly ? nil : try network.entryPoint()
@@ -46,7 +49,8 @@ struct FundCommand: ResultCommand {
         return .object(fields)
     }
 
-    private func pay(_ address: Address, through entry: EntryPoint, of network: LocalNetwork) async throws -> UInt256 {
+    private func pay(_ address: Address, through entry: EntryPoint, of network: any NetworkView) async throws -> UInt256
+    {
         let chain: ChainClient = entry.client
         do {
             try await refill(chain, of: network, toPay: address)
@@ -62,13 +66,13 @@ struct FundCommand: ResultCommand {
     private static let depositTimeout: Duration = .seconds(60)
 
     /// Deposits the amount for a development account if none has that much, and the root can mint.
-    private func refill(_ chain: ChainClient, of network: LocalNetwork, toPay address: Address) async throws {
-        let root: LocalNetwork = try LocalNetwork(network.folder.top)
+    private func refill(_ chain: ChainClient, of network: any NetworkView, toPay address: Address) async throws {
+        let root: any NetworkView = try network.chain(at: nil)
         let payers: [AccountKey] = try root.developmentKeys().filter { $0.address != address }
         func canPay() async throws(ChainError) -> Bool {
             try await chain.balances(of: payers.map(\.address)).contains { $0 >= amount.peb }
         }
-        guard let payer = payers.first, try root.genesis().rules.isForDevelopment, try await !canPay() else { return }
+        guard let payer = payers.first, try root.rules().isForDevelopment, try await !canPay() else { return }
         for hook in Feature.installed.compactMap(\.deposit) { try await hook(root, amount.peb, payer) }
         guard try await root.chainClient().wait(atMost: Self.depositTimeout, until: canPay) else {
             throw TestnetError.operation("a deposit has not arrived", reason: "see \(root.command("status"))")

@@ -35,6 +35,7 @@ final class HostNeighbours: LaunchedNetwork {
         let parent: String? = names.count > 1 ? names.dropLast().joined(separator: "/") : nil
         let network: any NetworkView = network
         let chain: any NetworkView = parent == network.location.child ? network : try network.chain(at: parent)
+        if path == NetworkFolder.routerName, try chain.rules().shards != nil { return chain.routerAddress }
         return chain.address(of: try chain.record.node(String(names.last ?? "")))
     }
 

@@ -24,7 +24,7 @@ struct MineCommand: ResultCommand {
 
     @Argument(help: "The number of blocks.")
     var blocks: UInt64 = 1
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
     func validate() throws {
@@ -34,8 +34,8 @@ struct MineCommand: ResultCommand {
     }
 
     func result() async throws -> JSONValue {
-        let network: LocalNetwork = try LocalNetwork(options.network().folder.top)
-        let rules: ChainRules = try network.genesis().rules
+        let network: any NetworkView = try await options.open().chain(at: nil)
+        let rules: ChainRules = try network.rules()
         guard rules.isForDevelopment else {
             throw TestnetError.operation("cannot mine on request", reason: "the chain has no cheat codes")
         }

@@ -115,7 +115,7 @@ struct LoadCommand: ResultCommand {
             "With shards: draw senders by Zipf's law with this exponent. The busiest start on shard 1.",
             valueName: "exponent"))
     var zipf: Double?
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
     func validate() throws {
@@ -158,12 +158,13 @@ struct LoadCommand: ResultCommand {
     }
 
     private func send(_ load: LoadOptions) async throws -> LoadSummary {
+        let network: any NetworkView = try await options.open()
         for hook in Feature.installed.compactMap(\.load) {
-            if let summary = try await hook(options.network(), load) { return summary }
+            if let summary = try await hook(network, load) { return summary }
         }
         guard crossing == nil, zipf == nil else {
             throw ValidationError("--crossing and --zipf require a network with shards")
         }
-        return LoadSummary(try await LoadGenerator(try options.network(), load).run { say($0) })
+        return LoadSummary(try await LoadGenerator(network, load).run { say($0) })
     }
 }

@@ -8,29 +8,41 @@ import Synchronization
 /// One JSON-RPC address that presents several chains of a tree as one, such as the router of shards.
 package struct EntryPoint: Sendable {
     /// Gets a root chain and its rules.
-    package typealias Source = @Sendable (LocalNetwork, ChainRules) -> EntryPoint?
+    package typealias Source = @Sendable (any NetworkView, ChainRules) -> EntryPoint?
 
     package let name: String
-    package let endpoint: Endpoint
+    private let address: RPCAddress
     package let chainID: UInt64
     /// The ids of the chains behind it.
     package let chains: [UInt64]
 
-    package init(_ name: String, at endpoint: Endpoint, chainID: UInt64, chains: [UInt64]) {
-        (self.name, self.endpoint, self.chainID, self.chains) = (name, endpoint, chainID, chains)
+    package init(_ name: String, at address: RPCAddress, chainID: UInt64, chains: [UInt64]) {
+        (self.name, self.address, self.chainID, self.chains) = (name, address, chainID, chains)
     }
 
     fileprivate static let sources: Mutex<[Source]> = Mutex([])
 
     package static func install(_ all: [Source]) { sources.withLock { $0 = all } }
 
+    package var endpoint: Endpoint { address.relayTarget?.endpoint ?? address.endpoint }
     package var url: String { "http://\(endpoint)" }
-    package var client: ChainClient { ChainClient([RPCAddress(endpoint)], chainID: chainID) }
+    package var client: ChainClient { ChainClient([address], chainID: chainID) }
     /// Of its variables in `.env`.
     package var prefix: String { name.uppercased() + "_" }
 
     var assignments: [String] {
         ["\(prefix)RPC_URL=\(url)", "\(prefix)WS_URL=ws://\(endpoint)", "\(prefix)CHAIN_ID=\(chainID)"]
+    }
+}
+
+extension NetworkView {
+    /// The entry point of this root chain, or the one that this chain is behind.
+    package func entryPoint() throws(TestnetError) -> EntryPoint? {
+        let root: Self = try chain(at: nil)
+        guard !root.descendantNames.isEmpty else { return nil }
+        let rules: ChainRules = try root.rules()
+        let found: EntryPoint? = EntryPoint.sources.withLock { $0 }.compactMap { $0(root, rules) }.first
+        return location.child == nil || found?.chains.contains(record.chainID) == true ? found : nil
     }
 }
 
@@ -41,13 +53,6 @@ extension LocalNetwork {
         guard !sources.isEmpty, !folder.children.isEmpty else { return nil }
         let rules: ChainRules = try GenesisFile(file: folder.genesisPath).genesis.rules
         return sources.compactMap { $0(self, rules) }.first
-    }
-
-    /// The entry point of this root chain, or the one that this chain is behind.
-    package func entryPoint() throws(TestnetError) -> EntryPoint? {
-        let root: LocalNetwork = try LocalNetwork(folder.top)
-        let found: EntryPoint? = try configured { () throws(ConfigurationError) in try root.ownEntryPoint() }
-        return root.folder == folder || found?.chains.contains(record.chainID) == true ? found : nil
     }
 
     /// Adds the entry point to the `.env` of an earlier version, which its user may have extended.

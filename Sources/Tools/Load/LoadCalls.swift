@@ -24,7 +24,7 @@ extension LoadWallet {
             }
             return try await chain.estimateGas(of: ContractCall(to: call.contract, data: call.data), from: caller)
         }
-        return min(estimate * Self.spare, try network.genesis().rules.transactionGasMax)
+        return min(estimate * Self.spare, try network.rules().transactionGasMax)
     }
 
     /// How many calls of a contract have failed in blocks after `head`.

@@ -9,10 +9,10 @@ internal import Waiting
 
 /// Sends traffic to a network and measures what becomes of it.
 public struct LoadGenerator: Sendable {
-    public let network: LocalNetwork
+    let network: any NetworkView
     public let options: LoadOptions
 
-    public init(_ network: LocalNetwork, _ options: LoadOptions) {
+    package init(_ network: any NetworkView, _ options: LoadOptions) {
         (self.network, self.options) = (network, options)
     }
 
@@ -64,7 +64,7 @@ public struct LoadGenerator: Sendable {
             if let call = options.call { outcome.failedCount = try await accounts.failures(of: call, since: head) }
         }
         if options.transfersPerSecond != nil {
-            outcome.shortfall = try goal(total, gas).shortfall(of: outcome, command: network.command)
+            outcome.shortfall = try await goal(total, gas).shortfall(of: outcome, command: network.command)
         }
         return outcome
     }
@@ -74,7 +74,7 @@ public struct LoadGenerator: Sendable {
         switch options.kind {
         case .transfer: return GasSchedule.transaction
         case .feeDelegated:
-            guard try network.genesis().rules.hasKlaytnTransactions else {
+            guard try network.rules().hasKlaytnTransactions else {
                 throw .operation(
                     "fee delegation is not available", reason: "the chain was created without Klaytn transaction types")
             }
@@ -88,8 +88,8 @@ public struct LoadGenerator: Sendable {
         }
     }
 
-    private func goal(_ count: Int, _ gas: Gas) throws(TestnetError) -> LoadGoal {
-        let genesis = try network.genesis()
+    private func goal(_ count: Int, _ gas: Gas) async throws(TestnetError) -> LoadGoal {
+        let genesis = try await network.loadGenesis()
         return LoadGoal(
             count: count, duration: options.duration, blockTime: network.record.blockTime,
             perBlock: Int(genesis.gasLimit / genesis.rules.elasticity / gas))

@@ -46,7 +46,7 @@ package struct LoadToken: Sendable {
 
     /// Deploys the token and gives each of `owners` enough for `each` transfers.
     package static func deploy(
-        for owners: [Address], each: Int, in network: LocalNetwork, on chain: ChainClient
+        for owners: [Address], each: Int, in network: any NetworkView, on chain: ChainClient
     ) async throws(TestnetError) -> LoadToken {
         guard let key = try await Faucet(network, on: chain).usableKeys().first else {
             throw .operation("cannot deploy the token", reason: "the network has no development accounts")

@@ -8,7 +8,7 @@ internal import Primitives
 
 /// The accounts that send load: further accounts of the network's mnemonic, funded by the development accounts.
 struct LoadWallet {
-    let network: LocalNetwork
+    let network: any NetworkView
     let chain: ChainClient
 
     var faucet: Faucet { Faucet(network, on: chain) }

@@ -15,15 +15,21 @@ import Wasm
 struct CourtPlaceOptions: ParsableArguments {
     @OptionGroup var folder: FolderOptions
     @Option(
-        name: [.customLong("rpc-url"), .long],
+        name: [.customLong("rpc-url"), .customLong("rpc")],
         help: ArgumentHelp(
-            "The JSON-RPC URL of a node, instead of --dir. Repeat it to add fallback nodes.", valueName: "url"))
-    var rpc: [String] = []
+            "The JSON-RPC URL of a node, instead of --dir (default: $\(NetworkOptions.variable)). "
+                + "Repeat it to add fallback nodes.", valueName: "url"))
+    private var givenURLs: [String] = []
+
+    var rpc: [String] { givenURLs.isEmpty ? [folder.urlFromEnvironment].compactMap(\.self) : givenURLs }
 
     func validate() throws {
         guard rpc.isEmpty || ([nil, Invocation.usualDirectory].contains(folder.givenDirectory) && folder.child == nil)
         else {
-            throw ValidationError("--rpc-url cannot be combined with --dir or --child")
+            throw ValidationError(
+                givenURLs.isEmpty
+                    ? "with \(NetworkOptions.variable) set, --child needs --dir"
+                    : "--rpc-url cannot be combined with --dir or --child")
         }
     }
 
@@ -86,7 +92,7 @@ struct CourtAccountOptions: ParsableArguments {
 
     /// The source of the development accounts.
     func wallet() throws -> HDWallet {
-        HDWallet(mnemonic: place.rpc.isEmpty ? try place.folder.network().record.mnemonic : TestnetManifest().mnemonic)
+        HDWallet(mnemonic: place.rpc.isEmpty ? try place.folder.network().record.mnemonic : RemoteNetwork.mnemonic)
     }
 
     func market() async throws -> MarketClient { try MarketClient(await place.client(), payer: payer(.giver)) }

@@ -16,11 +16,11 @@ struct DrillCommand: ResultCommand {
 
     @Argument(help: "The name of the validator (default: the first running validator).")
     var node: String?
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        let network = try options.network()
+        let network: any NetworkView = try await options.open()
         let name = node
         let result = try await interruptible { () throws(TestnetError) in
             try await network.chainClient().mining { () throws(TestnetError) in

@@ -10,9 +10,9 @@ import Primitives
 
 /// A drill that somebody orders, from the order to the last moment at which rangers can show that they had flagged it.
 struct FireDrill: Sendable {
-    private let network: LocalNetwork
+    private let network: any NetworkView
 
-    init(_ network: LocalNetwork) { self.network = network }
+    init(_ network: any NetworkView) { self.network = network }
 
     struct Result: Sendable {
         let rangers: [String]
@@ -27,7 +27,7 @@ struct FireDrill: Sendable {
     ///   - name: The member that holds it; nil: the first that runs.
     ///   - report: Told what is going on.
     func run(by name: String?, report: @Sendable (String) -> Void) async throws(TestnetError) -> Result {
-        guard let economy = try network.genesis().rules.economy else {
+        guard let economy = try network.rules().economy else {
             throw .operation(
                 "drills require a chain with an economy",
                 reason:
@@ -88,7 +88,7 @@ struct FireDrill: Sendable {
     }
 }
 
-extension LocalNetwork {
+extension NetworkView {
     /// Makes this very validator schedule a drill, so there is no failover.
     func requestDrill(from validator: NodeRecord) async throws(TestnetError) {
         let client = client(validator)

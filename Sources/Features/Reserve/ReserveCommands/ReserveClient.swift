@@ -75,7 +75,7 @@ struct ReserveClient: Sendable {
     let dealer: AccountKey
     let address: Address
     let tokens: [Address]
-    private let network: LocalNetwork
+    private let network: any NetworkView
     private let proxy: DeploymentProxy
     private let creationCodes: [Bytes]
 
@@ -83,7 +83,7 @@ struct ReserveClient: Sendable {
     static let basket: [(symbol: String, tenths: UInt64)] = [("USD", 5), ("EUR", 3), ("JPY", 300)]
     private static let tokenSupply: UInt256 = UInt64(1_000_000_000_000).klay
 
-    init(_ network: LocalNetwork, timeout: Duration = .seconds(30)) throws {
+    init(_ network: any NetworkView, timeout: Duration = .seconds(30)) throws {
         (self.network, chain, proxy) = (network, network.chainClient(timeout: timeout), try DeploymentProxy())
         dealer = try network.signer(account: 0, keyFile: nil)
         (address, tokens, creationCodes) = try Self.deployment(by: dealer.address)

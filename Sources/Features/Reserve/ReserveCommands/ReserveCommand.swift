@@ -18,12 +18,12 @@ struct ReserveCommand: AsyncParsableCommand {
         ])
 }
 
-extension ServiceOptions {
+extension ChainCommandOptions {
     /// Does something with the reserve, and prints its backing afterwards.
     @discardableResult
     fileprivate func withReserve(_ work: (ReserveClient) async throws -> Void = { _ in }) async throws -> ReserveBacking
     {
-        let reserve = try ReserveClient(folder.network())
+        let reserve = try await ReserveClient(network.open())
         try await reserve.requireDeployment()
         try await work(reserve)
         let backing = try await reserve.backing()
@@ -48,10 +48,10 @@ struct ReserveUpCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "up", abstract: "Deploy the stablecoin RSV and three sample tokens, with account 0 as the dealer.")
 
-    @OptionGroup var options: ServiceOptions
+    @OptionGroup var options: ChainCommandOptions
 
     func run() async throws {
-        try await ReserveClient(options.folder.network()).deploy()
+        try await ReserveClient(options.network.open()).deploy()
         try await options.withReserve()
     }
 }
@@ -59,7 +59,7 @@ struct ReserveUpCommand: AsyncParsableCommand {
 struct ReserveStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(commandName: "status", abstract: "Show what backs the coin.")
 
-    @OptionGroup var options: ServiceOptions
+    @OptionGroup var options: ChainCommandOptions
 
     func run() async throws { try await options.withReserve() }
 }
@@ -70,7 +70,7 @@ struct ReserveMintCommand: AsyncParsableCommand {
 
     @Argument(help: ArgumentHelp("The amount.", valueName: "RSV"))
     var amount: ReserveAmount
-    @OptionGroup var options: ServiceOptions
+    @OptionGroup var options: ChainCommandOptions
 
     func run() async throws { try await options.withReserve { try await $0.mint(amount.units) } }
 }
@@ -81,7 +81,7 @@ struct ReserveBurnCommand: AsyncParsableCommand {
 
     @Argument(help: ArgumentHelp("The amount.", valueName: "RSV"))
     var amount: ReserveAmount
-    @OptionGroup var options: ServiceOptions
+    @OptionGroup var options: ChainCommandOptions
 
     func run() async throws {
         try await options.withReserve {
@@ -111,14 +111,14 @@ struct ReservePayCommand: AsyncParsableCommand {
         help: ArgumentHelp(
             "The development account that pays the fee (default: 0, if the sender has no KLAY).", valueName: "number"))
     var feePayer: UInt16?
-    @OptionGroup var options: ServiceOptions
+    @OptionGroup var options: ChainCommandOptions
 
     func validate() throws {
         guard account == nil || key == nil else { throw ValidationError("expected --account or --key, found both") }
     }
 
     func run() async throws {
-        let network = try options.folder.network()
+        let network: any NetworkView = try await options.network.open()
         let (reserve, sender) = (try ReserveClient(network), try network.signer(account: account ?? 0, keyFile: key))
         let receiver: Address = try recipient.address(in: network)
         try await reserve.requireDeployment()
@@ -144,7 +144,7 @@ struct ReserveCheckCommand: AsyncParsableCommand {
         discussion: "It exits with 0 if the coin is fully backed, with 1 if it is not, and with 2 if that is not known."
     )
 
-    @OptionGroup var options: ServiceOptions
+    @OptionGroup var options: ChainCommandOptions
 
     func run() async throws {
         let backing = try await answering {
@@ -162,7 +162,7 @@ struct ReserveConfiscateCommand: AsyncParsableCommand {
     var token: String
     @Argument(help: "The amount of that token.")
     var amount: ReserveAmount
-    @OptionGroup var options: ServiceOptions
+    @OptionGroup var options: ChainCommandOptions
 
     func run() async throws {
         try await options.withReserve {
@@ -176,7 +176,7 @@ struct ReserveRefillCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "refill", abstract: "Have the dealer send the reserve what it lacks, and resume minting.")
 
-    @OptionGroup var options: ServiceOptions
+    @OptionGroup var options: ChainCommandOptions
 
     func run() async throws { try await options.withReserve { try await $0.refill() } }
 }

@@ -17,8 +17,6 @@ struct ReserveCommittee {
 
     init(of number: UInt8, in network: ShardNetwork) { (self.number, self.network) = (number, network) }
 
-    private var path: String { network.routerFolder.path("reserve-\(number).json") }
-
     /// The council that should be registered as the reserve. If the registry has called the present one, this first
     /// replaces the shard's validators by it.
     ///
@@ -32,6 +30,7 @@ struct ReserveCommittee {
                 of: standby.map { try NodeKeyFile.read(shard.folder.keyPath(of: $0.name)) })
             return council.hash == current ? nil : council
         }
+        let path: String = try network.routerFolder.path("reserve-\(number).json")
         if System.exists(path) {
             let keys: [NodeKey] = try Self.privateKeys.load(file: path).map { try NodeKey($0) }
             guard try council(of: keys).hash == current else { return try council(of: keys) }

@@ -35,7 +35,7 @@ struct ShardDemo {
     }
 
     func run() async throws {
-        narrator.showDashboard(of: network.root)
+        narrator.showDashboard(of: try network.directory())
         try await narrator.step("Send transfers through the router, a tenth of them across shards")
         var transfers = LoadOptions(transfersPerSecond: 200, duration: .seconds(8), kind: .transfer, senders: 40)
         transfers.crossingPercent = 10

@@ -26,7 +26,7 @@ extension Feature {
             guard System.exists(network.folder.directory(of: NetworkFolder.routerName)),
                 let shards = try ShardNetwork(around: network)
             else { return [] }
-            let router: NetworkProcess = NetworkProcess(shards.routerProcess, url: shards.routerURL) { executable in
+            let router: NetworkProcess = NetworkProcess(try shards.routerProcess, url: shards.routerURL) { executable in
                 guard !network.runningNodes.isEmpty else { throw network.isDown }
                 try await shards.startRouter(executable: executable)
                 try await shards.waitUntilReady(shards.rules.count)
@@ -36,7 +36,7 @@ extension Feature {
         feature.entryPoint = { network, rules in
             guard rules.parent == nil, let shards = rules.shards else { return nil }
             return EntryPoint(
-                "router", at: network.routerEndpoint, chainID: shards.chainID,
+                "router", at: network.routerAddress, chainID: shards.chainID,
                 chains: shards.numbers.map(shards.chainID(ofShard:)))
         }
         feature.deposit = { try await ShardNetwork(around: $0)?.deposit($1, for: $2) }
@@ -48,7 +48,7 @@ extension Feature {
                 reason: "leave out --child to delete the whole network")
         }
         feature.statusLines = { network in
-            guard let shards = try? ShardNetwork(around: network), shards.root.folder.path == network.folder.path,
+            guard let shards = try? ShardNetwork(around: network), network.location.child == nil,
                 let status = try? await shards.ask(ShardAPI.status())
             else { return [] }
             let overview = ShardOverview(status, in: shards)
@@ -56,7 +56,7 @@ extension Feature {
         }
         feature.load = { network, options in
             guard let shards = try ShardNetwork(around: network) else { return nil }
-            let report = try await ShardLoad(shards, options, from: network.genesis().rules.shard?.number).run {
+            let report = try await ShardLoad(shards, options, from: network.rules().shard?.number).run {
                 say($0)
             }
             return LoadSummary(

@@ -14,54 +14,59 @@ import ShardContracts
 import ShardService
 import Waiting
 
-/// A root with its shards and their router, as its directory describes them.
+/// A root with its shards and their router.
 struct ShardNetwork: Sendable {
-    let root: LocalNetwork
+    let root: any NetworkView
     let rules: ShardRules
 
     /// For what takes some blocks of several chains, on a machine that has much to do.
     var timeout: Duration { .seconds(60) + root.record.blockTime * 30 }
 
     /// Nil unless the network is a root with shards, or one of those.
-    init?(around network: LocalNetwork) throws {
-        let own: ChainRules = try network.genesis().rules
-        guard let rules = own.shards, let folder = own.parent == nil ? network.folder : network.folder.enclosing else {
-            return nil
-        }
-        (root, self.rules) = (try LocalNetwork(folder), rules)
+    init?(around network: any NetworkView) throws {
+        let own: ChainRules = try network.rules()
+        guard let rules = own.shards, own.parent == nil || network.location.child != nil else { return nil }
+        (root, self.rules) = (try network.chain(at: nil), rules)
     }
 
-    init(_ options: FolderOptions) throws {
-        guard let network = try ShardNetwork(around: options.network()) else {
+    init(_ chain: any NetworkView) throws {
+        guard let network = try ShardNetwork(around: chain) else {
             throw TestnetError.operation("this network has no shards", reason: "create a new one with `up --shards 4`")
         }
         self = network
     }
 
-    func shard(_ number: UInt8) throws -> LocalNetwork { try LocalNetwork(root.folder.shard(number)) }
+    /// The root chain's directory, for what needs files or processes.
+    func directory() throws(TestnetError) -> LocalNetwork {
+        if let local = root.local { return local }
+        throw .operation("this command needs the network's files", reason: "use --dir in place of the URL")
+    }
+
+    func shard(_ number: UInt8) throws -> LocalNetwork { try LocalNetwork(directory().folder.shard(number)) }
 
     func rangers(of number: UInt8) throws -> [RPCAddress] {
-        try shard(number).record.rangers.map { RPCAddress($0.rpc) }
+        let shard: any NetworkView = try root.descendant(NetworkFolder.name(ofShard: number))
+        return shard.record.rangers.map(shard.address)
     }
 
     func operatorKey() throws -> AccountKey {
-        try Provision.shardOperator(of: HDWallet(mnemonic: root.record.mnemonic))
+        try Provision.shardOperator(of: root.wallet())
     }
 
     // MARK: The router
 
-    var routerFolder: ServiceFolder { ServiceFolder(.shards, "router", in: root.folder.path) }
-    var routerProcess: NodeProcess { NodeProcess(NetworkFolder.routerName, in: root.folder) }
+    var routerFolder: ServiceFolder { get throws { ServiceFolder(.shards, "router", in: try directory().folder.path) } }
+    var routerProcess: NodeProcess { get throws { NodeProcess(NetworkFolder.routerName, in: try directory().folder) } }
     var routerEndpoint: Endpoint { root.routerEndpoint }
     var routerURL: String { "http://\(routerEndpoint)" }
-    var router: ChainClient { ChainClient([RPCAddress(routerEndpoint)], chainID: rules.chainID) }
-    var routerConfigPath: String { routerFolder.path("config.json") }
+    var router: ChainClient { ChainClient([root.routerAddress], chainID: rules.chainID) }
+    var routerConfigPath: String { get throws { try routerFolder.path("config.json") } }
 
     func isBalancing() throws -> Bool { try RouterConfiguration.format.load(file: routerConfigPath).isBalancing }
 
     func startRouter(executable: String) async throws {
-        try root.requireOwnProcesses(to: "start the router")
-        try await root.folder.exclusively("router-start") {
+        try directory().requireOwnProcesses(to: "start the router")
+        try await directory().folder.exclusively("router-start") {
             _ = try routerProcess.start(executable: executable, command: ["shards"])
         }
     }
@@ -82,8 +87,8 @@ struct ShardNetwork: Sendable {
         let end: ContinuousClock.Instant = .now + timeout
         var notice = WaitNotice(root.chainClient())
         while try await !condition() {
-            guard root.record.hosts != nil || routerProcess.state != .stopped else {
-                throw TestnetError.died(node: "the router", log: routerProcess.log)
+            guard try root.launched == nil || routerProcess.state != .stopped else {
+                throw TestnetError.died(node: "the router", log: try routerProcess.log)
             }
             guard .now < end else {
                 throw TestnetError.operation(

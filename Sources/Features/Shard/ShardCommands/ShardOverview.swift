@@ -52,12 +52,13 @@ struct ShardOverview {
         return busiest + moves
     }
 
-    func lines(isBalancing: Bool) -> [String] {
+    func lines(isBalancing: Bool?) -> [String] {
         var lines: [String] = [headline, ""] + table + [""]
         lines.append(
             "Load and messages are of epoch \(epoch?.number.grouped ?? "0"). "
                 + (imbalance.map { "The busiest shard had \($0)% of the mean. " } ?? "")
-                + "The balancer is \(isBalancing ? "on" : "off").")
+                + (isBalancing.map { "The balancer is \($0 ? "on" : "off")." }
+                    ?? "Use --dir to see if the balancer is on."))
         return lines + groupLines + status.findings.map { "warning: \($0.subject): \($0.message)" }
     }
 }

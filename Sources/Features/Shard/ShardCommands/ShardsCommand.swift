@@ -26,13 +26,16 @@ struct ShardsStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Show each shard's load, the busiest accounts and the latest moves.")
 
-    @OptionGroup var options: ServiceOptions
+    @OptionGroup var options: ChainCommandOptions
 
     func run() async throws {
-        let network = try ShardNetwork(options.folder)
-        let (status, isBalancing) = try await (network.ask(ShardAPI.status()), network.isBalancing())
+        let network: ShardNetwork = try await .init(options.network.open())
+        let status: RouterStatus = try await network.ask(ShardAPI.status())
+        let isBalancing: Bool? = network.root.local == nil ? nil : try network.isBalancing()
         options.print(
-            status.json.setting(["url": .string(network.routerURL), "balancer": .bool(isBalancing)]),
+            status.json.setting([
+                "url": .string(network.routerURL), "balancer": isBalancing.map(JSONValue.bool) ?? .null,
+            ]),
             or: ShardOverview(status, in: network).lines(isBalancing: isBalancing).joined(separator: "\n"))
     }
 }
@@ -41,10 +44,10 @@ struct ShardsStatusCommand: AsyncParsableCommand {
 struct ShardAccountOptions: ParsableArguments {
     @Argument(help: "An address, or the number of a development account. A contract stands for its whole group.")
     var account: AccountArgument
-    @OptionGroup var service: ServiceOptions
+    @OptionGroup var service: ChainCommandOptions
 
     func resolve() async throws -> (network: ShardNetwork, location: AccountLocation) {
-        let network = try ShardNetwork(service.folder)
+        let network: ShardNetwork = try await .init(service.network.open())
         return (network, try await network.locate(account.address(in: network.root)))
     }
 
@@ -89,6 +92,8 @@ struct ShardsMoveCommand: AsyncParsableCommand {
     func run() async throws {
         let (network, found) = try await options.resolve()
         try checkOption(to, 1...Int(network.rules.count), "to")
+        // Only the files tell which accounts belong to services, and must stay.
+        _ = try network.directory()
         let (target, pins) = (UInt8(to), pin)
         try await interruptible {
             if pins { try await network.setPinned(true, found.owner) }
@@ -126,7 +131,7 @@ struct ShardsBalancerCommand: AsyncParsableCommand {
 
     func run() throws {
         let settings: JSONValue = RouterConfiguration(isBalancing: setting == .on).json
-        try SettingsFile.write(settings.json(pretty: true), to: ShardNetwork(options.folder).routerConfigPath)
+        try SettingsFile.write(settings.json(pretty: true), to: ShardNetwork(options.folder.network()).routerConfigPath)
         options.print(settings, or: "the balancer is \(setting.rawValue)")
     }
 }
@@ -139,7 +144,7 @@ struct ShardsKillRouterCommand: AsyncParsableCommand {
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
-        let wasRunning: Bool = try await ShardNetwork(options.folder).routerProcess.kill() == .killed
+        let wasRunning: Bool = try await ShardNetwork(options.folder.network()).routerProcess.kill() == .killed
         options.print(
             ["killed": .bool(wasRunning)], or: wasRunning ? "the router was killed" : "the router was not running")
     }
@@ -165,7 +170,7 @@ struct ShardsRunCommand: AsyncParsableCommand {
             throw ValidationError("--config: the network in \(launch.network.folder.path) has no shards")
         }
         let (record, node) = (
-            network.root.record, try NodeConfiguration(file: network.root.folder.configPath(of: first.name))
+            network.root.record, try NodeConfiguration(file: network.directory().folder.configPath(of: first.name))
         )
         let settings = ShardRouter.Settings(
             rules: network.rules, listen: Endpoint(host: node.rpc.host, port: network.routerEndpoint.port),

@@ -1,11 +1,12 @@
 package import ArgumentParser
 import ChainClient
+package import JSON
 package import Launcher
 import Platform
 
 /// Selects a running network by its directory, or by the URL of any of its nodes.
 package struct NetworkOptions: ParsableArguments {
-    private static let variable: String = "FIRETOWER_RPC_URL"
+    package static let variable: String = "FIRETOWER_RPC_URL"
 
     @OptionGroup package var place: FolderOptions
 
@@ -19,10 +20,7 @@ package struct NetworkOptions: ParsableArguments {
     package init() {}
 
     /// Nil if the network is selected by its directory. An option takes precedence over the variable.
-    package var url: String? {
-        givenURL
-            ?? (place.givenDirectory == nil ? environmentValue(Self.variable).flatMap { $0.isEmpty ? nil : $0 } : nil)
-    }
+    package var url: String? { givenURL ?? place.urlFromEnvironment }
 
     package func validate() throws {
         guard givenURL == nil || place.givenDirectory == nil else {
@@ -44,5 +42,25 @@ package struct NetworkOptions: ParsableArguments {
         let network: RemoteNetwork = try await .init(
             through: entry, options: givenURL == nil ? [] : ["--rpc-url", shown])
         return try place.child.map(network.chain) ?? network
+    }
+}
+
+extension FolderOptions {
+    /// Nil if --dir is given.
+    package var urlFromEnvironment: String? {
+        givenDirectory == nil ? environmentValue(NetworkOptions.variable).flatMap { $0.isEmpty ? nil : $0 } : nil
+    }
+}
+
+/// The options of a feature's commands that need only its chains.
+package struct ChainCommandOptions: ParsableArguments {
+    @Flag(help: "Print JSON.")
+    package var json: Bool = false
+    @OptionGroup package var network: NetworkOptions
+
+    package init() {}
+
+    package func print(_ document: JSONValue, or text: @autoclosure () -> String) {
+        if json { sayJSON(document) } else { say(text()) }
     }
 }

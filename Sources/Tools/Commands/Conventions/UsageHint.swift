@@ -48,8 +48,6 @@ enum UsageHint {
                 + "\(code("inject wrong-state-root --wait 10s"))."
         case "status" where refuses("--rpc-url"):
             return "This command reads a network's directory (--dir). Over JSON-RPC, call council_health."
-        case "trace" where refuses("--rpc-url"):
-            return "This command reads a network's directory (--dir). Over JSON-RPC, call debug_traceTransaction."
         default:
             return nil
         }

@@ -68,9 +68,11 @@ package enum AccountArgument: ExpressibleByArgument, Sendable {
         self = account
     }
 
-    package func address(in network: LocalNetwork) throws -> Address {
+    package func address(in network: any NetworkView) throws -> Address {
         switch self {
         case .address(let address): address
+        case .numbered(let number) where number < network.record.accounts.count:
+            network.record.accounts[Int(number)].address
         case .numbered(let number): try network.signer(account: number, keyFile: nil).address
         }
     }

@@ -32,7 +32,7 @@ struct TraceCommand: AsyncParsableCommand {
     var abi: [String] = []
     @Flag(help: "Print the tree as JSON.")
     var json = false
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
 
     func validate() throws {
         guard !abi.contains("") else { throw ValidationError("--abi: expected a path, found an empty string") }
@@ -45,9 +45,9 @@ struct TraceCommand: AsyncParsableCommand {
         var catalog = ABICatalog()
         for path in abi { try ABIFiles.add(path, to: &catalog) }
         if abi.isEmpty, !json { ABIFiles.addProject(to: &catalog) }
-        let network = try options.network()
+        let network: any NetworkView = try await options.open()
         guard network.record.nodes.contains(where: network.isRunning) else { throw network.isDown }
-        let (name, home): (String?, LocalNetwork) = try await locate(below: network)
+        let (name, home): (String?, any NetworkView) = try await locate(below: network)
         let chain: ChainClient = home.chainClient()
         let id: Hash32 = try .init(hex: hash)
         // The call tree needs more of each log than a `ChainReceipt` has.
@@ -59,7 +59,7 @@ struct TraceCommand: AsyncParsableCommand {
             if let abi = try ABIDocument(contract.json) { catalog.add(abi, of: (contract.name, contract.address)) }
         }
         let logs: [JSONValue] = try JSONReader(document).required("logs", .array(.any))
-        var tree = try CallTree(trace: await trace(from: chain.address), receiptLogs: logs, catalog: catalog)
+        var tree = try CallTree(trace: await trace(from: chain.address, of: home), receiptLogs: logs, catalog: catalog)
         for target in tree.targets where catalog.hasArtifacts {
             let code: Bytes = try await chain.code(of: target, at: .latest)
             tree.catalog.identify(target, by: code)
@@ -77,9 +77,9 @@ struct TraceCommand: AsyncParsableCommand {
     }
 
     /// The chain that has the transaction: this one, or else a descendant that is running.
-    private func locate(below network: LocalNetwork) async throws -> (name: String?, network: LocalNetwork) {
-        let descendants: [(String?, LocalNetwork)] = try network.folder.descendants.map {
-            ($0.name, try LocalNetwork($0.folder))
+    private func locate(below network: any NetworkView) async throws -> (name: String?, network: any NetworkView) {
+        let descendants: [(String?, any NetworkView)] = try network.descendantNames.map {
+            ($0, try network.descendant($0))
         }
         for (name, one) in [(nil, network)] + descendants where one.record.nodes.contains(where: one.isRunning) {
             if try await one.chainClient().request(EthAPI.transaction(Hash32(hex: hash))) != nil { return (name, one) }
@@ -90,11 +90,21 @@ struct TraceCommand: AsyncParsableCommand {
     private func failure(_ reason: String) -> TestnetError { .operation("cannot trace \(hash)", reason: reason) }
 
     /// The response is parsed here, because it can nest deeper than the client accepts.
-    private func trace(from node: RPCAddress) async throws -> JSONValue {
+    private func trace(from node: RPCAddress, of network: any NetworkView) async throws -> JSONValue {
         let tracer: JSONValue = [
             "tracer": "callTracer", "tracerConfig": ["withLog": true], "timeout": .string(Self.traceTimeout),
         ]
-        let call: RawRequest = DebugAPI.traceTransaction(try Hash32(hex: hash), tracer).raw
+        let traced: RPCRequest<JSONValue> = DebugAPI.traceTransaction(try Hash32(hex: hash), tracer).reading(.any)
+        if node.relayTarget != nil {
+            do { return try await RPCClient(node).call(traced) } catch {
+                // A deep trace cannot be passed on, but the node at the URL can make it if it has the same chain.
+                guard case .malformed = error else { throw failure(error.description) }
+                guard try network.currentRoster().ownChain == network.location.child else {
+                    throw failure("\(error). For a deep call tree, use the URL of a node of the transaction's chain")
+                }
+            }
+        }
+        let call: RawRequest = traced.raw
         let request: JSONValue = [
             "jsonrpc": "2.0", "id": 1, "method": .string(call.method), "params": .array(call.parameters),
         ]

@@ -1,4 +1,5 @@
 internal import Chain
+package import ChainClient
 internal import Configuration
 package import Crypto
 internal import JSON
@@ -21,6 +22,15 @@ extension NetworkView {
     /// Where the router listens, if the network has shards: on the port below the first node's.
     package var routerEndpoint: Endpoint {
         Endpoint(host: record.hosts?.host(of: "router") ?? Ports.host, port: record.basePort - 1)
+    }
+
+    /// Where this process sends requests for the router of this root chain.
+    package var routerAddress: RPCAddress {
+        guard var relay = record.nodes.first.map(address), relay.relayTarget != nil else {
+            return RPCAddress(routerEndpoint)
+        }
+        relay.relayTarget = RelayTarget(NetworkFolder.routerName, at: routerEndpoint)
+        return relay
     }
 }
 

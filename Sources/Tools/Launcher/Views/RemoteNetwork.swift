@@ -35,6 +35,9 @@ package struct RemoteNetwork: NetworkView {
 
     /// The roster has no mnemonic. A network with another one than the default needs this variable.
     package static let mnemonicVariable: String = "FIRETOWER_MNEMONIC"
+    package static var mnemonic: String {
+        environmentValue(mnemonicVariable).flatMap { $0.isEmpty ? nil : $0 } ?? TestnetManifest().mnemonic
+    }
     /// The node probes the others before it responds.
     private static let rosterTimeout: Duration = PresenceProbe.timeout + .seconds(6)
     private static let genesisTimeout: Duration = .seconds(30)
@@ -73,7 +76,7 @@ package struct RemoteNetwork: NetworkView {
         }
         var (record, location): (NetworkRecord, NetworkLocation) = (chain.record, location)
         record.mnemonic =
-            local?.record.mnemonic ?? environmentValue(Self.mnemonicVariable) ?? TestnetManifest().mnemonic
+            local?.record.mnemonic ?? Self.mnemonic
         record.accounts = local?.record.accounts ?? record.accounts
         location.supervisor = roster.supervisor
         (self.route, self.latest, self.location, self.local) = (route, latest, location, local)
