@@ -153,8 +153,8 @@ let process: [Target] = [
     shell(
         "RPCServer",
         uses: [
-            "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Page", "HTTPHeads", .nio, .nioPosix, .nioHTTP1,
-            .nioWebSocket,
+            "Platform", "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Page", "HTTPHeads", .nio, .nioPosix,
+            .nioHTTP1, .nioWebSocket,
         ]),
     // The declarations of a node's methods and documents, which its server and its clients share.
     shell(

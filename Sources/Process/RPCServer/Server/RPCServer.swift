@@ -19,7 +19,7 @@ package struct ServerOptions: Sendable {
         http: (host: String, port: Int), webSocket: (host: String, port: Int)?, hostNames: [String], origins: [String]
     ) {
         (self.http, self.webSocket) = (http, webSocket)
-        access = HTTPAccess(hostNames: hostNames, origins: origins)
+        access = HTTPAccess(hostNames: hostNames + HTTPAccess.machineNames(listeningOn: http.host), origins: origins)
     }
 }
 
