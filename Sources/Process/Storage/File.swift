@@ -58,10 +58,20 @@ final class File {
         _ = close(descriptor)
     }
 
+    private static let lockAttemptsMax: Int = 1_000
+    private static let lockRetryMicroseconds: UInt32 = 2_000
+
     /// Takes the file for this process until it is closed; false if another one holds it.
+    ///
+    /// Commands take a shared lock for a moment to find out whether the owner runs. This waits for them.
     func lock() throws(FileError) -> Bool {
-        isLocked = flock(descriptor, LOCK_EX | LOCK_NB) == 0
-        guard isLocked || errno == EWOULDBLOCK else { throw failure("flock") }
+        for _ in 0..<Self.lockAttemptsMax {
+            isLocked = flock(descriptor, LOCK_EX | LOCK_NB) == 0
+            guard isLocked || errno == EWOULDBLOCK else { throw failure("flock") }
+            guard !isLocked, flock(descriptor, LOCK_SH | LOCK_NB) == 0 else { break }
+            _ = flock(descriptor, LOCK_UN)
+            _ = usleep(Self.lockRetryMicroseconds)
+        }
         return isLocked
     }
 

@@ -4,6 +4,8 @@ package import Primitives
 package final class RecordStore {
     private let database: Database
     private let reading, scanning, writing, deleting: Statement
+    /// Shows commands that the service runs, as the lock of a chain does for a node.
+    private let lock: File
 
     /// - Parameter version: Of the owner's records. A file with a higher one is refused and left alone.
     package init(path: String, version: Int) throws(StorageError) {
@@ -17,6 +19,7 @@ package final class RecordStore {
             PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON; PRAGMA user_version = \(version);
             CREATE TABLE IF NOT EXISTS records(key BLOB PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID
             """)
+        lock = try ChainStore.lock(path)
         reading = database.prepare("SELECT value FROM records WHERE key = ?1")
         scanning = database.prepare("SELECT value FROM records WHERE key >= ?1 AND key < ?2 ORDER BY key")
         writing = database.prepare("INSERT OR REPLACE INTO records VALUES(?1, ?2)")
