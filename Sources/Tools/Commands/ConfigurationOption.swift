@@ -7,12 +7,15 @@ struct ConfigurationOption: ParsableArguments {
     /// Where containers say it once for all commands.
     private static let variable = "FIRETOWER_CONFIG"
 
-    @Option(
-        help: ArgumentHelp(
-            "The node's JSON configuration file (default: $\(Self.variable)).", valueName: "file"))
+    static var help: ArgumentHelp {
+        ArgumentHelp("The node's JSON configuration file (default: $\(variable)).", valueName: "file")
+    }
+    static var fileFromEnvironment: String? { environmentValue(variable) }
+
+    @Option(help: Self.help)
     var config: String?
 
-    var file: String? { config ?? ProcessInfo.processInfo.environment[Self.variable] }
+    var file: String? { config ?? Self.fileFromEnvironment }
 
     func validate() throws {
         guard file != nil else { throw ValidationError("Missing expected argument '--config <file>'") }

@@ -9,11 +9,9 @@ enum Container {
     /// Whether the container ends with this process, and all others in it.
     static var isOurs: Bool { ProcessInfo.processInfo.processIdentifier == 1 }
 
-    /// Waits for SIGINT or SIGTERM, and stops the network then.
-    static func keep(_ folder: NetworkFolder, until signals: StopSignals) async throws(TestnetError) {
-        say("the network runs until this container stops; press Ctrl-C or send SIGTERM to stop it")
-        let signal = await signals.first()
-        say("stopping: \(signal)")
-        try await folder.down { say($0) }
-    }
+    /// Files by which Docker and Podman mark a container.
+    private static let markers: [String] = ["/.dockerenv", "/run/.containerenv"]
+
+    /// Whether the first process of a container has started this one, as with `docker run --init`.
+    static var isParent: Bool { getppid() == 1 && markers.contains(where: System.exists) }
 }

@@ -40,15 +40,13 @@ extension LocalNetwork {
 
     func processes() throws -> [NetworkProcess] { try record.nodes.map(networkProcess) + services() }
 
-    /// A service also has its name without the feature's, which two services may share.
-    func processes(named name: String) throws -> [NetworkProcess] {
-        let wanted: String = name.lowercased()
-        if let node = record.nodes.first(where: { $0.name == wanted }) { return [networkProcess(node)] }
-        let all: [NetworkProcess] = try processes()
-        let exact: [NetworkProcess] = all.filter { $0.name == wanted }
-        let found: [NetworkProcess] = exact.isEmpty ? all.filter { $0.name.drop { $0 != "-" } == "-" + wanted } : exact
-        guard !found.isEmpty else { throw TestnetError.unknownNode(name: name, known: all.map(\.name)) }
-        return found
+    /// By its full name.
+    func process(named name: String) throws -> NetworkProcess {
+        if let node = record.nodes.first(where: { $0.name == name }) { return networkProcess(node) }
+        guard let service = try services().first(where: { $0.name == name }) else {
+            throw TestnetError.unknownNode(name: name, known: try processes().map(\.name))
+        }
+        return service
     }
 
     private func networkProcess(_ node: NodeRecord) -> NetworkProcess {
@@ -60,22 +58,36 @@ extension LocalNetwork {
     }
 }
 
+extension NetworkView {
+    /// A service also has its name without the feature's, which two services may share.
+    func processNames(matching name: String) throws -> [String] {
+        let wanted: String = name.lowercased()
+        var all: [String] = record.nodes.map(\.name)
+        if all.contains(wanted) { return [wanted] }
+        all += try local?.services().map(\.name) ?? currentRoster()[location.child]?.services.map(\.name) ?? []
+        let found: [String] = all.contains(wanted) ? [wanted] : all.filter { $0.drop { $0 != "-" } == "-" + wanted }
+        guard !found.isEmpty else { throw TestnetError.unknownNode(name: name, known: all) }
+        return found
+    }
+}
+
 /// A single node or service, by name.
 struct ProcessOptions: ParsableArguments {
     @Argument(help: "A node or a service, such as cn1, router, alice or plasma-alice.", completion: .processes)
     var node: String
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
 
-    func resolve(to action: String) throws -> (network: LocalNetwork, target: NetworkProcess) {
-        let network: LocalNetwork = try options.network()
-        let found: [NetworkProcess] = try network.processes(named: node)
-        guard found.count == 1 else {
-            throw ValidationError("\(node) is ambiguous: use \(found.map(\.name).joined(separator: " or "))")
+    /// - Parameter action: The name of the command.
+    func resolve(to action: String) async throws -> (network: LocalNetwork, target: NetworkProcess) {
+        let view: any NetworkView = try await options.openForControl()
+        let names: [String] = try view.processNames(matching: node)
+        guard names.count == 1 else {
+            throw ValidationError("\(node) is ambiguous: use \(names.joined(separator: " or "))")
         }
-        try network.requireOwnProcesses(to: "\(action) \(found[0].name)")
-        return (network, found[0])
+        let words: String = "\(action) \(names[0])"
+        let network: LocalNetwork = try view.requireLauncher(to: words, instead: words)
+        let target: NetworkProcess = try network.process(named: names[0])
+        try target.process.requireManaged(to: action)
+        return (network, target)
     }
-
-    /// The process as it is now. A service may have moved to another port.
-    func json() throws -> JSONValue { try resolve(to: "inspect").target.json }
 }

@@ -4,24 +4,75 @@ import Configuration
 import JSON
 import Launcher
 
-/// `node ready --config FILE`: for whatever looks after containers and services, which knows a node by its command.
+/// A health check for whatever supervises containers and services.
 struct ReadyCommand: ResultCommand {
     static let configuration = CommandConfiguration(
-        commandName: "ready", abstract: "Check whether a running node is ready to serve clients.",
-        discussion:
-            "Exits with 0 if the node is ready. Otherwise prints the reasons and exits with 1. Use it as a container "
-            + "health check.")
+        commandName: "ready", abstract: "Check whether a node or a network is ready to serve clients.",
+        discussion: """
+            Checks one node if it is selected by its configuration or URL, and otherwise every node and service of \
+            the network and its child chains. Exits with 0 if all are ready. Otherwise prints the reasons and exits \
+            with 1. Use it as a container health check.
+            """)
 
-    @OptionGroup var configuration: ConfigurationOption
+    @Option(help: ConfigurationOption.help)
+    var config: String?
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
+    private typealias Target = (name: String, address: RPCAddress)
+
+    func validate() throws {
+        guard config == nil || !options.isGiven else {
+            throw ValidationError("--config cannot be combined with --rpc-url, --dir or --child")
+        }
+    }
+
     func result() async throws -> JSONValue {
-        let settings = try configuration.settings()
-        let client = RPCClient(settings.rpc)
+        let (subject, reasons): (String, [String]) = try await check()
+        for reason in reasons { say(reason) }
+        if reasons.isEmpty { say("\(subject) is ready") }
+        return try verdict(reasons.isEmpty, ["reasons": .texts(reasons)])
+    }
+
+    private func check() async throws -> (subject: String, reasons: [String]) {
+        if !options.isGiven, let file = config ?? ConfigurationOption.fileFromEnvironment {
+            let settings: NodeConfiguration = try .init(file: file)
+            return (settings.name, await Self.reasons(at: RPCAddress(settings.rpc)))
+        }
+        if options.place.child == nil, let entry = try options.entry() {
+            return ("\(entry)", await Self.reasons(at: entry))
+        }
+        return ("the network", try await Self.reasons(in: options.open()))
+    }
+
+    private static func reasons(in network: any NetworkView) async throws -> [String] {
+        var (targets, absent): ([Target], [String]) = ([], [])
+        for path in [""] + network.descendantNames {
+            let chain: any NetworkView = path.isEmpty ? network : try network.descendant(path)
+            let prefix: String = path.isEmpty ? "" : "\(path)/"
+            for node in chain.record.nodes {
+                // Another network may have the port of a stopped node.
+                if chain.isRunning(node) {
+                    targets.append((prefix + node.name, chain.address(of: node)))
+                } else {
+                    absent.append("\(prefix)\(node.name) is \(chain.presence(of: node).rawValue)")
+                }
+            }
+            for service in try chain.launched?.services() ?? []
+            where !service.isDisabled && service.process.state != .running {
+                absent.append("\(prefix)\(service.name) is \(service.process.state.rawValue)")
+            }
+        }
+        if let entry = try network.launched?.entryPoint() { targets.append((entry.name, RPCAddress(entry.endpoint))) }
+        let reported: [[String]] = try await together(targets) { target in
+            await reasons(at: target.address).map { "\(target.name): \($0)" }
+        }
+        return absent + reported.joined()
+    }
+
+    private static func reasons(at address: RPCAddress) async -> [String] {
+        let client: RPCClient = .init(address)
         defer { client.close() }
-        let hindrances = try await client.hindrances()
-        for hindrance in hindrances { say(hindrance) }
-        if hindrances.isEmpty { say("\(settings.name) is ready") }
-        return try verdict(hindrances.isEmpty, ["reasons": .texts(hindrances)])
+        do { return try await client.hindrances() } catch { return [error.description] }
     }
 }

@@ -19,7 +19,11 @@ struct SaveSnapshotCommand: ResultCommand {
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        try options.network().requireOwnProcesses(to: "copy the nodes' data")
+        let location: NetworkLocation = try options.network().location
+        // Nodes that were started by hand in this directory can be copied like the launcher's.
+        guard location.supervisor.kind == .launcher else {
+            throw location.refusal(to: "save a snapshot", instead: "snapshot")
+        }
         try Snapshots.requireRoot(options.folder)
         let entry: Snapshots.Entry = try await options.folder.whileShardsAreLocked {
             try Snapshots(options.folder).save(name)
@@ -74,6 +78,7 @@ struct RestoreSnapshotCommand: ResultCommand {
     }
 
     func result() async throws -> JSONValue {
+        try place.requireSelection()
         place.noteSkippedNetwork()
         let target = to.map { NetworkFolder($0) } ?? options.folder
         let height = try await Snapshots(options.folder).restore(name, to: target)

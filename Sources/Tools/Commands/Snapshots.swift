@@ -107,6 +107,7 @@ struct Snapshots {
     /// Services store before they send, so files that are copied while all are paused agree with each other. They are
     /// newer than the copy of the chain, as after a rollback.
     private func copyServices(of folder: NetworkFolder, to target: String) throws {
+        try folder.requireNoUnmanaged(among: folder.services.map(\.name), to: "pause the services for the snapshot")
         let running = folder.services.filter { $0.state == .running }
         defer { for service in running { service.identity?.send(SIGCONT) } }
         for service in running { service.identity?.send(SIGSTOP) }
@@ -198,6 +199,8 @@ struct Snapshots {
                 "cannot restore to \(target.path)", reason: "the directory is not empty; it was not changed")
         }
         try Self.requireRoot(NetworkFolder(source))
+        try target.requireNoUnmanaged(to: "restore the snapshot")
+        if isNetwork { try LocalNetwork(target).requireOwnProcesses(to: "restore a snapshot", instead: "snapshot") }
         for (name, child) in target.descendants where try !Self.canRollBack(child) {
             throw TestnetError.operation(
                 "restoring would strand the funds on the child chain \(name), which cannot roll back",

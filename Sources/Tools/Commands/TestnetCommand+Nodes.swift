@@ -16,7 +16,7 @@ struct LogsCommand: AsyncParsableCommand {
     var follow = false
     @Option(name: [.customShort("n"), .long], help: "The number of lines to print from each log.")
     var lines = 40
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
 
     func validate() throws {
         guard (0...10_000).contains(lines) else {
@@ -25,9 +25,19 @@ struct LogsCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let network: LocalNetwork = try options.network()
-        let logs: LogFollow = LogFollow(
-            network, of: try (node.map(network.processes(named:)) ?? network.processes()).map(\.process))
+        let view: any NetworkView = try await options.openForControl()
+        let names: [String] = try node.map(view.processNames(matching:)) ?? []
+        let words: String = (["logs"] + names + (follow ? ["--follow"] : [])).joined(separator: " ")
+        // A launcher in a container writes its logs to the shared directory.
+        let written: LocalNetwork? = view.local?.launched.flatMap { local in
+            local.record.nodes.contains { System.exists(local.folder.logPath(of: $0.name)) } ? local : nil
+        }
+        let network: LocalNetwork = try written ?? view.requireLauncher(to: "show the logs", instead: words)
+        if view.launched == nil {
+            warn("the nodes run under a supervisor, which may have newer lines than these files")
+        }
+        let shown: [NetworkProcess] = try names.isEmpty ? network.processes() : names.map(network.process(named:))
+        let logs: LogFollow = .init(network, of: shown.map(\.process))
         await logs.run(lines: lines, follow: follow)
     }
 }
@@ -39,11 +49,11 @@ struct StopCommand: ResultCommand {
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        let (network, node) = try target.resolve(to: "stop")
+        let (network, node) = try await target.resolve(to: "stop")
         let end = try await network.stop(node.process)
         guard end != .wasNotRunning else { throw TestnetError.notRunning(node: node.name) }
         say(end.text(node.name))
-        return try target.json()
+        return node.json
     }
 }
 
@@ -56,13 +66,15 @@ struct StartCommand: ResultCommand {
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        let (network, node) = try target.resolve(to: "start")
-        guard node.process.state != .stopped else { return try await start(target, executable: program.path()) }
+        let (network, node) = try await target.resolve(to: "start")
+        guard node.process.state != .stopped else {
+            return try await start(node, of: network, executable: program.path())
+        }
         let isPaused = node.process.state == .paused
         say(
             "\(node.name) is "
                 + (isPaused ? "paused; resume it with \(network.command("resume \(node.name)"))" : "already running"))
-        return try target.json()
+        return node.json
     }
 }
 
@@ -75,17 +87,17 @@ struct RestartCommand: ResultCommand {
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        let (network, node) = try target.resolve(to: "restart")
+        let (network, node) = try await target.resolve(to: "restart")
         let executable = try program.path()
         say(try await network.stop(node.process).text(node.name))
-        return try await start(target, executable: executable)
+        return try await start(node, of: network, executable: executable)
     }
 }
 
-private func start(_ options: ProcessOptions, executable: String) async throws -> JSONValue {
-    let (network, target) = try options.resolve(to: "start")
+private func start(_ target: NetworkProcess, of network: LocalNetwork, executable: String) async throws -> JSONValue {
     try await leavingRunning(in: network) { try await target.start(executable) }
-    let started: NetworkProcess = try options.resolve(to: "inspect").target
+    // A service may have moved to another port.
+    let started: NetworkProcess = try network.process(named: target.name)
     say("\(target.name) is listening at \(started.url ?? "-")")
     return started.json
 }
@@ -119,7 +131,7 @@ struct ResyncCommand: ResultCommand {
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        let network: LocalNetwork = try target.options.network()
+        let (network, process) = try await target.resolve(to: "resync")
         let node: NodeRecord = try network.record.node(target.node)
         let executable = try program.path()
         try await leavingRunning(in: network) {
@@ -130,7 +142,7 @@ struct ResyncCommand: ResultCommand {
         say("\(node.name) is listening at \(node.url) and \(hasChain ? "has synced" : "syncing") from its peers")
         if node.role == .council { say("it will resume voting as soon as that is safe") }
         say("to see its progress: \(Invocation.testnet("status", in: network.folder.path))")
-        return try target.json()
+        return process.json
     }
 }
 
@@ -142,12 +154,12 @@ struct KillCommand: ResultCommand {
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        let (network, node) = try target.resolve(to: "kill")
+        let (network, node) = try await target.resolve(to: "kill")
         guard try await network.kill(node.process) != .wasNotRunning else {
             throw TestnetError.notRunning(node: node.name)
         }
         say("\(node.name) killed")
-        return try target.json()
+        return node.json
     }
 }
 
@@ -160,10 +172,10 @@ struct PauseCommand: ResultCommand {
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        let node: NetworkProcess = try target.resolve(to: "pause").target
+        let node: NetworkProcess = try await target.resolve(to: "pause").target
         try await node.process.setPaused(true)
         say("\(node.name) paused")
-        return try target.json()
+        return node.json
     }
 }
 
@@ -175,7 +187,7 @@ struct ResumeCommand: ResultCommand {
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        let (network, node) = try target.resolve(to: "resume")
+        let (network, node) = try await target.resolve(to: "resume")
         let wasPaused = node.process.state == .paused
         try await interruptible { () throws(TestnetError) in
             if let record = node.node {
@@ -186,6 +198,6 @@ struct ResumeCommand: ResultCommand {
             try await network.barrier(through: node.node, includingServices: node.node == nil)
         }
         say("\(node.name) \(wasPaused ? "resumed" : "was not paused")")
-        return try target.json()
+        return node.json
     }
 }

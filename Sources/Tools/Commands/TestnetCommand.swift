@@ -51,12 +51,17 @@ struct DownCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "down", abstract: "Stop all nodes and keep their data. `up` resumes the same chain.")
 
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        try await options.folder.down { say($0) }
-        return ["directory": .string(options.folder.path), "state": "stopped"]
+        let (folder, doing): (NetworkFolder, String) = (options.place.folder, "stop the network")
+        try await options.requireOwnNetwork(to: doing, instead: "down")
+        if try folder.holdsNetwork() {
+            _ = try await options.openForControl().requireLauncher(to: doing, instead: "down")
+        }
+        try await folder.down { say($0) }
+        return ["directory": .string(folder.path), "state": "stopped"]
     }
 }
 
@@ -67,19 +72,36 @@ struct ResetCommand: ResultCommand {
             "With --child, first withdraws funds to the parent chain for all accounts whose private keys are known "
             + "to the network.")
 
-    @Flag(name: [.customLong("force"), .long], help: "With --child: delete the chain without withdrawing funds first.")
+    @Flag(
+        name: [.customLong("force"), .long],
+        help: "Do not first withdraw a child chain's funds, or look for nodes that run on copies of the files.")
     var now = false
-    @OptionGroup var place: FolderOptions
+    @OptionGroup var selection: NetworkOptions
     @OptionGroup var format: FormatOptions
 
-    private var options: FolderOptions { place.withoutSearch }
+    private var options: FolderOptions { selection.place.withoutSearch }
 
     func result() async throws -> JSONValue {
-        place.noteSkippedNetwork()
+        let doing: String = "delete the network"
+        try await selection.requireOwnNetwork(to: doing, instead: "reset")
+        selection.place.noteSkippedNetwork()
+        // A damaged network can be deleted too.
+        if let network = try? options.network() {
+            try network.folder.requireNoUnmanaged(to: doing, instead: "reset")
+            if !now, try await network.isSupervised() {
+                // Pods and other machines have copies of the files, and would keep running.
+                let view: any NetworkView = try await network.observed()
+                guard !view.record.nodes.contains(where: view.isRunning) else {
+                    throw view.location.refusal(to: doing, instead: "reset")
+                }
+            }
+        }
+        let remainder: String? = NetworkLocation(of: options.folder).supervisorCommand("reset")
         if options.child != nil, !now, try options.folder.holdsNetwork() {
             for hook in Feature.installed.compactMap(\.beforeChildReset).reversed() { try await hook(options.folder) }
         }
         try await options.folder.reset { say($0) }
+        if let remainder { say("if its containers or volumes still exist, delete them with `\(remainder)`") }
         return ["directory": .string(options.folder.path), "state": "deleted"]
     }
 }

@@ -28,6 +28,8 @@ struct UpCommand: ResultCommand {
         help: ArgumentHelp(
             "How long to wait without progress (default: 60s, or more with a long block time).", valueName: "time"))
     var timeout: DurationArgument?
+    @Flag(help: "Keep running until Ctrl-C or SIGTERM, and then stop the network. For containers and supervisors.")
+    var foreground: Bool = false
     @OptionGroup var genesis: GenesisOptions
     @OptionGroup(title: "Fork") var fork: ForkOptions
     @OptionGroup var program: ExecutableOptions
@@ -37,6 +39,7 @@ struct UpCommand: ResultCommand {
     private var options: FolderOptions { place.withoutSearch }
 
     func result() async throws -> JSONValue {
+        try await checkOverridingURL()
         place.noteSkippedNetwork()
         genesis.warnOfHardfork()
         var wishes = Up.Wishes()
@@ -47,11 +50,42 @@ struct UpCommand: ResultCommand {
         wishes.chainID = wishes.chainID ?? fork.chainID
         let isNew = try !options.folder.holdsNetwork()
         if wishes.parentNode == nil { wishes.parentNode = try options.parentNode() }
-        if Container.isOurs, wishes.manifest?.isChosen(\.rpcHost) != true { wishes.rpcHost = Container.rpcHost }
+        if Container.isOurs || (foreground && Container.isParent), wishes.manifest?.isChosen(\.rpcHost) != true {
+            wishes.rpcHost = Container.rpcHost
+        }
         // The kernel drops a signal for the first process of a container while that has no handler.
-        let containerEnd = Container.isOurs ? StopSignals() : nil
+        let signals: StopSignals? = foreground || Container.isOurs ? StopSignals() : nil
         for hook in Feature.installed.compactMap(\.beforeUp) where !isNew { try await hook(options.network()) }
         let (network, outcome) = try await start(wishes, isNew: isNew)
+        do {
+            try await finish(starting: network, outcome, isNew: isNew)
+        } catch  where signals != nil {
+            // This process stands for the network, so no node may outlive it.
+            try await network.folder.down { say($0) }
+            throw error
+        }
+        guard let signals else { return try network.overview() }
+        if format.json { sayJSON(try network.overview()) }
+        say("the network is running; press Ctrl-C or send SIGTERM to stop it")
+        say("stopping: \(await signals.first())")
+        try await network.folder.down { say($0) }
+        throw ExitCode.success
+    }
+
+    /// Refuses to start a local network in the place of the one that the environment selects.
+    private func checkOverridingURL() async throws {
+        guard place.urlFromEnvironment != nil else { return }
+        let view: any NetworkView
+        do { view = try await NetworkOptions.parse([]).openForControl() } catch {
+            // The variable may name the network that this command is about to start.
+            return Console.complain(
+                "note: \(NetworkOptions.variable) leads to no running network; starting \(options.folder.path)\n")
+        }
+        _ = try view.requireLauncher(to: "start the network that \(NetworkOptions.variable) selects", instead: "up")
+    }
+
+    /// Reports on the chain, and starts its services and children.
+    private func finish(starting network: LocalNetwork, _ outcome: Up.Outcome, isNew: Bool) async throws {
         if let first = network.record.nodes.first { say("dashboard: \(first.url)\n") }
         for line in Reports.nodes(network) { say(line) }
         say("")
@@ -77,10 +111,6 @@ struct UpCommand: ResultCommand {
         try await ChildStarter(executable: try program.path(), deadline: timeout?.duration)
             .start(below: network, report: say)
         try showHowToContinue(with: network, isNew: isNew)
-        guard let containerEnd else { return try network.overview() }
-        if format.json { sayJSON(try network.overview()) }
-        try await Container.keep(network.folder, until: containerEnd)
-        throw ExitCode.success
     }
 
     private func showHowToContinue(with network: LocalNetwork, isNew: Bool) throws {

@@ -172,6 +172,10 @@ public struct ScenarioRunner: Sendable {
                 }
             }
         }
-        if removing { try? System.removeTree(folder.path) }
+        guard removing else { return }
+        do {
+            try folder.requireNoUnmanaged(to: "delete \(folder.path)")
+            try System.removeTree(folder.path)
+        } catch { Console.complain("warning: \(error)\n") }
     }
 }

@@ -20,11 +20,13 @@ extension NetworkFolder {
             if try await endStrays(report) { return }
             throw .noNetwork(directory: path)
         }
+        try LocalNetwork(self).requireOwnProcesses(to: "stop the network", instead: "down")
         // Children first, so that none reports its parent as missing.
         for (name, child) in descendants.reversed() where try !LocalNetwork(child).runningNodes.isEmpty {
             try await child.stopNodes { report("\(name): \($0)") }
         }
         try await stopNodes(report)
+        try requireNoUnmanaged(to: "stop the whole network")
     }
 
     private func stopNodes(_ report: (String) -> Void) async throws(TestnetError) {
@@ -44,6 +46,7 @@ extension NetworkFolder {
             throw .noNetwork(directory: path)
         }
         _ = try holdsNetwork()
+        try requireNoUnmanaged(to: "delete \(path)", instead: "reset")
         let lock = try FolderLock(self)
         defer { _ = lock }
         for (_, child) in children { try await child.reset(report: report) }
@@ -60,8 +63,10 @@ extension NetworkFolder {
     ///
     /// - Returns: Whether there were any.
     @discardableResult
-    func endStrays(onlyDeleted: Bool = false, _ report: (String) -> Void) async throws(TestnetError) -> Bool {
-        let strays = try askSystem(strays).filter { $0.isDeleted || !onlyDeleted }
+    func endStrays(onlyDeleted: Bool = false, named name: String? = nil, _ report: (String) -> Void)
+        async throws(TestnetError) -> Bool
+    {
+        let strays = try askSystem(strays).filter { ($0.isDeleted || !onlyDeleted) && $0.name == name ?? $0.name }
         guard !strays.isEmpty else { return false }
         _ = try await together(strays) { stray throws(TestnetError) in
             try await NodeProcess.stop(stray.identity, name: stray.name)

@@ -23,9 +23,9 @@ public enum Invocation {
         script ?? word.withLock { $0 }?.split(separator: "/").last.map(String.init) ?? "firetower"
     }
 
-    /// `arguments` for the network in `directory`: "firetower down --dir 'my net'".
-    public static func testnet(_ arguments: String, in directory: String = usualDirectory) -> String {
-        NetworkLocation(directory: directory).command(arguments)
+    /// `arguments` for the network in `directory`: "firetower down --dir 'my net'". Without one, for a help text.
+    public static func testnet(_ arguments: String, in directory: String? = nil) -> String {
+        directory.map { NetworkLocation(of: NetworkFolder($0)).command(arguments) } ?? alone(arguments)
     }
 
     /// `arguments` for this program itself, without a network: "/opt/firetower verify-fault FILE".

@@ -28,16 +28,6 @@ public struct LocalNetwork: Sendable {
     /// The nodes whose process exists, paused ones too.
     public var runningNodes: [NodeRecord] { record.nodes.filter { process($0).state != .stopped } }
 
-    /// Refuses to start or end what others start and end.
-    public func requireOwnProcesses(to doing: String) throws(TestnetError) {
-        guard record.hosts != nil else { return }
-        throw .operation(
-            "cannot \(doing)",
-            reason:
-                "the nodes of this network run on separate hosts; start them with Docker Compose, Kubernetes or "
-                + "`\(Invocation.alone("run --config …"))`")
-    }
-
     /// Starts a node's process and waits until its JSON-RPC answers, for as long as it makes progress.
     ///
     /// - Returns: false if it ran already.
@@ -55,7 +45,7 @@ public struct LocalNetwork: Sendable {
         _ node: NodeRecord, executable: String, within deadline: Duration,
         _ report: @Sendable @escaping (String) -> Void
     ) async throws(TestnetError) -> Bool {
-        try requireOwnProcesses(to: "start \(node.name)")
+        try requireOwnProcesses(to: "start \(node.name)", instead: "start \(node.name)")
         guard process(node).state == .stopped else { return false }
         try await PortClaim.check(try PortClaim.all(of: [node], in: folder), canMove: false, report)
         let identity = try process(node).start(executable: executable)
@@ -74,12 +64,14 @@ public struct LocalNetwork: Sendable {
     ) async throws(TestnetError) {
         let lock = try FolderLock(folder)
         defer { _ = lock }
-        try requireOwnProcesses(to: "delete the data of \(node.name)")
+        try requireOwnProcesses(to: "delete the data of \(node.name)", instead: "resync \(node.name)")
         guard record.nodes.contains(where: { $0.name != node.name && process($0).state == .running }) else {
             throw .onlyNode(node: node.name, hasOthers: record.nodes.count > 1, directory: folder.path)
         }
         let data = try dataDirectory(of: node)
         report(try await process(node).stop().text(node.name))
+        // Its process id may have been lost.
+        try await folder.endStrays(named: node.name, report)
         for name in System.names(in: data) { try System.removeTree("\(data)/\(name)") }
         report("deleted the data of \(node.name)")
         _ = try await startLocked(node, executable: executable, within: deadline, report)
@@ -103,7 +95,7 @@ public struct LocalNetwork: Sendable {
     public func stop(_ node: NodeRecord) async throws(TestnetError) -> NodeProcess.End { try await stop(process(node)) }
 
     package func stop(_ node: NodeProcess) async throws(TestnetError) -> NodeProcess.End {
-        try requireOwnProcesses(to: "stop \(node.name)")
+        try requireOwnProcesses(to: "stop \(node.name)", instead: "stop \(node.name)")
         let lock = try FolderLock(folder)
         defer { _ = lock }
         return try await node.stop()
@@ -113,7 +105,7 @@ public struct LocalNetwork: Sendable {
     public func kill(_ node: NodeRecord) async throws(TestnetError) -> NodeProcess.End { try await kill(process(node)) }
 
     package func kill(_ node: NodeProcess) async throws(TestnetError) -> NodeProcess.End {
-        try requireOwnProcesses(to: "kill \(node.name)")
+        try requireOwnProcesses(to: "kill \(node.name)", instead: "kill \(node.name)")
         let lock = try FolderLock(folder)
         defer { _ = lock }
         return try await node.kill()
@@ -121,7 +113,8 @@ public struct LocalNetwork: Sendable {
 
     /// Freezes a node with SIGSTOP, or lets it go on.
     public func setPaused(_ paused: Bool, _ node: NodeRecord) async throws(TestnetError) {
-        try requireOwnProcesses(to: "pause \(node.name)")
+        let words: String = "\(paused ? "pause" : "resume") \(node.name)"
+        try requireOwnProcesses(to: words, instead: words)
         try await process(node).setPaused(paused)
     }
 

@@ -76,6 +76,7 @@ public struct NetworkFolder: Hashable, Sendable {
 
     /// Removes what an interrupted launcher left of a network that was never finished.
     func removeRemains() throws(TestnetError) {
+        try requireNoUnmanaged(to: "delete the contents of \(path)")
         for name in System.names(in: path) where name != Self.lockName { try System.removeTree("\(path)/\(name)") }
     }
 

@@ -42,6 +42,7 @@ public struct NodeProcess: Sendable {
     /// - Parameter command: For a service: the command that has `run` as its subcommand.
     package func start(executable: String, command: [String] = []) throws(TestnetError) -> ProcessIdentity {
         if let identity, identity.state != .stopped { return identity }
+        try requireManaged(to: "start")
         // What it said before a crash is not what it does now.
         System.removeFile(folder.progressPath(of: name))
         let config = System.absolute(folder.configPath(of: name))
@@ -55,6 +56,11 @@ public struct NodeProcess: Sendable {
                 Array("\(identity.id)\n\(identity.started)\n".utf8), to: folder.processPath(of: name))
         }
         return identity
+    }
+
+    /// Refuses if it runs although it has no process id here. `action` is the name of a command.
+    package func requireManaged(to action: String) throws(TestnetError) {
+        try folder.requireNoUnmanaged(among: [name], to: "\(action) \(name)", instead: "\(action) \(name)")
     }
 
     /// How a node came to its end.
@@ -82,6 +88,7 @@ public struct NodeProcess: Sendable {
 
     /// Asks the node to stop, and kills it if it has not within `deadline`.
     package func stop(within deadline: Duration = Self.stopDeadline) async throws(TestnetError) -> End {
+        try requireManaged(to: "stop")
         defer { forgetEnded() }
         guard let identity, identity.state != .stopped else { return .wasNotRunning }
         return try await Self.stop(identity, name: name, within: deadline)
@@ -97,6 +104,7 @@ public struct NodeProcess: Sendable {
 
     /// Ends the node at once, as a crash would.
     package func kill() async throws(TestnetError) -> End {
+        try requireManaged(to: "kill")
         defer { forgetEnded() }
         guard let identity, identity.state != .stopped else { return .wasNotRunning }
         return try await Self.kill(identity, name: name)

@@ -24,12 +24,10 @@ package struct TemporaryNetwork: Sendable {
 
     /// Creates a private directory under $TMPDIR, and starts a watchdog that removes it when this process ends.
     package init(executable: String, purpose: String = "anvil") async throws(TestnetError) {
-        let base = ProcessInfo.processInfo.environment["TMPDIR"].flatMap { $0.isEmpty ? nil : $0 } ?? "/tmp"
-        let name = "firetower-\(purpose)-\(System.processID)-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
-        self.init(NetworkFolder(System.absolute("\(base)/\(name)")))
         guard let owner = ProcessIdentity(running: Int32(System.processID)) else {
             throw .operation("cannot start the watchdog", reason: "this process is not in the process table")
         }
+        self.init(NetworkFolder(Self.newPath(for: purpose, of: owner)))
         // Brownie kills all descendants of anvil. The shell exits at once, so the watchdog is not one of them.
         let command = [executable, Self.watchdogCommand, "\(owner.id)", owner.started, folder.path]
         // The writing end stays open until this process ends, which wakes the watchdog.

@@ -111,6 +111,22 @@ public struct Up: Sendable {
         if let deadline { deadline } else { try network.blockIntervalMax() * 2 + Readiness.deadline }
     }
 
+    /// Refuses an existing network that a supervisor runs, before any of its files is changed.
+    private func takeOver(_ wishes: Wishes, _ report: (String) -> Void) async throws(TestnetError) {
+        let network: LocalNetwork = try .init(folder)
+        var record: NetworkRecord = network.record
+        // A manifest may move the nodes back to this machine.
+        if record.hosts != nil, wishes.manifest == nil || wishes.merged.hosts != nil {
+            try network.requireOwnProcesses(to: "start the nodes")
+        }
+        try folder.requireNoUnmanaged(among: record.nodes.map(\.name), to: "start the nodes", instead: "up")
+        try await folder.endStrays(report)
+        guard record.hosts == nil, let supervisor = record.supervisor else { return }
+        report("this starts the nodes on this machine, independently of any that \(supervisor.kind) runs")
+        record.supervisor = nil
+        try configured { () throws(ConfigurationError) in try record.write(to: folder) }
+    }
+
     /// For a shard, it returns as soon as the nodes respond.
     private func startUnderLock(
         _ wishes: Wishes, _ report: @Sendable @escaping (String) -> Void
@@ -139,7 +155,7 @@ public struct Up: Sendable {
         defer { _ = lock }
         // Asked again: another launcher may have made it before the lock was ours.
         let isThere = try folder.holdsNetwork()
-        if isThere { try await folder.endStrays(report) }
+        if isThere { try await takeOver(wishes, report) }
         if isThere, let fork = wishes.merged.fork { try await LocalNetwork(folder).requireOrigin(at: fork) }
         let network =
             try isThere ? LocalNetwork(folder).changed(to: wishes, report) : await pinAndCreate(wishes, report)

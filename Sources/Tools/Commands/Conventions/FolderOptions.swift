@@ -20,7 +20,37 @@ package struct FolderOptions: ParsableArguments {
 
     package init() {}
 
-    private var directory: String { givenDirectory ?? Self.nearestDirectory }
+    private var directory: String {
+        givenDirectory ?? (anvils.count == 1 ? anvils[0].folder.path : Self.nearestDirectory)
+    }
+
+    /// Listed once, so that a command does not move on to another network if an anvil exits.
+    private static let anvilsHere: [TemporaryNetwork.Found] = TemporaryNetwork.startedHere(purpose: AnvilCommand.name)
+
+    /// The anvils that were started in the working directory, unless a directory takes precedence.
+    var anvils: [TemporaryNetwork.Found] {
+        givenDirectory != nil || System.exists(Invocation.usualDirectory) ? [] : Self.anvilsHere
+    }
+
+    /// Throws if the user may mean another network than the one in `folder`.
+    package func requireSelection() throws(TestnetError) {
+        guard urlFromEnvironment == nil else {
+            throw .operation(
+                "this command needs the network's directory, but \(NetworkOptions.variable) selects a network by URL",
+                reason: "pass --dir, or unset the variable")
+        }
+        guard anvils.count > 1 else { return }
+        throw .operation("anvil is running \(anvils.count) times in this directory", reason: Self.anvilChoice)
+    }
+
+    private static var anvilChoice: String {
+        let choices: [String] = anvilsHere.map { "--dir \(Invocation.quoted($0.folder.path))" }
+        return "pass --rpc-url with its address, or " + choices.joined(separator: " or ")
+    }
+
+    /// Prints at its first use.
+    private static let anvilNote: Void = Console.complain(
+        "note: using \(Invocation.usualDirectory). For the anvil that runs in this directory, \(anvilChoice)\n")
 
     /// For commands that create, replace or delete a network. They never act on one in a parent directory.
     var withoutSearch: FolderOptions {
@@ -79,5 +109,9 @@ package struct FolderOptions: ParsableArguments {
         return node.url
     }
 
-    package func network() throws -> LocalNetwork { try LocalNetwork(folder) }
+    package func network() throws -> LocalNetwork {
+        try requireSelection()
+        if givenDirectory == nil, anvils.isEmpty, !Self.anvilsHere.isEmpty { Self.anvilNote }
+        return try LocalNetwork(folder)
+    }
 }

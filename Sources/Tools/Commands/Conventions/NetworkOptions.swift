@@ -22,6 +22,9 @@ package struct NetworkOptions: ParsableArguments {
     /// Nil if the network is selected by its directory. An option takes precedence over the variable.
     package var url: String? { givenURL ?? place.urlFromEnvironment }
 
+    /// Whether any of these options is on the command line.
+    var isGiven: Bool { givenURL != nil || place.givenDirectory != nil || place.child != nil }
+
     package func validate() throws {
         guard givenURL == nil || place.givenDirectory == nil else {
             throw ValidationError("--rpc-url cannot be combined with --dir")
@@ -29,7 +32,7 @@ package struct NetworkOptions: ParsableArguments {
         _ = try entry()
     }
 
-    private func entry() throws -> RPCAddress? {
+    func entry() throws -> RPCAddress? {
         do throws(RPCAddressError) { return try url.map(RPCAddress.init(parsing:)) } catch {
             throw ValidationError("\(givenURL == nil ? Self.variable : "--rpc-url"): \(error)")
         }

@@ -10,6 +10,7 @@ package struct GenesisReplacement: Sendable {
     private let genesis: Genesis
 
     package init(of network: LocalNetwork, forking fork: ForkSettings?) async throws {
+        try network.folder.requireNoUnmanaged(to: "replace the chain")
         let old: Genesis = try network.genesis()
         guard network.folder.children.isEmpty, network.folder.services.isEmpty else {
             throw TestnetError.operation("cannot replace the chain", reason: "child chains or services depend on it")
@@ -79,6 +80,7 @@ package struct GenesisReplacement: Sendable {
         let others: [NodeProcess] = network.runningNodes.filter { $0.name != name }.map(network.process)
         // Their data is deleted anyway.
         _ = try await together(others) { node throws(TestnetError) in try await node.kill() }
+        try await folder.endStrays { _ in }
         let offset: Int64 = Int64(genesis.timestampMilliseconds) - Int64(System.wallMilliseconds())
         for node in network.record.nodes {
             let (data, path): (String, String) = (try network.dataDirectory(of: node), folder.configPath(of: node.name))

@@ -19,7 +19,8 @@ extension LocalNetwork {
         let root: LocalNetwork = try chain(at: nil)
         let chains: [LocalNetwork] = try [root] + root.descendantNames.map(root.descendant)
         return NetworkRoster(
-            supervisor: root.record.supervisor ?? Supervisor(.other), ownChain: location.child,
+            supervisor: root.record.supervisor ?? root.preparedSupervisor ?? Supervisor(.other),
+            ownChain: location.child,
             chains: try chains.map { chain throws(TestnetError) in try chain.chainRoster() })
     }
 
@@ -65,7 +66,7 @@ extension LocalNetwork {
 
     /// This network as it runs: under the launcher, or under a supervisor, whose nodes have to be asked.
     package func observed() async throws(TestnetError) -> any NetworkView {
-        guard record.hosts != nil ? true : await isSupervised() else { return self }
+        guard try await isSupervised() else { return self }
         let direct: RemoteNetwork = try .init(local: self) { () throws(TestnetError) in try roster() }
         try await direct.refresh()
         let reached: [NodeRecord] = record.nodes.filter(direct.isRunning)

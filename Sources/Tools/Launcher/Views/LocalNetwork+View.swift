@@ -7,7 +7,7 @@ internal import Primitives
 extension LocalNetwork: NetworkView {
     package var location: NetworkLocation {
         var location: NetworkLocation = .init(directory: folder.path)
-        if record.hosts != nil { location.supervisor = record.supervisor ?? Supervisor(.other) }
+        (location.supervisor, location.nodes) = (preparedSupervisor ?? Supervisor(.launcher), record.nodes.map(\.name))
         return location
     }
 

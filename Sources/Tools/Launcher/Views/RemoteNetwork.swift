@@ -78,7 +78,7 @@ package struct RemoteNetwork: NetworkView {
         record.mnemonic =
             local?.record.mnemonic ?? Self.mnemonic
         record.accounts = local?.record.accounts ?? record.accounts
-        location.supervisor = roster.supervisor
+        (location.supervisor, location.nodes) = (roster.supervisor, record.nodes.map(\.name))
         (self.route, self.latest, self.location, self.local) = (route, latest, location, local)
         (self.record, opened) = (record, chain)
     }
