@@ -64,6 +64,11 @@ struct ReadyCommand: ResultCommand {
             }
         }
         if let entry = try network.launched?.entryPoint() { targets.append((entry.name, RPCAddress(entry.endpoint))) }
+        guard targets.allSatisfy({ $0.address.relayTarget == nil }) else {
+            throw TestnetError.operation(
+                "cannot check the readiness of nodes that are reachable only through another node",
+                reason: "pass only --rpc-url to check one node, or run \(network.command("status --check"))")
+        }
         let reported: [[String]] = try await together(targets) { target in
             await reasons(at: target.address).map { "\(target.name): \($0)" }
         }
