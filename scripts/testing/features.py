@@ -20,7 +20,7 @@ FEATURES = {
     ],
     "cheat-codes": ["anvil", "anvil-compatibility", "overrides"],
     "chain-trees": ["ProcessTests.Processes/`A chain tree`"],
-    "commands": ["command-conventions", "everyday-commands", "upkeep"],
+    "commands": ["command-conventions", "everyday-commands", "supervision", "upkeep"],
     "coordination": ["SimulatorTests.CoordinationTests", "NodeTests.NetworkOperationTests", "barriers"],
     "consensus": [
         "ConsensusTests",
@@ -131,6 +131,7 @@ RELEASED_CLIENTS: list[str] = [
     "custom-faults",
     "economy-clients",
     "everyday-commands",
+    "supervision",
     "follow-recordings",
     "forced-exits",
     "fork-origins",

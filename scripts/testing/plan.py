@@ -235,6 +235,7 @@ class Plan:
             client("shard-basics", *with_program("Tests/Clients/shards.py", *shard_basics), is_large=True),
             client("shard-router", *with_program("Tests/Clients/shard_router.py"), is_large=True),
             client("command-conventions", *with_program("Tests/Clients/conventions.py")),
+            client("supervision", *with_program("Tests/Clients/supervision.py")),
             client("everyday-commands", *with_program("Tests/Clients/everyday.py"), is_large=True),
             client("differential", *with_program("Tests/Clients/differential.py"), is_large=True),
             client("shard-demo", self._program, "demo", "shards", is_large=True),
