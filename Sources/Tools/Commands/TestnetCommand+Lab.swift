@@ -16,21 +16,31 @@ struct RunScenarioCommand: AsyncParsableCommand {
             Starts a new network with its own directory and ports, runs the steps of the scenario, and observes every \
             node. Exits with 0 if all expectations are met, with 130 if interrupted, and with 1 otherwise, including \
             when a fault could not be injected. Stops every process that it started, even on Ctrl-C.
+
+            With --rpc-url, it uses that network, and counts heights from the start of the run. Afterwards it heals \
+            the links, cancels pending faults, and recovers the chain if the scenario has halted it.
             """)
 
     @Argument(help: "A scenario file (NAME.json), or the name of a built-in scenario.")
     var file: String
     @Flag(help: "Print only a JSON object with the verdict, reasons, timings and proofs.")
     var json = false
-    @Flag(help: "Keep the network's directory, to inspect its logs and databases.")
+    @Flag(help: "Keep the network's directory, to inspect its logs and databases. With --rpc-url: do not clean up.")
     var keep = false
+    // A variable that was exported for `status` must not turn a self-contained test against a shared network.
+    @Option(
+        name: .customLong("rpc-url"),
+        help: ArgumentHelp(
+            "Run it on the existing network of this node. $\(NetworkOptions.variable) is ignored.", valueName: "url"))
+    var url: String?
     @OptionGroup var program: ExecutableOptions
 
     func run() async throws {
         if json { Console.reserveOutput() }
         let scenario = try Scenario(at: file, vocabulary: Feature.scenarioVocabulary)
         if !json { say("\(scenario.name): \(scenario.summary)") }
-        let session = LabSession([scenario], executable: try program.path(), keeps: keep)
+        var session: LabSession = .init([scenario], executable: try program.path(), keeps: keep)
+        if let url { session.network = try await NetworkOptions.open(RPCAddress(option: "rpc-url", url)) }
         let isQuiet = json
         let report = await session.run { if !isQuiet { say($0) } }
         if json {

@@ -4,7 +4,7 @@ public import Primitives
 public struct Assessment: Sendable, Hashable {
     public let scenario: Scenario
     /// Why it is red; green if empty.
-    public let reasons: [String]
+    public package(set) var reasons: [String]
     /// Those of the reasons that are about honest nodes accused, or about proofs that show nothing.
     public let wrongAccusations: [String]
     /// One for each expectation, in the scenario's order.

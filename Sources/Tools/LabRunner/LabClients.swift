@@ -12,7 +12,7 @@ internal import Waiting
 
 /// What hostile clients do to one node, and what became of them.
 struct LabClients: Sendable {
-    let network: LocalNetwork
+    let network: any NetworkView
     let notebook: LabNotebook
     let seed: UInt64
 

@@ -78,14 +78,7 @@ extension LabHands {
         if let obstacle = motion.obstacle(inCouncilOf: council.compactMap(notebook.observations.name)) {
             throw .operation("cannot vote", reason: obstacle)
         }
-        let failure: String? = await failure {
-            var membership: Membership = .init(network, executable: executable, hooks: hooks.membership) { _ in }
-            switch motion {
-            case .addNew(let name), .add(let name): _ = try await membership.join(name)
-            case .remove(let name): try await membership.leave(name)
-            case .set(let parameter, let values): try await network.vote(on: parameter, for: values)
-            }
-        }
+        let failure: String? = await failure { try await hooks.decide(motion, on: network) }
         if let failure { throw .operation("the vote did not pass", reason: failure) }
     }
 

@@ -9,7 +9,7 @@ internal import Waiting
 
 /// Does to a network of processes what a scenario says.
 struct LabHands: Sendable {
-    let network: LocalNetwork
+    let network: any NetworkView
     let executable: String
     let scenario: Scenario
     let notebook: LabNotebook
@@ -81,6 +81,7 @@ struct LabHands: Sendable {
     // MARK: Processes
 
     private func process(_ disruption: Disruption, _ step: Int) async throws(TestnetError) {
+        let network: LocalNetwork = try shared.launched()
         var nodes: [NodeRecord] = []
         for name in disruption.names { nodes.append(try network.record.node(name)) }
         let names = disruption.names
@@ -105,6 +106,7 @@ struct LabHands: Sendable {
     }
 
     private func start(_ nodes: [NodeRecord], _ step: Int) async throws(TestnetError) {
+        let network: LocalNetwork = try shared.launched()
         let readiness = Readiness(network: network)
         var identities: [String: ProcessIdentity] = [:]
         for node in nodes {
@@ -121,6 +123,7 @@ struct LabHands: Sendable {
     }
 
     private func tearVoteLog(of node: NodeRecord) throws(TestnetError) {
+        let network: LocalNetwork = try shared.launched()
         guard network.process(node).state == .stopped else {
             throw .operation("cannot truncate the vote log of \(node.name)", reason: "the node is running")
         }
@@ -152,6 +155,7 @@ struct LabHands: Sendable {
     /// A second process with the node's key, and with ports and a disk of its own. It dials every other node, as the
     /// first one would have come to do: so each sees with its own eyes that the key is in use twice.
     private func startTwin(of node: NodeRecord) async throws(TestnetError) {
+        let network: LocalNetwork = try shared.launched()
         let (folder, name) = (network.folder, Disruption.twinName(of: node.name))
         try System.makeDirectory(folder.directory(of: name))
         try System.makeDirectory(folder.directory(of: name) + "/data")

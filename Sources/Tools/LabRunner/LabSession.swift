@@ -1,16 +1,18 @@
 internal import Configuration
 package import Lab
-internal import Launcher
+package import Launcher
 internal import Platform
 internal import Primitives
 internal import Synchronization
 
-/// Runs scenarios one after the other, each on a network of its own, until all are assessed or Ctrl-C.
+/// Runs scenarios one after the other, until all are assessed or Ctrl-C.
 package struct LabSession: Sendable {
     let scenarios: [Scenario]
     let executable: String
     let keeps: Bool
     let hooks: ScenarioHooks
+    /// Nil to start a new network for each scenario.
+    package var network: (any NetworkView)?
 
     /// - Parameters:
     ///   - executable: The program that nodes run.
@@ -54,8 +56,11 @@ package struct LabSession: Sendable {
         do throws(TestnetError) {
             let runner = ScenarioRunner(
                 scenario, executable: executable, directory: directory, hooks: hooks)
-            let outcome = try await runner.run(keeps: keeps, report: report)
-            if keeps { report("kept the network in \(directory)") }
+            let outcome: ScenarioRunner.Outcome =
+                if let network { try await runner.run(on: network, keeps: keeps, report: report) } else {
+                    try await runner.run(keeps: keeps, report: report)
+                }
+            if keeps, network == nil { report("kept the network in \(directory)") }
             return LabReport.Row(scenario, assessment: outcome.assessment, failure: nil, took: outcome.took)
         } catch {
             return LabReport.Row(

@@ -12,7 +12,7 @@ internal import Waiting
 
 /// A few transactions in every block, so that there is something to spoil.
 struct LabTraffic: Sendable {
-    let network: LocalNetwork
+    let network: any NetworkView
     let kind: Scenario.Traffic
     let notebook: LabNotebook
 

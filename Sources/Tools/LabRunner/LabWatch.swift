@@ -71,6 +71,8 @@ struct LabWatch: Sendable {
         var era: UInt64?
         var head: Height = 0
         var faults: UInt64 = 0
+        /// How many of them it had before the watch began.
+        var pastFaults: UInt64 = 0
         /// How often the node had been started again when `faults` was counted.
         var starts = 0
         /// The rollbacks that `head` takes into account.
@@ -98,7 +100,7 @@ struct LabWatch: Sendable {
             if isCounting { countsDue = begin + Self.countsInterval }
             // A restarted node must show that it still has its faults.
             let starts = notebook.startCount(of: node.name)
-            if starts != known.starts { (known.faults, known.starts) = (0, starts) }
+            if starts != known.starts { (known.faults, known.starts) = (known.pastFaults, starts) }
             for rollback in notebook.rollbacks.dropFirst(known.rollbacks) {
                 (known.head, known.rollbacks) = (min(known.head, rollback.height), known.rollbacks + 1)
             }
@@ -165,6 +167,7 @@ struct LabWatch: Sendable {
         known.past = known.head
         known.era = era
         known.faults = UInt64(try results.value(of: RangerAPI.status()).faultCount)
+        known.pastFaults = known.faults
         known.log = network.launched.map { LogCursor(atEndOf: $0.folder.logPath(of: node.name)) }
         if known.log == nil { _ = try await newNotices(client, &known) }
         return known

@@ -3,6 +3,7 @@ package import ChainClient
 internal import Configuration
 internal import Lab
 package import Launcher
+package import Primitives
 package import Scenarios
 internal import Synchronization
 
@@ -10,6 +11,12 @@ internal import Synchronization
 package protocol ScenarioAction: ScenarioTerm {
     /// Returns when the action has taken effect. It is cancelled at the scenario's timeout.
     func perform(on network: ScenarioNetwork) async throws
+    /// Whether it calls `launched()`. A scenario with such a step is refused on an existing network.
+    var startsProcesses: Bool { get }
+}
+
+extension ScenarioAction {
+    package var startsProcesses: Bool { false }
 }
 
 /// An expectation that a feature adds to scenarios. The runner checks it repeatedly.
@@ -23,7 +30,7 @@ package final class ScenarioNetwork: Sendable {
     package typealias Agent = @Sendable () async throws -> Void
 
     private struct State {
-        var clients: [String: ChainClient] = [:]
+        var clients: [String?: ChainClient] = [:]
         var notes: [any Sendable] = []
         var effects = Effects()
     }
@@ -34,7 +41,9 @@ package final class ScenarioNetwork: Sendable {
         var culprits: [String] = []
     }
 
-    package let root: LocalNetwork
+    package let root: any NetworkView
+    /// The blocks of the root chain up to this one are from before the scenario.
+    package let origin: Height
     /// The program that nodes run.
     package let executable: String
     private let notebook: LabNotebook
@@ -43,22 +52,28 @@ package final class ScenarioNetwork: Sendable {
     /// The development account that steps send from. Traffic uses accounts 1 to 4.
     package static let sender = 9
 
-    init(_ root: LocalNetwork, executable: String, notebook: LabNotebook) {
-        (self.root, self.executable, self.notebook) = (root, executable, notebook)
+    init(_ root: any NetworkView, origin: Height, executable: String, notebook: LabNotebook) {
+        (self.root, self.origin, self.executable, self.notebook) = (root, origin, executable, notebook)
+    }
+
+    /// The directory of a network that the scenario has started.
+    package func launched() throws(TestnetError) -> LocalNetwork {
+        if let launched = root.launched { return launched }
+        throw .operation("cannot control processes", reason: "the scenario has not started this network")
     }
 
     /// The child chain of this name, such as "shop" or "shop/till". Nil for the root.
-    package func chain(_ child: String?) throws(TestnetError) -> LocalNetwork {
+    package func chain(_ child: String?) throws(TestnetError) -> any NetworkView {
         guard let child else { return root }
-        return try LocalNetwork(root.folder.child(child))
+        return try root.descendant(child)
     }
 
     /// All steps share one client for each chain, so that a check does not read a node that lags behind the action.
     package func client(of child: String? = nil) throws(TestnetError) -> ChainClient {
         let network = try chain(child)
         return state.withLock { state in
-            let client = state.clients[network.folder.path] ?? network.chainClient()
-            state.clients[network.folder.path] = client
+            let client = state.clients[child] ?? network.chainClient()
+            state.clients[child] = client
             return client
         }
     }
@@ -69,7 +84,7 @@ package final class ScenarioNetwork: Sendable {
     package func trustedClient(of child: String? = nil) async throws -> ChainClient {
         let network = try chain(child)
         let running = network.record.nodes.filter(network.isRunning)
-        guard await !ChainClient.hasHalted(at: running.map { RPCAddress($0.rpc) }) else {
+        guard await !ChainClient.hasHalted(at: running.map(network.address)) else {
             throw TestnetError.operation(
                 "the state of \(child ?? "the chain") cannot be trusted", reason: "it has sealed an invalid block")
         }

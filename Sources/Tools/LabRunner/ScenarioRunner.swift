@@ -8,10 +8,10 @@ public import Launcher
 import Primitives
 internal import Waiting
 
-/// Runs a scenario on processes: a fresh network of its own, the disruptions, a watch of every node, the
+/// Runs a scenario on processes: a new or an existing network, the disruptions, a watch of every node, the
 /// assessment.
 public struct ScenarioRunner: Sendable {
-    public let scenario: Scenario
+    public private(set) var scenario: Scenario
     /// The program that nodes run.
     public let executable: String
     /// The network's folder; it must not exist.
@@ -49,7 +49,10 @@ public struct ScenarioRunner: Sendable {
         let folder = NetworkFolder(directory)
         let result: Result<Assessment, TestnetError>
         do throws(TestnetError) {
-            result = .success(try await runSteps(in: folder, report))
+            let network: LocalNetwork = try await startNetwork(in: folder)
+            let miner: Task<Void, Never>? = try await startMining(on: network)
+            defer { miner?.cancel() }
+            result = .success(await runSteps(on: network, hasPast: false, report))
         } catch {
             result = .failure(error)
         }
@@ -58,13 +61,41 @@ public struct ScenarioRunner: Sendable {
         return Outcome(assessment: try result.get(), took: ContinuousClock.now - begin)
     }
 
-    private func startNetwork(in folder: NetworkFolder) async throws(TestnetError) -> LocalNetwork {
-        var manifest: TestnetManifest = .init()
-        if let settings = scenario.settings?.manifest {
-            manifest = try configured { () throws(ConfigurationError) in
-                try TestnetManifest(document: JSONValue(parsing: settings, file: scenario.name), file: scenario.name)
-            }
+    /// Runs on an existing network. However it ends, it then restores the network, unless `keeps`.
+    ///
+    /// - Throws: If the network does not suit the scenario. No step was executed then.
+    func run(
+        on network: any NetworkView, keeps: Bool, report: @Sendable @escaping (String) -> Void
+    ) async throws(TestnetError) -> Outcome {
+        let (begin, borrowed): (ContinuousClock.Instant, BorrowedNetwork) = (
+            .now, .init(network: network, scenario: scenario)
+        )
+        try await borrowed.requireSuitable(for: manifest())
+        let miner: Task<Void, Never>? = try await startMining(on: network)
+        defer { miner?.cancel() }
+        if let fault = try await borrowed.settle() { throw .operation("the chain has halted", reason: fault.reason) }
+        var assessment: Assessment = await runSteps(on: network, hasPast: true, report)
+        if !keeps {
+            // In a task of its own, because this one may be cancelled.
+            assessment.reasons += await Task { await borrowed.restore(hooks: hooks, report: report) }.value
         }
+        return Outcome(assessment: assessment, took: .now - begin)
+    }
+
+    /// Nil if blocks come by themselves.
+    private func startMining(on network: any NetworkView) async throws(TestnetError) -> Task<Void, Never>? {
+        try await network.needsMining() ? Task { await network.keepMining(every: scenario.blockTime) } : nil
+    }
+
+    private func manifest() throws(TestnetError) -> TestnetManifest {
+        guard let settings = scenario.settings?.manifest else { return .init() }
+        return try configured { () throws(ConfigurationError) in
+            try TestnetManifest(document: JSONValue(parsing: settings, file: scenario.name), file: scenario.name)
+        }
+    }
+
+    private func startNetwork(in folder: NetworkFolder) async throws(TestnetError) -> LocalNetwork {
+        var manifest: TestnetManifest = try manifest()
         manifest.standbyValidators = scenario.newcomers.count
         var wishes = Up.Wishes()
         (wishes.council, wishes.rangers) = (scenario.councilNames.count, scenario.rangers)
@@ -79,34 +110,35 @@ public struct ScenarioRunner: Sendable {
     }
 
     private func runSteps(
-        in folder: NetworkFolder, _ report: @Sendable @escaping (String) -> Void
-    ) async throws(TestnetError) -> Assessment {
-        let network: LocalNetwork = try await startNetwork(in: folder)
-        let needsMining: Bool = try await network.needsMining()
+        on network: any NetworkView, hasPast: Bool, _ report: @Sendable @escaping (String) -> Void
+    ) async -> Assessment {
         let notebook = LabNotebook(
             nodes: network.record.nodes.map {
                 Observations.Node(name: $0.name, isRanger: $0.role == .ranger, address: $0.address)
             })
-        let hands = LabHands(
-            network: network, executable: executable, scenario: scenario, notebook: notebook,
-            shared: ScenarioNetwork(network, executable: executable, notebook: notebook), hooks: hooks)
         let proofs = ProofReader(network: network, notebook: notebook)
+        var runner: ScenarioRunner = self
         await withTaskGroup(of: Void.self) { group in
-            group.addTask { await LabWatch(network, notebook).run() }
-            if needsMining { group.addTask { await network.keepMining(every: scenario.blockTime) } }
+            defer { group.cancelAll() }
+            group.addTask { await LabWatch(network, notebook, skipsPast: hasPast).run() }
             group.addTask {
                 await LabTraffic(network: network, kind: scenario.traffic, notebook: notebook).run()
             }
+            guard let origin = hasPast ? await runner.moveToPresent(notebook, report) : 0 else { return }
+            let hands: LabHands = .init(
+                network: network, executable: executable, scenario: runner.scenario, notebook: notebook,
+                shared: ScenarioNetwork(network, origin: origin, executable: executable, notebook: notebook),
+                hooks: hooks)
             await withTaskGroup(of: Void.self) { background in
-                await perform(hands, notebook, proofs, &background, report)
+                await runner.perform(hands, notebook, proofs, &background, report)
                 background.cancelAll()
             }
-            group.cancelAll()
         }
         if Task.isCancelled { notebook.tell { $0.trouble("the run was interrupted") } }
+        if hasPast, !Task.isCancelled { await noteLostNodes(of: network, in: notebook) }
         var seen: Observations = await proofs.run()
         await seen.readRecordsOfAccused(among: network.record.nodes.filter(network.isRunning), of: network)
-        var assessment: Assessment = assess(scenario, seen)
+        var assessment: Assessment = assess(runner.scenario, seen)
         guard !assessment.isGreen, !Task.isCancelled else { return assessment }
         do {
             assessment.explanation = try await FaultLab(network).inquiry().explanation(
@@ -116,6 +148,32 @@ public struct ScenarioRunner: Sendable {
             assessment.explanation = ["The nodes cannot explain it: \(error.readableDescription)"]
         }
         return assessment
+    }
+
+    /// Waits for the block that counts as block 0, and makes the scenario's heights and its timeout count from there.
+    ///
+    /// - Returns: That block's height, or nil if it has not come.
+    private mutating func moveToPresent(_ notebook: LabNotebook, _ report: (String) -> Void) async -> Height? {
+        // Each node's counters must have been read, because only their growth belongs to the scenario.
+        let isWatched: Bool = await wait(notebook) { seen in
+            !seen.blocks.isEmpty && seen.readings.count { $0.oracle == .scores } == seen.nodes.count
+        }
+        guard isWatched, let head = notebook.observations.blocks.map(\.height).max() else { return nil }
+        let (origin, timeout): (Height, Duration) = (scenario.origin(from: head), scenario.patience)
+        report("heights count from block \(origin)")
+        scenario.patience += scenario.blockTime * (origin - head)
+        guard await wait(notebook, until: { $0.blocks.contains { $0.height >= origin } }) else { return nil }
+        scenario = scenario.shifted(by: origin)
+        scenario.patience = timeout + .milliseconds(notebook.now.wholeMilliseconds)
+        return origin
+    }
+
+    /// Without process ids, the watch cannot see that a node has exited.
+    private func noteLostNodes(of network: any NetworkView, in notebook: LabNotebook) async {
+        do { try await network.refresh() } catch { return notebook.tell { $0.trouble("\(error)") } }
+        for node in network.record.nodes where !network.isRunning(node) {
+            notebook.tell { $0.trouble("\(node.name) is unexpectedly \(network.presence(of: node).rawValue)") }
+        }
     }
 
     // MARK: Steps

@@ -1,5 +1,5 @@
 internal import Chain
-internal import Configuration
+package import Configuration
 internal import CourtAgents
 internal import Crypto
 internal import JSON
@@ -186,6 +186,37 @@ struct Demand {
         }
         if let idle = applied.idlePeriod, idle < applied.blockTime { applied.idlePeriod = nil }
         return (applied, changed)
+    }
+}
+
+extension NetworkView {
+    /// The keys of `manifest` that this running network contradicts or does not reveal, each with the reason.
+    ///
+    /// The numbers of nodes and the block time are left to the caller, and keys for clients and logs do not count.
+    package func differences(from manifest: TestnetManifest) async throws(TestnetError) -> [String] {
+        let table: SettingTable = .shared
+        let ignored: [String] = [
+            table.council.key, table.rangers.key, table.blockTime.key, table.basePort.key, table.logLevel.key,
+            table.unlockAccounts.key, table.rpcHost.key, table.rpcHostNames.key, table.rpcOrigins.key,
+        ]
+        let given: [any SettingDeclaration] = SettingTable.all.filter {
+            manifest.document[$0.key] != nil && !ignored.contains($0.key)
+        }
+        guard !given.isEmpty else { return [] }
+        // A view by URL has only assumed its mnemonic.
+        if manifest.document[table.mnemonic.key] != nil { _ = try developmentKeys() }
+        let genesis: Genesis = try await loadGenesis()
+        var record: NetworkRecord = record
+        record.adopt(genesis)
+        let network: ComparedNetwork = .init(record: record, genesis: genesis, manifest: manifest, last: [:])
+        return given.compactMap { setting in
+            let result: (isSame: Bool, actual: String)? =
+                setting.key == table.chainID.key
+                ? (manifest.chainID == record.chainID, "chain id \(record.chainID)")
+                : setting.comparison?(manifest, network)
+            guard let result else { return "\(setting.key): nodes do not report this setting" }
+            return result.isSame ? nil : "\(setting.key): the network has \(result.actual)"
+        }
     }
 }
 

@@ -57,9 +57,10 @@ struct ChannelFaultAction: ScenarioAction {
     }
 
     var description: String { "inject the channel fault \(fault.rawValue)" }
+    var startsProcesses: Bool { true }
 
     func perform(on network: ScenarioNetwork) async throws {
-        let fleet = ChannelFleet(network: network.root, executable: network.executable)
+        let fleet = ChannelFleet(network: try network.launched(), executable: network.executable)
         if try fleet.nodes.isEmpty { try await fleet.startDefaultTopology(timeout: ChannelFleet.shortTimeout) }
         var run = ChannelFaultRun(fault, in: fleet)
         _ = try await run.inject()

@@ -59,6 +59,7 @@ struct CreateChildAction: ScenarioAction {
     }
 
     var description: String { "create the child chain \(child.name)" }
+    var startsProcesses: Bool { true }
 
     func perform(on network: ScenarioNetwork) async throws {
         let parent = try network.chain(child.parent)
@@ -67,7 +68,7 @@ struct CreateChildAction: ScenarioAction {
         (wishes.council, wishes.rangers, wishes.blockTime, wishes.basePort) = (council, rangers, blockTime, 0)
         wishes.parentNode = node.url
         wishes.parent = try await network.client(of: child.parent).placement()
-        let up = Up(try network.root.folder.child(child.name), executable: network.executable)
+        let up = Up(try network.launched().folder.child(child.name), executable: network.executable)
         let created = try await up.run(wishes) { _ in }.network
         _ = try await created.settle()
         let (client, accounts) = (try network.client(of: child.name), created.record.accounts.map(\.address))

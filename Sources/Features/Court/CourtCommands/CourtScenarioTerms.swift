@@ -181,8 +181,9 @@ extension ScenarioKeys {
 extension ScenarioNetwork {
     fileprivate func start(_ party: ScenarioParty, solving: CourtAgentSettings.Solving?) throws {
         let settings = CourtAgentSettings(key: try root.developmentKeys()[party.rawValue], solving: solving)
-        let file = try LineFile("court.log", in: root.folder.path)
+        let file: LineFile? = try root.launched.map { try LineFile("court.log", in: $0.folder.path) }
         let log: @Sendable (String) -> Void = { line in
+            guard let file else { return Console.complain("\(party): \(line)\n") }
             do { try file.append(Bytes("\(party): \(line)".utf8)) } catch { Console.complain("\(error)\n") }
         }
         let daemon = CourtDaemon(settings, nodes: try client().addresses, log: log, warn: log)

@@ -26,7 +26,7 @@ struct DrillAction: ScenarioAction {
     var description: String { "start a drill on \(node)" }
 
     func perform(on network: ScenarioNetwork) async throws {
-        let events = try await network.client().economyEvents(from: 1).map(\.event)
+        let events = try await network.client().economyEvents(from: network.origin + 1).map(\.event)
         network.note(Start(earlierBlocks: events.compactMap(\.revealedBlock)))
         network.expectAccusation(of: node)
         try await network.root.requestDrill(from: network.root.record.node(node))
@@ -51,7 +51,7 @@ struct DrillFlaggedCondition: ScenarioCondition {
 
     func problem(on network: ScenarioNetwork) async throws -> String? {
         let earlier = network.notes(DrillAction.Start.self).last?.earlierBlocks ?? []
-        let events = try await network.trustedClient().economyEvents(from: 1).map(\.event)
+        let events = try await network.trustedClient().economyEvents(from: network.origin + 1).map(\.event)
         guard let block = events.compactMap(\.revealedBlock).last, !earlier.contains(block) else {
             return "the drill was not revealed"
         }
@@ -87,7 +87,7 @@ struct SlashedCondition: ScenarioCondition {
 
     func problem(on network: ScenarioNetwork) async throws -> String? {
         var slashed: Set<String> = []
-        let events = try await network.trustedClient().economyEvents(from: 1).map(\.event)
+        let events = try await network.trustedClient().economyEvents(from: network.origin + 1).map(\.event)
         for case .convicted(_, _, _, let guilty, _, _) in events {
             slashed.formUnion(guilty.map { network.root.record.name(of: $0.hex) })
         }

@@ -52,9 +52,10 @@ struct PlasmaFaultAction: ScenarioAction {
     }
 
     var description: String { "inject the Plasma fault \(fault.rawValue)" }
+    var startsProcesses: Bool { true }
 
     func perform(on network: ScenarioNetwork) async throws {
-        let fleet = PlasmaFleet(network: network.root, executable: network.executable)
+        let fleet = PlasmaFleet(network: try network.launched(), executable: network.executable)
         if try fleet.nodes.isEmpty { try await fleet.up(period: PlasmaFleet.shortPeriod) }
         var run = try PlasmaFaultRun(fault, in: fleet)
         _ = try await run.inject()

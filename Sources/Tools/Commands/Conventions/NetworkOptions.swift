@@ -40,11 +40,15 @@ package struct NetworkOptions: ParsableArguments {
 
     package func open() async throws -> any NetworkView {
         guard let entry = try entry() else { return try await place.network().observed() }
+        let network: RemoteNetwork = givenURL == nil ? try await .init(through: entry) : try await Self.open(entry)
+        return try place.child.map(network.chain) ?? network
+    }
+
+    /// The network of the node that --rpc-url names.
+    static func open(_ entry: RPCAddress) async throws -> RemoteNetwork {
         // Advice must not repeat a password or a path, which may be a key.
         let shown: String = entry == (try RPCAddress(parsing: "\(entry)")) ? "\(entry)" : "URL"
-        let network: RemoteNetwork = try await .init(
-            through: entry, options: givenURL == nil ? [] : ["--rpc-url", shown])
-        return try place.child.map(network.chain) ?? network
+        return try await RemoteNetwork(through: entry, options: ["--rpc-url", shown])
     }
 }
 
