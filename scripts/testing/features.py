@@ -100,7 +100,7 @@ FEATURES = {
         "SimulatorTests.CouncilScenarioTests",
         "incident-scenarios",
     ],
-    "settings": ["limits", "mining-modes", "settings-walk"],
+    "settings": ["limits", "mining-modes", "settings-walk", "url-walk", "remote-commands", "remote-features"],
     "simulator": ["SimulatorTests"],
     "storage": [
         "history",

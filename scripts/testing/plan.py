@@ -275,6 +275,8 @@ class Plan:
             client("upkeep", *with_program("Tests/Clients/upkeep.py")),
             client("custom-faults", *with_program("Tests/Clients/custom_faults.py")),
             client("injections", *with_program("Tests/Clients/injections.py")),
+            client("remote-commands", *with_program("Tests/Clients/remote_commands.py"), "OneChain"),
+            client("remote-features", *with_program("Tests/Clients/remote_commands.py"), "Features"),
             client("remote-faults", *with_program("Tests/Clients/remote_faults.py")),
             client("incident-scenarios", *with_program("Tests/Clients/incident_scenarios.py")),
             client("random-faults", *with_program("Tests/Clients/random_faults.py")),
@@ -391,6 +393,8 @@ class Plan:
             "--settings",
             "hardhat,automine,cancun,council-1,pruning,fork,court,klaytn",
         ]
+        url_walk = ["scripts/soak", "--combined", "--node", self._program, "--seed", "1", "--steps", "60", "--by-url"]
+        url_walk += ["--settings", "automine,child,court,klaytn,reserve"]
         surfaces = sorted(map(str, Path(__file__).resolve().parents[2].glob("Tests/Stores/*/surface.json")))
         seeds = [self._program, "simulate", "--count", str(SIMULATIONS_DEFAULT), "--quiet"]
         return [
@@ -407,6 +411,7 @@ class Plan:
                 installs=[CLIENT_PACKAGES],
             ),
             Part("soak-step", Lane.TIMED, soak_step, needs=program, installs=[CLIENT_PACKAGES]),
+            Part("url-walk", Lane.TIMED, url_walk, needs=program, installs=[CLIENT_PACKAGES]),
             Part("settings-walk", Lane.TIMED, settings_walk, needs=program, installs=[CLIENT_PACKAGES]),
             Part(
                 "toolchain",

@@ -48,6 +48,7 @@ def parse_options():
     add("--seed", type=int, default=random.randrange(1 << 32), help="random seed of the first network")
     add("--features", help=f"comma-separated features, or {NO_FEATURES} (default: drawn for each network)")
     add("--settings", help=f"comma-separated settings and features, or {ALL_PAIRS}")
+    add("--by-url", action="store_true", help="with --settings: give commands only the URL of a random node")
     add("--only", help="comma-separated operations (default: all)")
     add("--rate", type=float, default=4, help="transactions per second, over all chains (default 4)")
     add("--block-time", default="500ms", help="minimum time between blocks (default 500ms)")
@@ -62,6 +63,8 @@ def parse_options():
     chosen = [] if options.settings in (None, ALL_PAIRS) else options.settings.split(",")
     if options.settings and options.features:
         parser.error("with --settings, name the features there")
+    if options.by_url and not options.settings:
+        parser.error("--by-url requires --settings")
     for choice in settings.CHOICES:
         if len(set(choice) & set(chosen)) > 1:
             parser.error(f"--settings takes only one of {', '.join(choice)}")
@@ -85,7 +88,7 @@ def repeat_command(options, run):
     words = [
         "scripts/soak", "--combined", "--seed", str(run.seed), "--settings" if options.settings else "--features",
         ",".join(run.features) or NO_FEATURES, "--steps", str(max(run.step, 1)), "--rate", f"{options.rate:g}", "--block-time", options.block_time]
-    return shlex.join(words + (["--only", options.only] if options.only else []))
+    return shlex.join(words + ["--by-url"] * options.by_url + (["--only", options.only] if options.only else []))
 
 
 def configurations(options):

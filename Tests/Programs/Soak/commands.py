@@ -32,6 +32,10 @@ def send(run, node, fields, method="eth_sendTransaction"):
     sent = run.ask(node, method, {"from": run.root.record["accounts"][SENDER]["address"], **fields})
     receipt = run.wait_until(lambda: run.callers(node["rpcUrl"]).ask("eth_getTransactionReceipt", sent), f"{sent} has no receipt")
     require(receipt["status"] == "0x1", f"{sent} has failed")
+    if run.options.by_url:
+        # The node that makes the trace may not have the block yet.
+        run.do("wait")
+        require(json.loads(run.do("trace", sent, "--json"))["success"], f"the trace of {sent} shows a failure")
 
 
 def pay(run, dice, node=None, method="eth_sendTransaction", **fields):
@@ -85,6 +89,9 @@ def rewind(run, dice):
 
 def inject(run, *words):
     run.culprits |= set(json.loads(run.do("inject", *words, "--wait", "60s", "--json"))["convicted"])
+    if run.options.by_url:
+        require(json.loads(run.do("faults", "--json")), "the fault is not listed")
+        run.do("explain")
     return words[0]
 
 
@@ -162,7 +169,7 @@ def members(run, dice):
 
 def task(run, dice):
     data = "0x" + dice.randbytes(4).hex()
-    found = json.loads(run.do("task", "post", run.folder / "echo.wasm", "--input", data, "--solve", "--challenge-period", 4, "--json"))
+    found = json.loads(run.do("task", "post", run.folder.resolve() / "echo.wasm", "--input", data, "--solve", "--challenge-period", 4, "--json"))
     require(found["output"] == data, f"the task's result is {found['output']}")
 
 

@@ -5,6 +5,7 @@ only what health asks for, so a wait of which health says nothing ends in a time
 """
 
 import concurrent.futures
+import functools
 import json
 import os
 import pathlib
@@ -17,6 +18,7 @@ import verdict
 from accidents import plan
 from commands import COMMANDS, PAYMENT, SETUP
 from programs import ECHO
+from remote_chain import RemoteChain
 from rpc import Callers
 from testbed import Trouble, end
 from tree import DEADLINE_SECONDS, POLL_SECONDS, Chain, Tree, wait_until
@@ -31,7 +33,8 @@ class SettingsRun(Walk):
 
     def __init__(self, options, seed, features, folder, tally):
         super().__init__(options, seed, features, tally)
-        self.folder, self.tree, self.callers = folder, Tree(options.node, folder, features), Callers(DEADLINE_SECONDS)
+        chain = functools.partial(RemoteChain, self) if options.by_url else Chain
+        self.folder, self.tree, self.callers = folder, Tree(options.node, folder, features, chain), Callers(DEADLINE_SECONDS)
         self.root, self.origin, self.anvil = self.tree.root, None, None
         # What each recipient must have, and the names of the validators that were told to misbehave.
         self.balances, self.culprits = {INHERITED[name]: PAYMENT for name in INHERITED if name in features}, set()

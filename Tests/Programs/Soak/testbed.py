@@ -44,13 +44,18 @@ class Testbed(Network):
             self.reset()
             raise
 
+    def selection(self, words):
+        """The options by which a command finds the network, and its working directory."""
+        return ["--dir", self.path], None
+
     def command(self, *words, patience=COMMAND_SECONDS):
         """As in `Network`, but it ends: at a deadline, and by the signal that ends this script."""
-        command = [self.node, *words, "--dir", self.path]
+        options, directory = self.selection(words)
+        command = [os.path.abspath(self.node), *words, *options]
         begin = time.monotonic()
         # In a session of its own: Ctrl-C shall reach this script, which then puts everything in order.
         process = subprocess.Popen(
-            command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, start_new_session=True)
+            command, cwd=directory, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, start_new_session=True)
         try:
             output, errors = process.communicate(timeout=patience)
         except subprocess.TimeoutExpired:

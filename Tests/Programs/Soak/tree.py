@@ -142,9 +142,9 @@ class Chain(Testbed):
 class Tree:
     """A root chain, and optionally a child and a grandchild."""
 
-    def __init__(self, node, folder, features):
+    def __init__(self, node, folder, features, chain=Chain):
         names = [None, *(name for feature, name in CHILDREN.items() if feature in features)]
-        self.chains = [Chain(node, str(folder), name, name is None and "economy" in features) for name in names]
+        self.chains = [chain(node, str(folder), name, name is None and "economy" in features) for name in names]
         self.root = self.chains[0]
 
     def refresh(self):
