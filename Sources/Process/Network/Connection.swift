@@ -136,6 +136,7 @@ final class Connection: ChannelInboundHandler {
         deadline = nil
         outbox.removeAll()
         held = HeldFrames()
+        if monitor.isDead { context?.channel.resetOnClose() }
         context?.close(promise: nil)
         for channel in dialling { channel.close(promise: nil) }
         dialling = []

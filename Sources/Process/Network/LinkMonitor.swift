@@ -19,8 +19,8 @@ struct LinkMonitor {
 
     /// After this many failed checks in a row the connection is closed.
     static let missesMax: Int = 4
-    /// After this many the peer may have closed its end, so a new connection from it replaces this one.
-    static let missesUntilSuspect: Int = 2
+    /// A heartbeat can arrive just after a check, so this many missing ones mean nothing.
+    static let lateHeartbeatsMax: Int = 1
     /// Earlier releases refuse a new connection, and report a duplicate key, until the old one was silent for 10 s.
     static let legacyMissesMax: Int = 11
 
@@ -29,11 +29,13 @@ struct LinkMonitor {
     var hasRead: Bool = true
     private var misses: Int = 0
 
-    var isSuspect: Bool { !hasRead && misses >= Self.missesUntilSuspect }
+    private var expectsData: Bool { mode == .negotiating || mode == .proxied }
+
+    /// Whether the peer may have closed its end, so that a new connection from it replaces this one.
+    var isSuspect: Bool { !hasRead && misses > (expectsData ? Self.lateHeartbeatsMax : 0) }
     var isDead: Bool { misses >= (mode == .legacy ? Self.legacyMissesMax : Self.missesMax) }
 
     mutating func check(isUnacknowledged: @autoclosure () -> Bool) {
-        let expectsData: Bool = mode == .negotiating || mode == .proxied
         misses = !hasRead && (expectsData || isUnacknowledged()) ? misses + 1 : 0
         hasRead = false
     }
@@ -55,6 +57,12 @@ extension Channel {
         } catch {
             throw .io(describe(error))
         }
+    }
+
+    /// Makes closing send a reset. Otherwise the kernel keeps retransmitting, and the peer takes that for a live link.
+    func resetOnClose() {
+        // This fails only if the socket is already closed.
+        _ = (self as? any SocketOptionProvider)?.setSoLinger(linger(l_onoff: 1, l_linger: 0))
     }
 
     /// Nil if the system does not report it. Call it on the event loop, where the option is read at once.

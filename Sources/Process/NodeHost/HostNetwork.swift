@@ -26,6 +26,9 @@ final class HostNetwork: NetworkEvents {
     func peerDisconnected(_ peer: PeerID, reason: DisconnectReason) {
         host.assumeIsolated { host in
             host.log.debug("connection \(peer.value) ended: \(reason)")
+            if reason == .deadLink, let hello = host.node.peers.first(where: { $0.number == peer.value })?.hello {
+                host.log.notice("lost the connection to \(hello.name): \(reason)")
+            }
             host.handle(.peerDown(peer.value))
         }
     }

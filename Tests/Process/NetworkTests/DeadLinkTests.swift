@@ -73,7 +73,7 @@ import Testing
         let (node, again): (TestNode, TestNode) = (try await .init(1), try await .init(2))
         try await with(node, again) {
             let client: RawClient = try await silentPeer(of: node, isDirect: false)
-            try await check(node, times: 1 + LinkMonitor.missesUntilSuspect)
+            try await check(node, times: 2 + LinkMonitor.lateHeartbeatsMax)
             _ = try await link(again, node)
             try await wait("the old connection ended") { client.now.isClosed }
             #expect(node.log.now.refused.isEmpty)
