@@ -1,29 +1,30 @@
 import Dispatch
-import NIOCore
+package import NIOCore
 import NIOPosix
 import Platform
-import Primitives
+package import Primitives
+import Synchronization
 
 /// One name lookup on a thread of its own.
 ///
 /// NIO's resolver runs all lookups of a loop in turn, so one lost DNS packet would delay every peer for seconds.
-struct HostLookup: Resolver, Sendable {
+package struct HostLookup: Resolver, Sendable {
     let addresses: EventLoopFuture<[SocketAddress]>
 
     init(_ endpoint: Endpoint, on eventLoop: any EventLoop) {
         addresses = DispatchQueue(label: "lookup").asyncWithFuture(eventLoop: eventLoop) { try Self.resolve(endpoint) }
     }
 
-    func initiateAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> {
+    package func initiateAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> {
         addresses.map { $0.filter { $0.protocol == .inet } }
     }
 
-    func initiateAAAAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> {
+    package func initiateAAAAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> {
         addresses.map { $0.filter { $0.protocol == .inet6 } }
     }
 
     /// `getaddrinfo` cannot be canceled.
-    func cancelQueries() {}
+    package func cancelQueries() {}
 
     private static func resolve(_ endpoint: Endpoint) throws(DisconnectReason) -> [SocketAddress] {
         var hints: addrinfo = unsafe .init()
@@ -43,5 +44,25 @@ struct HostLookup: Resolver, Sendable {
             unsafe next = entry.ai_next
         }
         return addresses
+    }
+}
+
+extension HostLookup {
+    private static let running: Mutex<[Endpoint: EventLoopFuture<[SocketAddress]>]> = .init([:])
+
+    /// Joins a lookup of the same endpoint that is still running, so that repeated requests block only one thread.
+    package init(sharing endpoint: Endpoint, on eventLoop: any EventLoop) {
+        addresses = Self.running.withLock { running in
+            if let known = running[endpoint] { return known }
+            // This loop outlives every caller's.
+            let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.any()
+            let started: EventLoopFuture<[SocketAddress]> = DispatchQueue(label: "lookup")
+                .asyncWithFuture(eventLoop: loop) {
+                    defer { Self.running.withLock { $0[endpoint] = nil } }
+                    return try Self.resolve(endpoint)
+                }
+            running[endpoint] = started
+            return started
+        }.hop(to: eventLoop)
     }
 }

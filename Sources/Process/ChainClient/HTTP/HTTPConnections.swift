@@ -74,6 +74,7 @@ final class HTTPConnections {
         }
         openingCount += 1
         ClientBootstrap(group: loop)
+            .resolver(HostLookup(sharing: address.endpoint, on: loop))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .connectTimeout(TimeAmount(options.timeout))
             .channelInitializer { channel in
