@@ -87,7 +87,7 @@ class Tree(unittest.TestCase):
             "up --port 9000": "--base-port", "up --nodes 7": "--validators", "up -n 7": "--validators", "up 7": "--validators",
             "up --host 0.0.0.0": "rpcHost", "up -b 2": "--block-time 2s", "anvil --block-time 2s": "without a unit",
             "up cn1": "start cn1`", "start": " up`", "stop": " down`", "testnet down cn1": "stop cn1`", "kill cn1 cn2 cn3": "kill cn3`",
-            "run --role ranger": "prepare", "demo faults": "dashboard", "status --rpc-url x": "council_health"}
+            "run --role ranger": "prepare", "demo faults": "dashboard"}
         failing = {
             "inject mint.json": "--file mint.json", "inject --set gasUsed=1 --print": "header.gasUsed",
             "inject --set nothing=1 --print": "transactions", "inject --file scenario.json --print": "run-scenario"}

@@ -50,3 +50,15 @@ public struct RPCRefusal: Error, Hashable, Sendable, CustomStringConvertible {
     /// The specification's code of a method that does not exist.
     public static let unknownMethod: Int64 = -32601
 }
+
+// A relayed error has only its text.
+extension RPCClientError {
+    /// Whether the host can be reached, and nothing listens at the port.
+    package var isConnectionRefused: Bool { connectFailure?.contains("connection refused") == true }
+    /// A stopped container loses its name. A client that is cut off from its name server sees the same.
+    package var isUnknownHost: Bool { connectFailure?.hasPrefix("cannot resolve") == true }
+
+    private var connectFailure: String? {
+        if case .unreachable(_, let reason) = self { reason.lowercased() } else { nil }
+    }
+}

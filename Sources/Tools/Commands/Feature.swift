@@ -50,12 +50,12 @@ package struct Feature: Sendable {
     /// Runs before `reset --child` deletes a chain, unless that is forced. If it throws, the chain is kept. Later
     /// features run first, because they may build on earlier ones.
     package var beforeChildReset: (@Sendable (NetworkFolder) async throws -> Void)?
-    /// Health checks that need the launcher's view of a network. Those that a node can run belong in its `NodeExtension`.
-    package var healthChecks: (@Sendable (LocalNetwork) async -> [HealthCheck])?
+    /// Health checks that need a view of the whole network. Those that a node can run belong in its `NodeExtension`.
+    package var healthChecks: (@Sendable (any NetworkView) async -> [HealthCheck])?
     /// Lines for the end of `status`.
-    package var statusLines: (@Sendable (LocalNetwork) async -> [String])?
+    package var statusLines: (@Sendable (any NetworkView) async -> [String])?
     /// Fields for each node's object in `status --json`.
-    package var statusFields: (@Sendable (LocalNetwork) async -> [String: JSONValue])?
+    package var statusFields: (@Sendable (any NetworkView) async -> [String: JSONValue])?
     /// Runs `load` on a network that the feature routes for. It returns nil for any other.
     package var load: (@Sendable (any NetworkView, LoadOptions) async throws -> LoadSummary?)?
     /// By name, what `simulate --feature` runs. Each loads its contracts, and returns the run of one seed.

@@ -6,7 +6,7 @@ import NodeHost
 import Primitives
 import Waiting
 
-/// The health of a launched network: the comparison of its nodes, their own checks, and those of the features.
+/// The health of a network: the comparison of its nodes, their own checks, and those of the features.
 ///
 /// This is the only verdict. `status` computes it itself, and a node does so for JSON-RPC, metrics and the dashboard.
 struct NetworkHealth {
@@ -31,13 +31,14 @@ struct NetworkHealth {
         let surroundings: ChainSurroundings = ChainSurroundings(network)
         (condition, location) = (ChainCondition(statuses, in: surroundings), network.location)
         let compared: NetworkChecks = NetworkChecks(
-            statuses, ChainCondition(statuses, in: surroundings.withoutPaths), chainID: network.record.chainID)
+            statuses, ChainCondition(statuses, in: surroundings.withoutPaths), chainID: network.record.chainID,
+            isRosterCopy: network.supervisor.kind != .launcher)
         let responding = statuses.filter { $0.state == .running && $0.trouble == nil }.map(\.node)
         let asked = responding.map { node in Task { await Self.ownChecks(of: node, in: network) } }
         var checks: [HealthCheck] = compared.checks
         for answer in asked { checks += await answer.value }
         for hook in Feature.installed.compactMap(\.healthChecks) where !responding.isEmpty {
-            if let local = network.local { checks += await hook(local) }
+            checks += await hook(network)
         }
         report = HealthReport(checks, validatorGroups: compared.validatorGroups)
     }
@@ -68,8 +69,8 @@ struct NetworkHealth {
     /// The findings that the text of the chain's condition does not describe, and the verdict.
     var lines: [String] {
         var lines: [String] = []
-        for check in report.checks where ![HealthCheck.chain, HealthCheck.nodes].contains(check.name) {
-            for finding in check.findings {
+        for check in report.checks {
+            for finding in check.findings where ![HealthCheck.chain, HealthCheck.nodes].contains(check.name) {
                 let text = "\(finding.subject): \(finding.message). \(finding.advice ?? "")"
                 lines.append("\(finding.isProblem ? "Problem" : "Note"): \(printable(text))")
             }

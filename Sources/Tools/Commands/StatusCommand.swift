@@ -19,26 +19,24 @@ struct StatusCommand: AsyncParsableCommand {
             "Exit with 1 if a health check finds a problem or `follow` has a finding, and with 2 if a check could not "
                 + "run, or `follow` is blocked or could not verify everything."))
     var check = false
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
 
     func run() async throws {
-        let followed = FollowedFolder(options.folder.path)
-        if followed.isThere {
+        let followed = FollowedFolder(options.place.folder.path)
+        if options.url == nil, followed.isThere {
             let status = try await followed.status()
             json ? sayJSON(status.json) : status.lines.forEach { say($0) }
             if check, status.exitCode != 0 { throw ExitCode(status.exitCode) }
             return
         }
-        let network: LocalNetwork = try options.network()
-        let view: any NetworkView = try await network.observed()
-        let health = check ? await NetworkHealth.settled(of: view) : await NetworkHealth(of: view)
+        let network: any NetworkView = try await options.open()
+        let health = check ? await NetworkHealth.settled(of: network) : await NetworkHealth(of: network)
         let (statuses, condition) = (health.statuses, health.condition)
-        // Processes on other hosts cannot be seen from here.
-        let services: [NetworkProcess] = try view.launched?.services() ?? []
+        let services: [ServiceStatus] = try ServiceStatus.all(of: network)
         if json {
             var fields: [String: JSONValue] = [
                 "health": health.report.json, "services": .array(services.map(\.json)),
-                "childChains": .texts(network.folder.descendants.map(\.name)),
+                "childChains": .texts(network.descendantNames),
             ]
             for hook in Feature.installed.compactMap(\.statusFields) { fields.merge(await hook(network)) { $1 } }
             sayJSON(.array(statuses.map { $0.json(in: condition, adding: fields) }))
@@ -47,8 +45,8 @@ struct StatusCommand: AsyncParsableCommand {
             var table: Table = Table("SERVICE", "STATE", "PID", "URL")
             for one in services {
                 table.add(
-                    one.name, one.isDisabled ? "disabled" : one.process.state.rawValue,
-                    one.processID.map(String.init) ?? "-", one.url ?? "-")
+                    one.service.name, one.service.isDisabled ? "disabled" : one.presence.rawValue,
+                    one.processID.map(String.init) ?? "-", one.service.url ?? "-")
             }
             if !services.isEmpty { for line in [""] + table.lines + [""] { say(line) } }
             for hook in Feature.installed.compactMap(\.statusLines) {
@@ -60,14 +58,40 @@ struct StatusCommand: AsyncParsableCommand {
     }
 }
 
+/// A service's row in `status`.
+private struct ServiceStatus {
+    let service: ServiceRecord
+    let presence: NodePresence
+    let processID: Int32?
+
+    static func all(of network: any NetworkView) throws -> [ServiceStatus] {
+        // The roster needs the files of all chains, and `status` must work while another chain's are damaged.
+        if let launched = network.launched {
+            return try launched.services().map {
+                ServiceStatus(
+                    service: ServiceRecord(name: $0.name, url: $0.url, isDisabled: $0.isDisabled),
+                    presence: $0.process.presence, processID: $0.processID)
+            }
+        }
+        guard let chain = try network.currentRoster()[network.location.child] else { return [] }
+        return chain.services.map {
+            ServiceStatus(service: $0, presence: chain.presence[$0.name] ?? .unreachable, processID: nil)
+        }
+    }
+
+    var json: JSONValue {
+        service.json.setting(["state": .string(presence.rawValue), "pid": processID.map(JSONValue.integer) ?? .null])
+    }
+}
+
 struct WatchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "watch",
         abstract: "Show new blocks, their signers, proven faults and console.log lines as they arrive, until Ctrl-C.")
 
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
 
     func run() async throws {
-        await Watch(try options.network()).run()
+        await Watch(try await options.open()).run()
     }
 }

@@ -22,6 +22,12 @@ extension ChainCondition {
             (cause, text) = (.down, "No node is running. Run \(words.command("up")) to resume the chain.")
             return
         }
+        guard !assembly.mayBeCutOff else {
+            cause = words.cause == .fault ? .fault : .unknown
+            text = (["It is not known whether the chain is live: \(ConditionWords.outOfReach)."] + hindrances).joined(
+                separator: " ")
+            return
+        }
         let place = leader?.height.map { "block \($0)" } ?? "an unknown block"
         guard !goesOn else {
             cause = words.cause
@@ -162,7 +168,7 @@ struct ConditionWords {
         let all = votes == 1 ? "the vote of the only validator" : "the votes of all \(votes) validators"
         let need = votes == count ? all : "\(votes) of \(count.counted("vote"))"
         guard assembly.sides.count > 1 else {
-            let able = assembly.sides.first?.count ?? 0
+            let able = assembly.votes
             return "a block needs \(need), and \(able == 0 ? "none" : "only \(able)") can vote"
         }
         let sides = assembly.sides.map(\.enumeration).joined(separator: " | ")
@@ -175,6 +181,9 @@ struct ConditionWords {
         let text = WatchFrame.cut(statuses.map(\.node).naming(report.verdict), 200)
         return "in round \(report.round) of block \(height), \(text)"
     }
+
+    static let outOfReach: String =
+        "a quorum of the validators cannot be reached from here, and may be working behind a partition"
 
     /// The state of a validator that was removed from the council.
     static let notInCouncil = "not in council"

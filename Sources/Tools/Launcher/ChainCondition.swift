@@ -97,6 +97,7 @@ enum Hindrance: Hashable {
         switch status.state {
         case .stopped: self = .stopped
         case .paused: self = .paused
+        case .running where status.reach == .peersOnly: return nil
         case .running where status.trouble != nil: self = .silent
         case .running:
             if let halted = status.halted {
@@ -132,6 +133,12 @@ struct Assembly {
     let quorum: Int?
     /// Those who vote on it.
     let committeeCount: Int
+    /// The members of the council that the roster lacks.
+    let unlisted: [Address]
+    /// The votes of those of them that are connected to the largest side.
+    private var unlistedVotes: Int = 0
+    /// Whether the validators that nobody here can reach could be producing blocks among themselves.
+    private(set) var mayBeCutOff: Bool = false
 
     init(_ statuses: [NodeStatus]) {
         let leader = statuses.filter { $0.council != nil }.max { ($0.height ?? 0) < ($1.height ?? 0) }
@@ -139,14 +146,24 @@ struct Assembly {
             // Votes may have seated a node that was made as a ranger.
             leader?.council?.committee.contains(status.node.address) ?? (status.node.role == .council)
         }
-        (quorum, committeeCount) = (leader?.council?.quorum, council.count)
+        let listed: Set<Address> = Set(statuses.map(\.node.address))
+        let voters: [Address] = leader?.council?.committee.filter { !listed.contains($0) } ?? []
+        unlisted = leader?.council?.members.map(\.address).filter { !listed.contains($0) } ?? []
+        (quorum, committeeCount) = (leader?.council?.quorum, council.count + voters.count)
         for status in statuses { hindrances[status.node.name] = Hindrance(status) }
         let able = council.filter { hindrances[$0.node.name] == nil }
         sides = Self.sides(of: able).sorted { $0.count > $1.count }
+        let largest: [String] = sides.first ?? []
+        let linked: [Address] = statuses.filter { largest.isEmpty || largest.contains($0.node.name) }.flatMap {
+            $0.watch?.peers ?? []
+        }
+        unlistedVotes = voters.count(where: linked.contains)
+        let lost: Int = council.count { $0.reach == .lost }
+        mayBeCutOff = lost > 0 && lost + voters.count - unlistedVotes >= quorum ?? 0
         // Without a quorum nobody is more cut off than the others.
         if canAgree { for name in sides.dropFirst().joined() { hindrances[name] = .cutOff } }
         // Where no side makes blocks, a ranger misses none on any of them.
-        let sources = canAgree ? sides[0] : sides.flatMap(\.self)
+        let sources = canAgree ? largest : sides.flatMap(\.self)
         // Where no validator is there, nobody is cut off from one.
         guard !sources.isEmpty else { return }
         let reached = Self.reached(from: sources, among: statuses.filter { $0.state == .running })
@@ -155,7 +172,8 @@ struct Assembly {
         }
     }
 
-    var canAgree: Bool { quorum.map { (sides.first?.count ?? 0) >= $0 } ?? false }
+    var votes: Int { (sides.first?.count ?? 0) + unlistedVotes }
+    var canAgree: Bool { quorum.map { votes >= $0 } ?? false }
 
     /// Groups in which everybody is connected with everybody, at least by way of others.
     private static func sides(of statuses: [NodeStatus]) -> [[String]] {

@@ -12,10 +12,14 @@ package struct NetworkChecks {
     private let subject: String
     private let hindrances: [String: Hindrance]
     package let validatorGroups: [[String]]
+    private let mayBeCutOff: Bool
+    private let unlisted: [Address]
 
-    package init(_ statuses: [NodeStatus], _ condition: ChainCondition, chainID: UInt64) {
+    /// - Parameter isRosterCopy: Whether nodes may have been added since the list of nodes was written.
+    package init(_ statuses: [NodeStatus], _ condition: ChainCondition, chainID: UInt64, isRosterCopy: Bool = false) {
         (self.statuses, self.condition) = (statuses, condition)
         let assembly: Assembly = Assembly(statuses)
+        (mayBeCutOff, unlisted) = (assembly.mayBeCutOff, isRosterCopy ? assembly.unlisted : [])
         (hindrances, validatorGroups) = (assembly.hindrances, assembly.sides)
         subject = HealthFinding.subject(chain: chainID)
     }
@@ -27,10 +31,24 @@ package struct NetworkChecks {
             let finding = HealthFinding(.chainDown, .critical, subject: subject, "no node is running", advice: advice)
             return [HealthCheck(HealthCheck.chain, [finding])]
         }
+        let rangers: [NodeStatus] = statuses.filter { $0.node.role == .ranger }
+        let judged: [NodeStatus] = statuses.filter { !mayBeCutOff || $0.reach != .lost }
+        let outdated: String? =
+            unlisted.isEmpty
+            ? nil : "the roster is out of date, and lacks \(unlisted.map(\.hex).enumeration) of the council"
         return [
-            HealthCheck(HealthCheck.chain, chain), HealthCheck(HealthCheck.nodes, statuses.compactMap(node) + clashes),
-            HealthCheck(HealthCheck.rangers, statuses.filter { $0.node.role == .ranger }.flatMap(ranger)),
+            HealthCheck(HealthCheck.chain, chain, inconclusive: gap(in: statuses)),
+            HealthCheck(
+                HealthCheck.nodes, judged.compactMap(node) + clashes, inconclusive: gap(in: statuses) ?? outdated),
+            HealthCheck(HealthCheck.rangers, rangers.flatMap(ranger), inconclusive: gap(in: rangers)),
         ]
+    }
+
+    /// Why these nodes could not all be checked, unless a finding says so.
+    private func gap(in nodes: [NodeStatus]) -> String? {
+        if mayBeCutOff { return ConditionWords.outOfReach }
+        let names: [String] = nodes.filter { $0.reach == .peersOnly }.map(\.node.name)
+        return names.isEmpty ? nil : "running, but not reachable by JSON-RPC: \(names.enumeration)"
     }
 
     private var chain: [HealthFinding] {
@@ -39,7 +57,7 @@ package struct NetworkChecks {
                 .chainFault, .critical, subject: subject, "halted at \($0.lastGoodHeight): \($0.reason)",
                 advice: $0.advice)
         }
-        if !condition.goesOn {
+        if !condition.goesOn, !mayBeCutOff {
             findings.append(
                 HealthFinding(
                     .chainStalled, .critical, subject: subject, "no blocks are produced", advice: condition.text))

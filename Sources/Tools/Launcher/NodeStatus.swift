@@ -11,6 +11,15 @@ internal import Waiting
 
 /// One node at one moment, seen from outside.
 public struct NodeStatus: Sendable {
+    enum Reach: Sendable {
+        /// It responds to a peer, so only its JSON-RPC port is out of reach.
+        case peersOnly
+        /// It is still connected to a peer, and does not respond to that either.
+        case frozen
+        /// It may have failed, or be working behind a partition.
+        case lost
+    }
+
     public let node: NodeRecord
     public let logPath: String?
     /// Nil where no process is known.
@@ -18,6 +27,8 @@ public struct NodeStatus: Sendable {
     public var state: ProcessState
     /// Why a running node gave no answer; nil if it did or was not asked.
     public var trouble: String?
+    /// Set if it has not responded, and no process id shows whether it runs.
+    var reach: Reach?
     // What the node has reported. Each is nil if the node did not respond, or does not have it.
     var head: RPCBlock<Hash32>?
     /// The seals of the head.
@@ -138,7 +149,9 @@ public final class StatusReader: Sendable {
     /// One entry a node, in the record's order; asks all at the same time.
     public func read() async -> [NodeStatus] {
         do { try await network.refresh() } catch {
-            return network.record.nodes.map { NodeStatus(node: $0, logPath: nil, state: .running, trouble: "\(error)") }
+            return network.record.nodes.map {
+                NodeStatus(node: $0, logPath: nil, state: .running, trouble: "\(error)", reach: .lost)
+            }
         }
         return await withTaskGroup(of: (Int, NodeStatus).self) { group in
             for (index, node) in network.record.nodes.enumerated() {
@@ -146,8 +159,32 @@ public final class StatusReader: Sendable {
             }
             var statuses: [(Int, NodeStatus)] = []
             for await status in group { statuses.append(status) }
-            return Self.seated(statuses.sorted { $0.0 < $1.0 }.map(\.1))
+            return await askingPeers(Self.seated(statuses.sorted { $0.0 < $1.0 }.map(\.1)))
         }
+    }
+
+    /// Asks a peer of each node that has not responded whether that node responds over their link.
+    private func askingPeers(_ statuses: [NodeStatus]) async -> [NodeStatus] {
+        var result: [NodeStatus] = statuses
+        for witness in statuses {
+            let linked: [Int] = result.indices.filter {
+                result[$0].reach == .lost && witness.watch?.peers?.contains(result[$0].node.address) == true
+            }
+            guard !linked.isEmpty else { continue }
+            let seen: [NetworkNode]
+            do {
+                seen = try await network.client(witness.node, timeout: PresenceProbe.timeout).call(TestnetAPI.network())
+                    .nodes
+            } catch {
+                // A node without a roster cannot tell. After a timeout, there is no time to ask the next one.
+                if case .refused = error { continue } else { break }
+            }
+            for index in linked {
+                let process: String? = seen.first { $0.address == result[index].node.address }?.process
+                result[index].reach = process == ProcessState.running.rawValue ? .peersOnly : .frozen
+            }
+        }
+        return result
     }
 
     /// Who is furthest knows who has a seat, also of those that do not answer.
@@ -166,7 +203,7 @@ public final class StatusReader: Sendable {
         var status = NodeStatus(
             node: node, logPath: network.local?.folder.logPath(of: node.name),
             state: ProcessState(rawValue: presence.rawValue) ?? .running)
-        if presence == .unreachable { status.trouble = "no response from \(node.rpc)" }
+        if presence == .unreachable { (status.trouble, status.reach) = ("no response from \(node.rpc)", .lost) }
         guard presence == .running || presence == .paused else { return status }
         status.processID = network.launched?.process(node).identity?.id
         // A paused process cannot answer; waiting for it would only slow the others' rows.
@@ -175,6 +212,7 @@ public final class StatusReader: Sendable {
             try await Self.ask(client, &status)
         } catch {
             status.trouble = error.description
+            if network.supervisor.kind != .launcher { status.reach = .lost }
         }
         return status
     }

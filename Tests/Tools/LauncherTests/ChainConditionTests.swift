@@ -93,6 +93,39 @@ struct `The condition of a chain` {
         #expect(report.problems.map { "\($0.code.name) \($0.subject)" } == Self.healthRows[index].problems)
     }
 
+    private typealias ReachRow = (nodes: [Int], reach: NodeStatus.Reach, status: HealthReport.Status)
+    private static let reachRows: [ReachRow] = [
+        ([1, 2, 3, 4, 5], .peersOnly, .unknown), ([4], .peersOnly, .unknown), ([1, 2, 3, 4, 5], .lost, .unknown),
+        ([0, 1, 2, 3, 4, 5], .lost, .unknown), ([3], .lost, .degraded), ([2, 3], .lost, .failing),
+        ([1, 2, 3], .frozen, .failing),
+    ]
+
+    @Test(arguments: reachRows.indices) func `claims only what the reachable nodes show`(index: Int) {
+        let row: ReachRow = Self.reachRows[index]
+        var statuses: [NodeStatus] = Self.network()
+        for node in row.nodes {
+            statuses[node] = NodeStatus(
+                node: statuses[node].node, logPath: nil, state: .running, trouble: "timeout", reach: row.reach)
+        }
+        let (condition, _) = condition { $0 = statuses }
+        #expect(HealthReport(NetworkChecks(statuses, condition, chainID: 7).checks).status == row.status)
+    }
+
+    @Test func `counts the votes of validators that an old roster lacks, and does not call them healthy`() {
+        var statuses: [NodeStatus] = Self.network()
+        let members: [CouncilReport.Member] = statuses.prefix(4).map { status in
+            var member: CouncilReport.Member = .init()
+            member.address = status.node.address
+            return member
+        }
+        statuses.removeSubrange(2...3)
+        for index in statuses.indices { statuses[index].council?.members = members }
+        let (condition, _) = condition { $0 = statuses }
+        #expect(condition.goesOn)
+        #expect(
+            HealthReport(NetworkChecks(statuses, condition, chainID: 7, isRosterCopy: true).checks).status == .unknown)
+    }
+
     @Test func `is good where everybody is there`() {
         let (condition, states) = condition { _ in }
         #expect(condition.goesOn && condition.cause == nil)

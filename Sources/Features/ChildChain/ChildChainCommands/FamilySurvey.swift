@@ -12,16 +12,18 @@ import Primitives
 /// What a network's nodes say of the chains above and below.
 package enum FamilySurvey {
     /// A line for each of them; none where the chain stands alone, or no node answers.
-    package static func lines(of network: LocalNetwork) async -> [String] {
+    package static func lines(of network: any NetworkView) async -> [String] {
         let parent = await answers(ChildChainAPI.parent(), of: network).first??.chainID
         var lines = parent.map { ["Parent chain: chain \($0)."] } ?? []
         let request: RPCRequest<[ChildReport]> = ChildChainAPI.children()
         guard let listed = await answers(request.reading(.any), of: network).first else { return lines }
         let children: [ChildReport]
         do { children = try request.result(from: listed) } catch { return lines + ["Child chains: \(error)."] }
-        let launched = network.folder.children.compactMap { try? LocalNetwork($0.folder) }
+        let launched: [any NetworkView] = network.descendantNames.compactMap { try? network.descendant($0) }
         var deleted: Set<UInt64> = []
-        do throws(ChainError) { deleted = try network.folder.deletedChainIDs() } catch { lines.append("\(error).") }
+        do throws(ChainError) { deleted = try network.local?.folder.deletedChainIDs() ?? [] } catch {
+            lines.append("\(error).")
+        }
         for child in children {
             let own = launched.first { $0.record.chainID == child.chainID }
             // What is left in its escrow was burned.
@@ -34,22 +36,29 @@ package enum FamilySurvey {
         return lines
     }
 
-    /// Only the launcher knows which nodes relay. The nodes notice their absence later, when work is overdue.
-    static func healthChecks(of network: LocalNetwork) -> [HealthCheck] {
-        let relayers = network.relayers.map(\.node)
-        guard let first = relayers.first,
-            !relayers.contains(where: { network.process($0).state != .paused && network.isRunning($0) })
-        else { return [] }
+    private static func relayers(of network: any NetworkView) -> [NodeRecord] {
+        if let launched = network.launched { return launched.relayers.map(\.node) }
+        let names: [String] = (try? network.currentRoster())?[network.location.child]?.relayers ?? []
+        return network.record.nodes.filter { names.contains($0.name) }
+    }
+
+    /// The nodes notice the absence of relayers only later, when work is overdue.
+    static func healthChecks(of network: any NetworkView) -> [HealthCheck] {
+        let relayers: [NodeRecord] = relayers(of: network)
+        guard let first = relayers.first, !relayers.contains(where: network.isRunning) else { return [] }
+        guard !relayers.contains(where: { network.presence(of: $0) == .unreachable }) else {
+            return [HealthCheck(LinkMonitor.checkName, inconclusive: "no relayer responds")]
+        }
         let finding = HealthFinding(
             .linkNoRelayer, .warning, subject: HealthFinding.subject(chain: network.record.chainID),
             "no relayer is running, so no messages or checkpoints are relayed",
-            advice: "Run `firetower \(network.isRunning(first) ? "resume" : "start") \(first.name)`.")
+            advice: "Run `firetower \(network.presence(of: first) == .paused ? "resume" : "start") \(first.name)`.")
         return [HealthCheck(LinkMonitor.checkName, [finding])]
     }
 
     /// What its running nodes answer, the first of them first.
     private static func answers<Value: Sendable>(
-        _ request: RPCRequest<Value>, of network: LocalNetwork
+        _ request: RPCRequest<Value>, of network: any NetworkView
     ) async -> [Value] {
         let nodes = network.record.nodes.filter { network.isRunning($0) }
         let answers = try? await together(nodes) { node throws(TestnetError) -> Value? in
@@ -62,10 +71,10 @@ package enum FamilySurvey {
     }
 
     /// What `council_parent` says; one node carries the letters, and knows best what is wrong.
-    package static func above(_ network: LocalNetwork) async -> ParentReport? {
+    package static func above(_ network: any NetworkView) async -> ParentReport? {
         let answers = await answers(ChildChainAPI.parent(), of: network).compactMap { $0 }
         let found = answers.first { $0.problem != nil } ?? answers.first
-        let relayers = network.relayers.map(\.node)
+        let relayers: [NodeRecord] = relayers(of: network)
         guard var parent = found, let first = relayers.first else { return found }
         let running = relayers.filter(network.isRunning)
         var lags: [Height] = []
@@ -85,7 +94,7 @@ package enum FamilySurvey {
     /// Blocks that a relay may be behind: those from one commitment to the next.
     private static let lagMax: Height = 10
 
-    private static func lag(of node: NodeRecord, in network: LocalNetwork) async -> Height? {
+    private static func lag(of node: NodeRecord, in network: any NetworkView) async -> Height? {
         let head = await answers(EthAPI.blockNumber(), of: network).max() ?? 0
         let client = network.client(node)
         defer { client.close() }

@@ -21,15 +21,15 @@ struct EconomySurvey: Sendable {
 
     let status: EconomyStatus
     let penalties: [Penalty]
-    private let network: LocalNetwork
+    private let network: any NetworkView
 
     /// Blocks in which penalties are looked for.
     private static let blocksMax: Height = 10_000
     private static let timeout = Duration.seconds(15)
 
     /// What is to be said below the table of nodes; nothing where the chain has no economy, or no node runs.
-    static func lines(of network: LocalNetwork) async -> [String] {
-        guard (try? network.genesis().rules.economy) != nil else { return [] }
+    static func lines(of network: any NetworkView) async -> [String] {
+        guard (try? network.rules().economy) != nil else { return [] }
         guard network.record.nodes.contains(where: { network.isRunning($0) }) else { return [] }
         do throws(ChainError) {
             return try await EconomySurvey(network, on: network.chainClient(timeout: timeout)).lines
@@ -38,7 +38,7 @@ struct EconomySurvey: Sendable {
         }
     }
 
-    private init(_ network: LocalNetwork, on chain: ChainClient) async throws(ChainError) {
+    private init(_ network: any NetworkView, on chain: ChainClient) async throws(ChainError) {
         (self.network, status) = (network, try await chain.request(EconomyAPI.status()))
         let head: Height = try await chain.height()
         penalties = Self.penalties(in: try await chain.economyEvents(from: head - min(head, Self.blocksMax)))

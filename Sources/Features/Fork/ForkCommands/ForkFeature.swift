@@ -19,7 +19,9 @@ extension Feature {
             _ = try OriginCache.open(of: origin, network: folder.path)
                 .export(of: origin, to: "\(snapshot)/\(ForkSettings.cacheName)", network: folder.path)
         }
-        feature.statusLines = { network in
+        feature.statusLines = { view in
+            // The cache is a file of the launcher's nodes.
+            guard let network = view.local else { return [] }
             do {
                 guard let origin = try network.genesis().origin else { return [] }
                 let cache: OriginCache = try .open(of: origin, network: network.folder.path)

@@ -126,7 +126,9 @@ struct ReserveClient: Sendable {
         }
     }
 
-    func backing() async throws(ChainError) -> ReserveBacking {
+    func backing() async throws(ChainError) -> ReserveBacking { try await Self.backing(of: address, on: chain) }
+
+    static func backing(of address: Address, on chain: ChainClient) async throws(ChainError) -> ReserveBacking {
         let block = BlockID.height(try await chain.height())
         let (tokens, held, required) = try await chain.read(ReserveABI.backing, (), of: address, at: block)
         return ReserveBacking(

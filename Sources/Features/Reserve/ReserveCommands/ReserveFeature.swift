@@ -1,4 +1,5 @@
 import ChainAccess
+import ChainClient
 package import Commands
 import Configuration
 import Health
@@ -19,13 +20,13 @@ extension Feature {
     }
 }
 
-private func reserveChecks(of network: LocalNetwork) async -> [HealthCheck] {
-    // The checks of the chain report a network that cannot be read, or has no development account.
-    guard !network.runningNodes.isEmpty, let reserve = try? ReserveClient(network, timeout: .seconds(1))
-    else { return [] }
-    do throws(ChainError) {
-        guard try await reserve.isDeployed else { return [] }
-        let findings: [HealthFinding] = try await reserve.backing().shortfalls.map {
+private func reserveChecks(of network: any NetworkView) async -> [HealthCheck] {
+    guard let issuer = network.record.accounts.first?.address else { return [] }
+    do {
+        let chain: ChainClient = network.chainClient(timeout: .seconds(1))
+        let address: Address = try ReserveClient.deployment(by: issuer).address
+        guard try await !chain.code(of: address, at: .latest).isEmpty else { return [] }
+        let findings: [HealthFinding] = try await ReserveClient.backing(of: address, on: chain).shortfalls.map {
             HealthFinding(
                 HealthFinding.Code("reserve.short"), .warning, subject: $0.symbol,
                 "the reserve holds \($0.held.inTokens) of the \($0.required.inTokens) that back its coins",
@@ -33,6 +34,6 @@ private func reserveChecks(of network: LocalNetwork) async -> [HealthCheck] {
         }
         return [HealthCheck("reserve", findings)]
     } catch {
-        return [HealthCheck("reserve", inconclusive: error.description)]
+        return [HealthCheck("reserve", inconclusive: error.readableDescription)]
     }
 }

@@ -46,8 +46,6 @@ enum UsageHint {
         case "demo" where names == ["faults"]:
             return "That demo runs in the dashboard, whose URL \(code("up")) prints. In a terminal, try "
                 + "\(code("inject wrong-state-root --wait 10s"))."
-        case "status" where refuses("--rpc-url"):
-            return "This command reads a network's directory (--dir). Over JSON-RPC, call council_health."
         default:
             return nil
         }

@@ -45,7 +45,7 @@ extension LocalNetwork {
         }
         return ChainRoster(
             path: location.child, record: record, rules: try rules(), idlePeriod: try blockIntervalMax(),
-            hasParent: hasParent, services: services)
+            hasParent: hasParent, services: services, relayers: hasParent ? relayers.map(\.node.name) : [])
     }
 
     /// Gives each node of the tree its copy of the roster, so that it needs no other node's files.

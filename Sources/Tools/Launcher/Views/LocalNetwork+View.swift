@@ -57,7 +57,7 @@ extension LocalNetwork: NetworkView {
 }
 
 extension NodeProcess {
-    var presence: NodePresence {
+    package var presence: NodePresence {
         switch state {
         case .running: .running
         case .paused: .paused

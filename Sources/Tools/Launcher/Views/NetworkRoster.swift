@@ -32,6 +32,8 @@ package struct ChainRoster: JSONDocument {
     package var idlePeriod: Duration = .zero
     package var hasParent: Bool = false
     package var services: [ServiceRecord] = []
+    /// The names of the nodes that relay to the parent chain.
+    package var relayers: [String] = []
     /// By the name of the node or service. Files have neither this nor the links.
     package var presence: [String: NodePresence] = [:]
     package var links: LinkState?
@@ -50,6 +52,7 @@ package struct ChainRoster: JSONDocument {
             "nodes", \.record.nodes, .array(NodeRecord.format).requiring("at least one node") { !$0.isEmpty })
         fields.required("accounts", \.record.accounts, .array(account))
         fields.defaulted("services", \.services, .array(ServiceRecord.format))
+        fields.sparse("relayers", \.relayers, .array(.string))
         fields.sparse("presence", \.presence, .dictionary(.string, .choice))
         fields.optional("links", \.links, LinkState.format)
         fields.check { chain, _ in chain.rules.chainID = chain.record.chainID }

@@ -1,6 +1,6 @@
 package import Configuration
 internal import JSON
-internal import Primitives
+package import Primitives
 internal import Synchronization
 
 /// What a node knows about its network: from the directory that it shares with the others, or from its own roster.
@@ -8,6 +8,8 @@ package final class OwnNetwork: Sendable {
     package let name: String
     /// Nil if the node has only its own files.
     package let folder: NetworkFolder?
+    /// Where it reaches itself, even if it listens only on its loopback or its name does not resolve.
+    package let endpoint: Endpoint
     private let rosterPath: String
     /// Every cheat code needs the members, and parsing their file takes far longer than reading it.
     private let parsed: Mutex<(file: Bytes, view: any NetworkView)>
@@ -20,6 +22,7 @@ package final class OwnNetwork: Sendable {
         guard folder != nil || System.exists(path) else { return nil }
         let view: any NetworkView = try Self.load(folder, path)
         (name, self.folder, rosterPath) = (settings.name, folder, path)
+        endpoint = settings.rpc
         parsed = Mutex(([], view))
     }
 
@@ -50,6 +53,12 @@ package final class OwnNetwork: Sendable {
     /// A view that knows which nodes run, once it is refreshed.
     package func view() throws(TestnetError) -> any NetworkView {
         if isLaunched { return members }
+        let view: any NetworkView = try supervisedView()
+        (view as? RemoteNetwork)?.redirect(name, to: endpoint)
+        return view
+    }
+
+    private func supervisedView() throws(TestnetError) -> any NetworkView {
         guard let local = members.local else { return try Self.load(nil, rosterPath) }
         return try RemoteNetwork(local: local, roster: local.roster)
     }

@@ -7,16 +7,21 @@ internal import Primitives
 /// Finds out by JSON-RPC which nodes run, where no process id tells.
 enum PresenceProbe: Sendable {
     case responded(peers: [Address], links: LinkState?)
-    /// Its name does not resolve, nothing listens at its port, or another node does.
+    /// Nothing listens at its port, or another node does.
     case absent
+    /// Its name does not resolve.
+    case unresolved
     case silent
 
     static let timeout: Duration = .seconds(3)
 
-    /// Asks all nodes of all chains at the same time.
+    /// Asks all nodes and services of all chains at the same time.
     static func completing(_ roster: NetworkRoster, address: (NodeRecord) -> RPCAddress) async -> NetworkRoster {
         let asked: [[Task<PresenceProbe, Never>]] = roster.chains.map { chain in
             chain.record.nodes.map { node in Task { [address = address(node)] in await ask(node, at: address) } }
+        }
+        let services: [[Task<PresenceProbe, Never>]] = roster.chains.map { chain in
+            chain.services.map { service in Task { await ask(service) } }
         }
         var roster: NetworkRoster = roster
         for (index, tasks) in asked.enumerated() {
@@ -25,6 +30,9 @@ enum PresenceProbe: Sendable {
             roster.chains[index].links = probes.compactMap(\.links).max { $0.version < $1.version }
             for (node, probe) in zip(roster.chains[index].record.nodes, probes) {
                 roster.chains[index].presence[node.name] = probe.presence(of: node.address, among: probes)
+            }
+            for (service, task) in zip(roster.chains[index].services, services[index]) {
+                roster.chains[index].presence[service.name] = await task.value.presence(of: .zero, among: probes)
             }
         }
         return roster
@@ -35,10 +43,17 @@ enum PresenceProbe: Sendable {
         switch self {
         case .responded: .running
         case .silent: .unreachable
-        case .absent: all.contains { $0.peers.contains(node) } ? .unreachable : .stopped
+        // A node that reaches no other one may have lost its name server too.
+        case .unresolved where all.count > 1 && all.count(where: \.hasResponded) == 1: .unreachable
+        case .absent, .unresolved: all.contains { $0.peers.contains(node) } ? .unreachable : .stopped
         }
     }
 
+    private init(_ error: RPCClientError) {
+        self = error.isConnectionRefused ? .absent : error.isUnknownHost ? .unresolved : .silent
+    }
+
+    private var hasResponded: Bool { if case .responded = self { true } else { false } }
     private var peers: [Address] { if case .responded(let peers, _) = self { peers } else { [] } }
     private var links: LinkState? { if case .responded(_, let links) = self { links } else { nil } }
 
@@ -54,7 +69,17 @@ enum PresenceProbe: Sendable {
             guard facts?.address ?? node.address == node.address else { return .absent }
             return .responded(peers: facts?.peers ?? [], links: try results.valueUnlessRefused(of: links))
         } catch {
-            return if case .unreachable = error { .absent } else { .silent }
+            return PresenceProbe(error)
         }
+    }
+
+    private static func ask(_ service: ServiceRecord) async -> PresenceProbe {
+        guard !service.isDisabled, let url = service.url, let address = try? RPCAddress(parsing: url) else {
+            return .absent
+        }
+        do { _ = try await RPCClient(address, timeout: timeout).request(path: "/health", body: nil) } catch {
+            return PresenceProbe(error)
+        }
+        return .responded(peers: [], links: nil)
     }
 }

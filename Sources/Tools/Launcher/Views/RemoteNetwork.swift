@@ -22,6 +22,8 @@ package struct RemoteNetwork: NetworkView {
     /// The views of all chains of a tree share it.
     private final class Latest: Sendable {
         let roster: Mutex<NetworkRoster>
+        /// By the endpoint in the roster, the one to use instead.
+        let redirections: Mutex<[Endpoint: Endpoint]> = .init([:])
 
         init(_ roster: NetworkRoster) { self.roster = Mutex(roster) }
     }
@@ -104,10 +106,17 @@ package struct RemoteNetwork: NetworkView {
     }
 
     package func address(of node: NodeRecord) -> RPCAddress {
-        guard case .through(var entry) = route else { return RPCAddress(node.rpc) }
+        guard case .through(var entry) = route else {
+            return RPCAddress(latest.redirections.withLock { $0[node.rpc] } ?? node.rpc)
+        }
         // Even the entry node is named, because a Service may lead to another one at the next connection.
         entry.relayTarget = RelayTarget((location.child.map { "\($0)/" } ?? "") + node.name, at: node.rpc)
         return entry
+    }
+
+    func redirect(_ name: String, to endpoint: Endpoint) {
+        guard let node = record.nodes.first(where: { $0.name == name }) else { return }
+        latest.redirections.withLock { $0[node.rpc] = endpoint }
     }
 
     package func refresh() async throws(TestnetError) {
