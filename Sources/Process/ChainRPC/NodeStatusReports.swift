@@ -25,6 +25,16 @@ struct NodeStatusReports: ServerStatus {
         return (watch.headHeight, await context.observe(watch).readiness.findings.map(\.message))
     }
 
+    func serving() async -> (head: UInt64, reasons: [String]) {
+        let watch: WatchReport = await context.node.watchReport()
+        var own: NodeObservation = await context.observe(watch)
+        let objection: String? = await context.network?.servingObjection(isStalled: own.stall != nil)
+        // Clients need such a node to repair the chain. A network that has no block yet is still starting.
+        if own.fault != nil || watch.headHeight > 0 { own.stall = nil }
+        if own.fault != nil { (own.fault, own.sync) = (nil, nil) }
+        return (watch.headHeight, own.readiness.findings.map(\.message) + (objection.map { [$0] } ?? []))
+    }
+
     func writeMetrics(to text: inout MetricsText) async {
         await node(&text)
         await pool(&text)

@@ -14,6 +14,8 @@ package struct Contact: Sendable {
     let participant: Participant
     /// Where the launcher keeps its process. Nil if it has none of its own.
     package let process: LaunchedProcess?
+    /// Its HTTP port, which shows whether it runs if no launcher knows that.
+    package var endpoint: Endpoint?
     package let ask: @Sendable (PositionRequest) async -> PositionReport
 
     /// Longer than a participant holds a request.
@@ -30,5 +32,20 @@ package struct Contact: Sendable {
     package init(_ name: String, stage: Int, at endpoint: Endpoint, in host: Address? = nil, process: LaunchedProcess) {
         let client: RPCClient = RPCClient(endpoint, timeout: Self.timeout)
         self.init(name, .dependent(stage: stage), in: host, process: process) { await client.reportOrFailure(on: $0) }
+        self.endpoint = endpoint
+    }
+
+    /// Without a launcher, a process that is silent for this long is absent.
+    static let silenceMax: Duration = .seconds(3)
+
+    /// Nil if it runs, or has no process of its own.
+    package func absence(in network: (any LaunchedNetwork)?) async -> ProcessAbsence? {
+        let known: ProcessAbsence? = process.flatMap { network?.absence(of: $0) }
+        guard known == .unknown else { return known }
+        guard let endpoint else { return .stopped }
+        do { _ = try await RPCClient(endpoint, timeout: Self.silenceMax).request(path: "/health", body: nil) } catch {
+            return ProcessAbsence(error, hasPeers: true)
+        }
+        return nil
     }
 }

@@ -15,12 +15,15 @@ final class Coordinator: BarrierService {
     typealias Planner = @Sendable (_ isRecovery: Bool) async -> OperationEvent
 
     let host: Host
-    /// Nil if no launcher has started the node.
+    /// Nil if the node has no roster.
     let network: (any LaunchedNetwork)?
     let extensions: [NodeExtension]
     private let name: String
     /// They keep their connections from one operation to the next.
     private let clients: Mutex<[Endpoint: RPCClient]> = Mutex([:])
+
+    /// Until then, operations do not wait for the JSON-RPC port of a node that was silent.
+    let silentUntil: Mutex<[Address: ContinuousClock.Instant]> = .init([:])
 
     private static let gossipTimeout: Duration = .seconds(12)
     private static let connectionsMax: Int = 16
@@ -29,8 +32,8 @@ final class Coordinator: BarrierService {
         (self.name, self.host, self.network, self.extensions) = (name, host, network, extensions)
     }
 
-    /// The launcher's nodes, if they are processes of this machine. Other nodes are known only while they are connected.
-    var roster: [RosterEntry] { network?.hasOwnProcesses == true ? network?.roster ?? [] : [] }
+    /// Other nodes are known only while they are connected.
+    var roster: [RosterEntry] { network?.roster ?? [] }
 
     func waitForNodes() async throws(RPCError) { _ = try await run(.barrier).confirmed("the cheat code is in a block") }
 
@@ -64,7 +67,7 @@ final class Coordinator: BarrierService {
         _ goal: OperationGoal, with dependents: [Contact] = [], timeout: Duration = NetworkOperation.timeout,
         plan: Planner? = nil
     ) async -> OperationResult {
-        let contacts: [Contact] = await nodes() + dependents
+        let contacts: [Contact] = await nodes(for: goal) + dependents
         return await drive(goal, contacts, timeout: timeout, plan: plan, on: host)
     }
 
@@ -118,22 +121,27 @@ final class Coordinator: BarrierService {
 
     private func ask(_ contact: Contact, _ request: PositionRequest, from host: isolated Host) async -> PositionReport {
         // Another program may have the port of a stopped service. A node's report names the node.
-        if case .dependent = contact.participant.role, let absence = absence(of: contact), absence != .unknown {
+        if case .dependent = contact.participant.role, let absence = await contact.absence(in: network) {
             return PositionReport(.blocked(absence.rawValue))
         }
         let report: PositionReport = await contact.ask(request)
-        guard report.progress != .reached, report.position == nil, let absence = absence(of: contact) else {
+        guard report.progress != .reached, report.position == nil, let absence = await contact.absence(in: network)
+        else {
             return report
         }
         return PositionReport(.blocked(absence.rawValue))
     }
 
     /// This node first.
-    private func nodes() async -> [Contact] {
+    private func nodes(for goal: OperationGoal) async -> [Contact] {
         let (host, roster, own): (Host, [RosterEntry], Address) = (host, roster, host.publicKey.address)
         let listen: String = roster.first { $0.address == own }?.listen.description ?? ""
         var contacts: [Contact] = [Contact(name, .node(own, endpoint: listen)) { await host.report(on: $0) }]
         for node in roster where node.address != own {
+            guard network?.hasOwnProcesses == true else {
+                contacts.append(supervisedContact(node, for: goal))
+                continue
+            }
             contacts.append(
                 Contact(node.name, .node(node.address, endpoint: node.listen.description), process: node.process) {
                     request in

@@ -35,7 +35,7 @@ extension Coordinator {
 
     private func propose(_ request: FaultRequest, at height: Height) async throws(RPCError) -> FaultPreview {
         guard let network else {
-            throw .server("this node has no launcher: send the block to each node with testnet_inject")
+            throw .server("this node has no roster: send the block to each node with testnet_inject")
         }
         try await waitForNodes()
         if let base = request.edits[FaultPreview.baseKey], try await host.preview(of: nil).base != base {

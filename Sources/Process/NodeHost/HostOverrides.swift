@@ -79,7 +79,8 @@ struct HostOverrides: OverrideService {
     /// - Throws: If no node has it, and one did not answer.
     private func fetch(_ key: UInt64) async throws -> Bytes? {
         var failure: (any Error)?
-        for node in await coordinator.network?.running(besides: host.publicKey.address) ?? [] {
+        let running: [NetworkNode] = await coordinator.otherRunningNodes()
+        for node in running {
             do {
                 if let bytes = try await node.call(RollbackAPI.snapshotContent(key)) { return bytes }
             } catch {
@@ -87,7 +88,11 @@ struct HostOverrides: OverrideService {
             }
         }
         for node in coordinator.roster {
-            if let bytes = try SavedWork(in: "\(node.process.network)/\(node.name)/data").peek(key) { return bytes }
+            if let directory = coordinator.network?.directory {
+                if let bytes = try SavedWork(in: "\(directory)/\(node.name)/data").peek(key) { return bytes }
+            } else if node.address != host.publicKey.address, !running.contains(where: { $0.address == node.address }) {
+                failure = RPCClientError.unreachable(node.rpc, reason: "\(node.name) may have it, and does not respond")
+            }
         }
         if let failure { throw failure }
         return nil

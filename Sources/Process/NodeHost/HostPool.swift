@@ -6,7 +6,7 @@ import NodeAPI
 import Primitives
 import RPCServer
 
-/// Drops pending transactions. Other nodes are asked by JSON-RPC, at the addresses that the launcher knows.
+/// Drops pending transactions. Other nodes are asked by JSON-RPC, at the addresses in the roster.
 struct HostPool: PoolService {
     let coordinator: Coordinator
 
@@ -20,7 +20,7 @@ struct HostPool: PoolService {
     }
 
     func dropEverywhere(_ selection: PoolSelection) async -> Result<Bool, FaultRefusal> {
-        let others = await coordinator.network?.running(besides: coordinator.host.publicKey.address) ?? []
+        let others = await coordinator.otherRunningNodes()
         var wasPending = false
         var failures: [String: String] = [:]
         for _ in 0..<Self.passesMax {

@@ -44,10 +44,11 @@ extension Coordinator {
 
     func inquire<Answer>(_ question: (NetworkInquiry) async throws -> Answer) async throws(RPCError) -> Answer {
         guard let network else {
-            throw .server("this node has no launcher, so it does not know the other nodes' addresses")
+            throw .server("this node has no roster, so it does not know the other nodes' addresses")
         }
+        let seen: [Address: Sighting] = network.hasOwnProcesses ? [:] : await sightings()
         let members: [NetworkInquiry.Member] = network.roster.map { node in
-            let absence: ProcessAbsence? = network.absence(of: node.process)
+            let absence: ProcessAbsence? = seen[node.address]?.absence ?? network.absence(of: node.process)
             return .init(
                 name: node.name, address: node.address, rpc: RPCAddress(node.rpc),
                 absence: absence == .unknown ? nil : absence?.rawValue)

@@ -7,9 +7,11 @@ package import NodeAPI
 package import Primitives
 package import RPCServer
 
-/// The network that a launcher started this node in. The program supplies it, so that a node does not import the launcher.
+/// The network that this node belongs to. The program supplies it, so that a node does not import the launcher.
 package protocol LaunchedNetwork: NetworkService {
-    /// The launcher's nodes, running or not.
+    /// Nil if the node has only its own files, as in a pod.
+    var directory: String? { get }
+    /// The nodes of its chain, running or not.
     var roster: [RosterEntry] { get }
     /// Whether they are processes of this machine that the launcher has started.
     var hasOwnProcesses: Bool { get }
@@ -35,12 +37,6 @@ package protocol LaunchedNetwork: NetworkService {
     func health() async -> HealthReport?
 }
 
-extension LaunchedNetwork {
-    func running(besides own: Address) async -> [NetworkNode] {
-        await nodes().filter { $0.address != own && ($0.process == nil || $0.process == "running") }
-    }
-}
-
 extension NetworkNode {
     /// Calls a JSON-RPC method of the node.
     func call<Value>(_ request: RPCRequest<Value>) async throws -> Value {
@@ -54,7 +50,7 @@ extension NetworkNode {
 package struct LaunchedChain: Sendable {
     /// As `--child` takes it, such as "shop/till".
     package let name: String
-    package let directory: String
+    package let directory: String?
     package let rules: ChainRules
     /// Its nodes, running or not.
     package let roster: [RosterEntry]
@@ -64,7 +60,7 @@ package struct LaunchedChain: Sendable {
     /// 1 for a child, 2 for a grandchild.
     package var depth: Int { name.split(separator: "/").count }
 
-    package init(name: String, directory: String, rules: ChainRules, roster: [RosterEntry]) {
+    package init(name: String, directory: String?, rules: ChainRules, roster: [RosterEntry]) {
         (self.name, self.directory, self.rules, self.roster) = (name, directory, rules, roster)
     }
 
@@ -83,6 +79,13 @@ package enum ProcessAbsence: String, Sendable {
     case stopped, paused
     /// Another machine runs it, so only a failed request shows that it is absent.
     case unknown = "not responding"
+}
+
+extension ProcessAbsence {
+    /// What a failed request shows. A node without peers may have lost its name server too.
+    init(_ error: RPCClientError, hasPeers: Bool) {
+        self = error.isConnectionRefused || (error.isUnknownHost && hasPeers) ? .stopped : .unknown
+    }
 }
 
 /// A node as the launcher has configured it.

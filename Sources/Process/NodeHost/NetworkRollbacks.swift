@@ -67,7 +67,9 @@ struct NetworkRollbacks: RollbackService {
             ($0.council(at: request.height + 1), $0.eras, $0.peers.map(\.address))
         }.answer
         // The launcher may have deleted validators of that time, and the chain would wait for their votes.
-        let existing: [Address]? = coordinator.network.map { $0.roster.map(\.address) + peers }
+        // A copy of the roster may only be out of date.
+        let existing: [Address]? =
+            coordinator.network?.directory == nil ? nil : coordinator.roster.map(\.address) + peers
         let staying: [CouncilMember] = council.members.filter {
             !request.without.contains($0.address) && existing?.contains($0.address) != false
         }

@@ -63,7 +63,7 @@ package struct NodeContext: Sendable {
     package let chain: ChainSpec
     package let key: NodeKey
     package let log: Logger
-    /// Nil if no launcher has started the node.
+    /// Nil if the node has no roster.
     package let network: (any LaunchedNetwork)?
     /// Nil unless the chain is a fork.
     package let origin: (any OriginConnection)?

@@ -287,7 +287,7 @@ package struct RunningNode: Sendable {
         configuration.rhythm = BlockRhythm(
             blockTime: .milliseconds(settings.blockTimeMilliseconds),
             idlePeriod: .milliseconds(settings.idlePeriodMilliseconds))
-        configuration.network = neighbours
+        configuration.network = neighbours.map { ObservedNetwork($0, coordinator) }
         if let neighbours { configuration.networkHealth = { await neighbours.health() } }
         configuration.identity = NodeIdentity(
             address: key.publicKey.address, protocolVersion: ChainProtocol.version)

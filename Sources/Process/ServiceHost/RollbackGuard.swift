@@ -114,7 +114,7 @@ package final class RollbackGuard: Sendable {
     /// A child chain follows with a rollback of its own, which keeps no transactions.
     private func lossInDescendants(by rollback: ProposedRollback) async throws -> String? {
         for child in node.network?.descendants ?? [] {
-            let folders = try kind.folders(in: child.directory)
+            let folders = try child.directory.map(kind.folders) ?? []
             if let problem = try await unreadiness(of: folders, option: " --child \(child.name)") {
                 return "may discard transactions of the child chain \(child.name), and \(problem)"
             }
@@ -175,7 +175,7 @@ package final class RollbackGuard: Sendable {
         let (seen, request): (UInt64, PositionRequest) = await (
             node.stateChanges.count, PositionRequest([node.position()])
         )
-        for service in services where service.process.flatMap({ node.network?.absence(of: $0) }) == nil {
+        for service in services where await service.absence(in: node.network) == nil {
             let report: PositionReport = await service.ask(request)
             if case .behind = report.progress { return false }
             if report.isSending { return false }

@@ -17,7 +17,7 @@ package struct ServiceMonitor: Sendable {
         for kind: ServiceKind, checkName: String, in node: NodeContext, methods: (String) -> [RPCMethod] = { _ in [] },
         terms: @escaping @Sendable (ServiceFolder) throws -> RollbackGuard.Terms
     ) -> NodeExtension {
-        guard node.network != nil else { return NodeExtension() }
+        guard node.network?.directory != nil else { return NodeExtension() }
         let monitor = ServiceMonitor(kind: kind, checkName: checkName, network: node.networkDirectory)
         let (all, rollbackGuard) = (
             [monitor.method] + methods(monitor.network), RollbackGuard(kind, in: node, terms: terms)
@@ -36,8 +36,9 @@ package struct ServiceMonitor: Sendable {
             var contacts: [Contact] = try monitor.contacts(in: monitor.network, stage: 1, suffix: "")
             if purpose == .rollback, !contacts.isEmpty { contacts.append(rollbackGuard.contact(watching: contacts)) }
             for chain in purpose == .timeJump ? [] : node.network?.descendants ?? [] {
+                guard let directory = chain.directory else { continue }
                 contacts += try monitor.contacts(
-                    in: chain.directory, stage: chain.depth + 1, suffix: " of \(chain.name)")
+                    in: directory, stage: chain.depth + 1, suffix: " of \(chain.name)")
             }
             return contacts
         }
@@ -46,12 +47,15 @@ package struct ServiceMonitor: Sendable {
 
     private func contacts(in directory: String, stage: Int, suffix: String) throws -> [Contact] {
         try kind.folders(in: directory).filter { !$0.isDisabled }.map { folder in
-            Contact(
+            var contact: Contact = .init(
                 "\(kind.noun) \(folder.name)\(suffix)", .dependent(stage: stage, pausesForRollback: true),
                 process: folder.process
             ) {
                 await ServiceClient(folder, timeout: Contact.timeout).report(on: $0)
             }
+            // Health reports a damaged file.
+            contact.endpoint = (try? folder.endpoints())?.api
+            return contact
         }
     }
 

@@ -15,11 +15,13 @@ final class HostNeighbours: LaunchedNetwork {
     private let own: OwnNetwork
     private let service: RosterService
     private let dataDirectory: String
+    private let hosted: HostedCommands
     private let commands: CommandRun?
     private let healthChecks: SharedWork<HealthReport?> = SharedWork()
 
     init(_ own: OwnNetwork, _ settings: NodeConfiguration) {
         (self.own, service, dataDirectory) = (own, RosterService(own, settings), settings.dataDirectory)
+        hosted = HostedCommands(own)
         commands = own.members.local.map { CommandRun($0, askedOf: own.name) }
     }
 
@@ -27,6 +29,7 @@ final class HostNeighbours: LaunchedNetwork {
     private var name: String { own.name }
 
     var methods: [RPCMethod] { service.methods }
+    var directory: String? { own.folder?.path }
     var roster: [RosterEntry] { network.entries }
     var hasOwnProcesses: Bool { own.isLaunched }
 
@@ -34,6 +37,7 @@ final class HostNeighbours: LaunchedNetwork {
         let names: [Substring] = path.split(separator: "/")
         let parent: String? = names.count > 1 ? names.dropLast().joined(separator: "/") : nil
         let network: any NetworkView = network
+        if parent == network.location.child, names.last == name[...] { return RPCAddress(own.endpoint) }
         let chain: any NetworkView = parent == network.location.child ? network : try network.chain(at: parent)
         if path == NetworkFolder.routerName, try chain.rules().shards != nil { return chain.routerAddress }
         return chain.address(of: try chain.record.node(String(names.last ?? "")))
@@ -62,7 +66,7 @@ final class HostNeighbours: LaunchedNetwork {
         return network.descendantNames.compactMap { name in
             guard let chain = try? network.descendant(name), let rules = try? chain.rules() else { return nil }
             return LaunchedChain(
-                name: name, directory: chain.local?.folder.path ?? "", rules: rules, roster: chain.entries)
+                name: name, directory: chain.local?.folder.path, rules: rules, roster: chain.entries)
         }
     }
 
@@ -84,7 +88,7 @@ final class HostNeighbours: LaunchedNetwork {
     }
 
     func nodes() async -> [NetworkNode] {
-        let areProcesses = await canRun()
+        let areProcesses = hasOwnProcesses
         let network = network
         return network.record.nodes.map { node in
             NetworkNode(
@@ -110,16 +114,15 @@ final class HostNeighbours: LaunchedNetwork {
         }
     }
 
-    func canRun() async -> Bool { hasOwnProcesses }
+    func canRun() async -> Bool { true }
+
+    func supports(command: String) -> Bool { hasOwnProcesses || HostedCommands.includes(command) }
 
     /// Clients wait for their answers no longer than 30 s.
     private static let deadline = Duration.seconds(20)
 
     func run(_ words: [String]) async -> Result<NetworkOutcome, FaultRefusal> {
-        guard hasOwnProcesses, let commands else {
-            return .failure(
-                FaultRefusal("this node was not started by `firetower up`, so it cannot control other nodes"))
-        }
+        guard hasOwnProcesses, let commands else { return await hosted.run(words, timeout: Self.deadline) }
         do throws(TestnetError) {
             let outcome = try await commands.run(words, within: Self.deadline)
             return .success(NetworkOutcome(exitCode: outcome.exitCode, text: outcome.text))

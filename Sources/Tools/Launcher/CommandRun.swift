@@ -22,7 +22,7 @@ public final class CommandRun: Sendable {
     }
 
     /// Bytes of a command's words that are passed on.
-    private static let textMax = 16_384
+    static let textMax = 16_384
 
     /// Starts the program with these words on the network, and waits for its end for so long at most.
     public func run(_ words: [String], within deadline: Duration) async throws(TestnetError) -> Outcome {

@@ -11,7 +11,9 @@ public enum Console {
     private static let isOutputReserved: Atomic<Bool> = Atomic(false)
 
     /// From now on, standard output gets only documents, and text for people goes to standard error.
-    package static func reserveOutput() { isOutputReserved.store(true, ordering: .relaxed) }
+    package static func reserveOutput() {
+        if CommandCapture.current.get() == nil { isOutputReserved.store(true, ordering: .relaxed) }
+    }
 
     public static func print(_ line: String) {
         if isOutputReserved.load(ordering: .relaxed) { complain(line + "\n") } else { print(document: line) }
@@ -27,6 +29,7 @@ public enum Console {
     static func write(_ text: String, to file: Int32 = STDOUT_FILENO) {
         // If this fails, the reader has gone and nobody is left to tell.
         let bytes: Bytes = Array(text.withChecksummedAddresses.utf8)
+        if let capture = CommandCapture.current.get() { return capture.append(bytes) }
         LogRotation.writing(bytes.count) { _ = Syscall.writeAll(bytes, to: file) }
     }
 }

@@ -65,6 +65,7 @@ public final class StopSignals: Sendable {
 
 /// Runs `body` and cancels it on Ctrl-C (SIGINT) or SIGTERM; returns when it has ended.
 public func untilInterrupted<Value: Sendable>(_ body: @Sendable @escaping () async -> Value) async -> Value {
+    guard CommandCapture.current.get() == nil else { return await body() }
     let signals = StopSignals()
     let task = Task { await body() }
     Task {

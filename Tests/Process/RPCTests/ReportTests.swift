@@ -48,10 +48,12 @@ import Testing
             world.node.set { $0.sync = SyncReport(startingHeight: 0, currentHeight: 1, highestHeight: 9) }
             let behind = try await get("/ready", world)
             #expect(behind.status == 503)
+            #expect(try await get("/serving", world).status == 503)
             #expect(try behind.json()["reasons"] == .array([.string("catching up: at block 1 of 9")]))
             world.node.set { ($0.sync, $0.stopped) = (nil, Self.stop) }
             let stopped = try await get("/ready", world)
             #expect(stopped.status == 503)
+            #expect(try await get("/serving", world).status == 200)
             #expect(
                 try stopped.json()["reasons"] == .array([.string("halted at 3: two blocks are sealed at height 4")]))
             #expect(try await get("/health", world).status == 200)
@@ -68,6 +70,13 @@ import Testing
             let report: HealthReport = try .init(json: await world.result("council_health"))
             #expect(hasVerdict ? report == verdict : report.summary == "unknown: could not check nodes")
             #expect(try await world.result("council_nodeHealth")["status"] == "healthy")
+        }
+    }
+
+    @Test func `a node without a roster claims no check of other nodes`() async throws {
+        try await TestServer.run { world in
+            let report: HealthReport = try .init(json: await world.result("council_health"))
+            #expect(report.checks.map(\.name) == ["chain"])
         }
     }
 

@@ -63,7 +63,11 @@ package func childHealthChecks(_ context: RPCContext, launched network: (any Lau
         return [HealthCheck(ChildObservation.checkName, inconclusive: "cannot list the child chains: \(error)")]
     }
     let launched = (network?.descendants ?? []).filter { $0.rules.parent?.parentID == chain.rules.chainID }
-    let asked = launched.map { child in (id: child.rules.chainID, nodes: Task { await child.askHealth() }) }
+    // Without a launcher, the child's node needs time to find out which of the others run.
+    let timeout: Duration = LaunchedChain.healthTimeout * (network?.hasOwnProcesses == false ? 1.5 : 1)
+    let asked = launched.map { child in
+        (id: child.rules.chainID, nodes: Task { await child.askHealth(timeout: timeout) })
+    }
     let unregistered = asked.map(\.id).filter { id in !registered.contains { $0.chainID == id } }
     var checks: [HealthCheck] = []
     // What is left in the escrow of a deleted chain was burned.
@@ -92,13 +96,13 @@ package func mintingCheck(_ context: RPCContext) -> HealthCheck? {
 }
 
 extension LaunchedChain {
-    private static let healthTimeout = Duration.seconds(2)
+    fileprivate static let healthTimeout = Duration.seconds(2)
 
     /// Asks one node after the other until one responds. Rangers come first, because validators may hide a fault.
-    fileprivate func askHealth() async -> ChildObservation.Nodes {
-        let lastStart = ContinuousClock.now + Self.healthTimeout * 1.5
+    fileprivate func askHealth(timeout: Duration) async -> ChildObservation.Nodes {
+        let lastStart = ContinuousClock.now + timeout * 1.5
         for endpoint in nodes.reversed() where ContinuousClock.now < lastStart {
-            let client = RPCClient(endpoint, timeout: Self.healthTimeout)
+            let client = RPCClient(endpoint, timeout: timeout)
             defer { client.close() }
             do { return .responding(name: name, try await client.nodeHealth()) } catch { continue }
         }

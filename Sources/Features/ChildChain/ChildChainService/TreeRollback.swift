@@ -18,7 +18,7 @@ package struct TreeRollback: Sendable {
     private let network: any LaunchedNetwork
     private let own: ChainClient
 
-    /// Nil if no launcher has started the node, so that it knows no nodes of child chains.
+    /// Nil if the node has no roster, so that it knows no nodes of child chains.
     package init?(in node: NodeContext) {
         guard let network = node.network, node.chain.rules.canHaveChildren else { return nil }
         (host, self.network) = (node, network)

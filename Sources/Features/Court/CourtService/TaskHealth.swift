@@ -58,6 +58,6 @@ package struct TaskHealth: Sendable {
             return .thisRanger(name: node.settings.name, balance: balance)
         }
         guard let nodes = await context.network?.nodes() else { return .otherRanger }
-        return nodes.contains { $0.role == "ranger" && ($0.process ?? "running") == "running" } ? .otherRanger : .none
+        return nodes.contains { $0.role == "ranger" && $0.process == "running" } ? .otherRanger : .none
     }
 }

@@ -52,7 +52,7 @@ package struct GatewayFile: Sendable {
 
 /// Lets the dashboard show the gateway.
 package func gatewayExtension(in node: NodeContext) -> NodeExtension {
-    guard node.network != nil else { return NodeExtension() }
+    guard node.network?.directory != nil else { return NodeExtension() }
     let file = GatewayFile(in: node.networkDirectory)
     let method: RPCMethod = .asking(GatewayAPI.relayedStatus) { _ throws(RPCError) in
         do throws(RPCClientError) { return try await file.status() } catch {

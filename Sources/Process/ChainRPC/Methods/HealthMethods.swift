@@ -19,12 +19,13 @@ extension RPCContext {
     func healthReport() async -> HealthReport {
         guard let networkHealth else { return HealthReport(await nodeChecks()) }
         if let report = await networkHealth() { return report }
-        let reason: String = "this node cannot query the nodes at the JSON-RPC addresses in network.json"
+        let reason: String = "this node cannot query the nodes at the JSON-RPC addresses in its roster"
         return HealthReport(await nodeChecks() + [HealthCheck(HealthCheck.nodes, inconclusive: reason)])
     }
 
     /// The node's own checks and those of its features.
     fileprivate func nodeChecks() async -> [HealthCheck] {
+        async let features: [HealthCheck] = featureHealthChecks()
         let watch = await node.watchReport()
         var observation = await observe(watch)
         for other in await network?.nodes() ?? [] {
@@ -35,10 +36,14 @@ extension RPCContext {
             }
             observation.neighbors.append(
                 NodeObservation.Neighbor(
-                    other.name, isRanger: isRanger, outage: other.process.flatMap(HealthFinding.Outage.init),
+                    other.name, isRanger: isRanger, outage: other.process.map(HealthFinding.Outage.init) ?? .silent,
                     isBanned: watch.banned.contains(other.address)))
         }
-        return observation.checks + (await featureHealthChecks())
+        // Without a roster, the absence of findings says nothing about the other nodes.
+        let own: [HealthCheck] = observation.checks.filter {
+            network != nil || $0.name == HealthCheck.chain || !$0.findings.isEmpty
+        }
+        return await own + features
     }
 
     /// What the node knows without looking at other nodes.

@@ -9,7 +9,9 @@ func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool
     let accepted = AcceptedCommands(features: network.featureCommands)
     let state: RPCMethod = .asking(TestnetAPI.network) {
         var overview: NetworkOverview = .init()
-        (overview.nodes, overview.links, overview.commands) = await (network.nodes(), network.links(), accepted.names)
+        (overview.nodes, overview.links, overview.commands) = await (
+            network.nodes(), network.links(), accepted.names.filter(network.supports)
+        )
         if isCommanding { overview.canCommand = await network.canRun() }
         return overview
     }

@@ -23,12 +23,23 @@ public protocol NetworkService: Sendable {
     /// The networks that were launched below this one.
     func children() async -> [NetworkChild]
 
-    /// Whether `run` can work: the nodes are processes of this machine.
+    /// Whether `run` can work.
     func canRun() async -> Bool
+
+    /// False for a command that needs the launcher, if another supervisor runs the nodes.
+    func supports(command: String) -> Bool
+
+    /// Why clients should use another node, judged by what the others report. Nil if there is no reason.
+    func servingObjection(isStalled: Bool) async -> String?
 
     /// The commands that features add to `testnet_command`, such as "channel inject FAULT". A word in capitals is any name.
     var featureCommands: [String] { get }
 
     /// Runs a command of `testnet`, such as ["pause", "cn2"], and waits a while for its end.
     func run(_ words: [String]) async -> Result<NetworkOutcome, FaultRefusal>
+}
+
+extension NetworkService {
+    public func supports(command: String) -> Bool { true }
+    public func servingObjection(isStalled: Bool) async -> String? { nil }
 }

@@ -28,7 +28,7 @@ public struct NetworkNode: Sendable {
     public var account: Address?
     /// Where JSON-RPC answers.
     public var url: String
-    /// "running", "paused" or "stopped"; nil where that cannot be seen from here, as between containers.
+    /// "running", "paused" or "stopped"; nil if it does not respond, and no launcher knows why.
     public var process: String?
 
     public init(

@@ -9,6 +9,7 @@ enum Report: String, Sendable {
     case methods = "/methods"
     case health = "/health"
     case ready = "/ready"
+    case serving = "/serving"
     case metrics = "/metrics"
 }
 
@@ -25,7 +26,14 @@ package protocol ServerStatus: Sendable {
     /// The head height, and why clients should not use this node now; no reasons if it is ready.
     func readiness() async -> (head: UInt64, reasons: [String])
 
+    /// The same for a load balancer, which must keep a way to the network while its chain has halted.
+    func serving() async -> (head: UInt64, reasons: [String])
+
     func writeMetrics(to text: inout MetricsText) async
+}
+
+extension ServerStatus {
+    package func serving() async -> (head: UInt64, reasons: [String]) { await readiness() }
 }
 
 /// Writes the reports. Asks the node, so on a worker.
@@ -42,7 +50,8 @@ struct Reporter: Sendable {
         return switch report {
         case .page, .methods: page(host: host)
         case .health: await health()
-        case .ready: await ready()
+        case .ready: ready(await status.readiness())
+        case .serving: ready(await status.serving())
         case .metrics: await metrics()
         }
     }
@@ -57,9 +66,9 @@ struct Reporter: Sendable {
         state(.ok, "ok", head: await status.health(), reasons: [])
     }
 
-    /// Whether clients should be sent here: the node follows the chain, and both go on.
-    private func ready() async -> HTTPAnswer {
-        let (head, reasons) = await status.readiness()
+    /// Whether clients should be sent here.
+    private func ready(_ verdict: (head: UInt64, reasons: [String])) -> HTTPAnswer {
+        let (head, reasons) = verdict
         return state(
             reasons.isEmpty ? .ok : .serviceUnavailable, reasons.isEmpty ? "ready" : "not ready",
             head: head, reasons: reasons)

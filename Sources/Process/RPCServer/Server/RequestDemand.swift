@@ -26,7 +26,9 @@ extension HTTPService {
         guard let report = Report(rawValue: target.path) ?? (handler != nil || dispatcher.servesAnyPath ? .page : nil)
         else {
             return .answered(
-                .text(.notFound, "not found: the available paths are /, /methods, /health, /ready and /metrics"))
+                .text(
+                    .notFound, "not found: the available paths are /, /methods, /health, /ready, /serving and /metrics")
+            )
         }
         switch head.method {
         case let method where report == .page && (method == .POST || (isREST && method != .OPTIONS)):

@@ -39,6 +39,7 @@ package struct NetworkOptions: ParsableArguments {
     }
 
     package func open() async throws -> any NetworkView {
+        if let capture = CommandCapture.current.get() { return try await capture.network.refreshedView() }
         guard let entry = try entry() else { return try await place.network().observed() }
         let network: RemoteNetwork = givenURL == nil ? try await .init(through: entry) : try await Self.open(entry)
         return try place.child.map(network.chain) ?? network
