@@ -42,7 +42,7 @@ FEATURES = {
         "ProcessTests.Processes/`The sample feature`",
     ],
     "court": ["CourtTests", "WasmTests", "court-tasks", "court-dogecoin", "court-market", "court-files"],
-    "dashboard": ["RPCTests.PageTests", "dashboard-incidents", "dashboard-controls"],
+    "dashboard": ["RPCTests.PageTests", "dashboard-incidents", "dashboard-controls", "remote-health"],
     "economy": [
         "EconomyTests",
         "SimulatorTests.ClaimTests",

@@ -277,6 +277,7 @@ class Plan:
             client("injections", *with_program("Tests/Clients/injections.py")),
             client("remote-commands", *with_program("Tests/Clients/remote_commands.py"), "OneChain"),
             client("remote-features", *with_program("Tests/Clients/remote_commands.py"), "Features"),
+            client("remote-health", *with_program("Tests/Clients/remote_health.py"), installs=["chromium"]),
             client("remote-faults", *with_program("Tests/Clients/remote_faults.py")),
             client("incident-scenarios", *with_program("Tests/Clients/incident_scenarios.py")),
             client("random-faults", *with_program("Tests/Clients/random_faults.py")),

@@ -22,7 +22,7 @@ const successSeconds = 12;
 
 export const readOnlyReason =
   "This network cannot be controlled from the dashboard: its manifest does not allow fault " +
-  "injection, or the launcher did not start it on this machine.";
+  "injection, or this node does not know the other nodes.";
 
 /**
  * The ids of the actions that are running.
@@ -55,7 +55,9 @@ export const sleep = (milliseconds) => new Promise((resolve) => setTimeout(resol
  * @param {string[]} words
  */
 export async function commandOutput(words) {
-  const free = respondingNodes().filter(({ url, process }) => process === "running" && !busyUrls.has(url));
+  const free = respondingNodes()
+    .filter(({ url }) => !connection.isRelaying || url === connection.url)
+    .filter(({ url, process }) => process === "running" && !busyUrls.has(url));
   const stopsNode = ["pause", "kill", "stop", "restart"].includes(words[0]);
   const node = free.find(({ name }) => !words.includes(name)) ?? (stopsNode ? null : free[0]);
   if (!node) throw new Error("No other node is available to run the command. Run it in a terminal.");

@@ -4,7 +4,7 @@ import { afterEachPoll, on } from "./events.js";
 import { externalFindings } from "./faults.js";
 import { messageOf, now } from "./format.js";
 import { network, respondingNodes } from "./network.js";
-import { call, connection } from "./rpc.js";
+import { call, callAt, connection, surveyTimeout } from "./rpc.js";
 
 /** @typedef {{code: string, severity: string, subject: string, message: string, advice?: string | null}} Finding */
 /**
@@ -36,7 +36,9 @@ const nodeFingerprint = () =>
 
 /** @returns {Promise<Health>} */
 async function readReport() {
-  const { status, findings, checks, validatorGroups = [] } = await call("council_health");
+  const { status, findings, checks, validatorGroups = [] } = await (connection.isRelaying
+    ? callAt(connection.url, ["council_health"], surveyTimeout)
+    : call("council_health"));
   const open = checks.find((/** @type {any} */ check) => check.inconclusive);
   const inconclusive = open ? `could not check ${open.name}: ${open.inconclusive}` : "";
   return { status, findings, inconclusive, groups: validatorGroups };
@@ -57,6 +59,7 @@ afterEachPoll(() => {
 export function currentHealth() {
   if (!network.isLoaded) return unknown("no node has responded yet");
   if (!connection.isOpen) {
+    if (connection.isRelaying) return unknown("the node through which the dashboard sees the others is not responding");
     if (respondingNodes().length) return unknown("the dashboard is connecting to another node");
     const finding = { code: "chain.down", severity: "critical", subject: `chain ${network.chainId}` };
     const message = network.isExternal ? `${connection.url} is not responding` : "no node is responding";

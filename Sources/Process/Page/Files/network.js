@@ -3,7 +3,7 @@
 
 import { emit, exclusive, on, redraw } from "./events.js";
 import { now, number } from "./format.js";
-import { ask, call, connect, connection, disconnect, heartbeat, reachable, tryCall } from "./rpc.js";
+import { ask, call, connect, connection, disconnect, heartbeat, reachable, tryCall, useRoster } from "./rpc.js";
 
 /**
  * @typedef {object} NetworkNode
@@ -12,7 +12,7 @@ import { ask, call, connect, connection, disconnect, heartbeat, reachable, tryCa
  * @property {string} address
  * @property {string | null} account
  * @property {string | null} url
- * @property {string | null} process "running", "paused" or "stopped". Null if the launcher does not manage it.
+ * @property {string | null} process "running", "paused" or "stopped". Null if that is not known.
  * @property {boolean | null} isReached Null until it has been asked.
  * @property {number} answeredAt
  * @property {boolean} isPolling
@@ -137,6 +137,20 @@ const newNode = (record) => ({
 });
 
 let ownAddress = "";
+/** The nodes that the network had when its roster was last read. */
+let rosterNames = "";
+let rosterRead = Promise.resolve();
+
+/** @param {{name: string}[]} nodes */
+function readRoster(nodes) {
+  const names = nodes.map(({ name }) => name).join();
+  if (names === rosterNames) return rosterRead;
+  rosterNames = names;
+  rosterRead = useRoster(ownAddress);
+  // The next poll tries again.
+  rosterRead.catch(() => (rosterNames = ""));
+  return rosterRead;
+}
 
 async function readIdentity() {
   const [client, chainId, modules, accounts, address] = await Promise.all([
@@ -152,6 +166,7 @@ async function readIdentity() {
   // After a reset there is a different chain at the same address.
   if (network.genesis && network.genesis !== genesis) location.reload();
   ownAddress = address ?? "";
+  rosterNames = "";
   Object.assign(network, {
     client,
     chainId: number(chainId),
@@ -180,6 +195,7 @@ async function readMembership() {
   if (!network.nodes.length) network.isExternal = !council;
   if (network.isExternal) return void (network.nodes[0] ??= newNode({ name: "this node", url: connection.url }));
   if (!council || (!launched && network.nodes.some((node) => node.process))) return;
+  if (launched) await readRoster(launched.nodes);
   /** @type {{address: string, rewardAddress: string}[]} */
   const members = council.members;
   network.council = new Map(members.map(({ address, rewardAddress }) => [address, rewardAddress]));
@@ -255,7 +271,8 @@ export const briefly = (promises) =>
   Promise.race([Promise.allSettled(promises), new Promise((resolve) => setTimeout(resolve, pollWait))]);
 
 function finishPoll() {
-  connection.fallbackUrls = respondingNodes().map((node) => node.url);
+  // Without the relaying node, no other one responds.
+  if (connection.isOpen || !connection.isRelaying) connection.fallbackUrls = respondingNodes().map((node) => node.url);
   network.isLoaded ||= network.nodes.length > 0 && network.nodes.every((node) => !node.url || node.isReached !== null);
   if (network.isLoaded) emit("poll");
 }

@@ -1,6 +1,6 @@
 // The details of one node, and what can be done to it.
 
-import { actionButton, commandAction, readOnlyReason, runCommand } from "./actions.js";
+import { actionButton, commandAction, commandObstacle, readOnlyReason, runCommand } from "./actions.js";
 import { el, facts, hint, link } from "./dom.js";
 import { grouped, list, sentence } from "./format.js";
 import { accountLink, nodeName } from "./names.js";
@@ -11,6 +11,7 @@ import { isRanger, nodeState } from "./topology.js";
 const restartAction = (name) => ({
   id: `restart ${name}`,
   label: "Restart",
+  obstacle: commandObstacle("stop"),
   command: `firetower restart ${name}`,
   run: () => runCommand(["stop", name]).then(() => runCommand(["start", name])),
 });

@@ -1,7 +1,7 @@
 // JSON-RPC: a WebSocket to one node, which fails over to another, and requests to any node.
 
 import { emit, redraw, RequestError } from "./events.js";
-import { messageOf } from "./format.js";
+import { hex, messageOf } from "./format.js";
 import { overHttp, overIdleSocket } from "./transport.js";
 
 /** @typedef {[method: string, ...params: unknown[]]} Request */
@@ -9,6 +9,8 @@ import { overHttp, overIdleSocket } from "./transport.js";
 const callTimeout = 8000;
 const heartbeatTimeout = 4000;
 const httpTimeout = 4000;
+/** For requests in which a node waits for silent ones. */
+export const surveyTimeout = 20_000;
 const reconnectDelayMax = 5000;
 const pendingCallsMax = 2000;
 /** @type {[import("./events.js").Topic, string][]} */
@@ -33,7 +35,37 @@ export const connection = {
    * @type {string[]}
    */
   fallbackUrls: [],
+  /** Whether requests to other nodes pass through the connected one, because their ports may be out of reach. */
+  isRelaying: false,
 };
+
+/**
+ * For each other member, its path for council_relay, by the URL that `reachable` gives it.
+ * @type {Map<string, string>}
+ */
+const relayPaths = new Map();
+/** The URL of the connected node in the roster. */
+let listedUrl = "";
+/** council_relay refuses these, so they need the node's own port. */
+const unrelayed = ["testnet_command", "eth_sendTransaction"];
+
+/**
+ * Decides how the other nodes are reached.
+ * @param {string} ownAddress
+ */
+export async function useRoster(ownAddress) {
+  // Nodes of earlier releases have none.
+  const roster = (await post(connection.url, [["council_roster"]], surveyTimeout))[0]?.result;
+  connection.isRelaying = Boolean(roster) && roster.supervisor.kind !== "launcher";
+  relayPaths.clear();
+  if (!connection.isRelaying) return;
+  const { nodes } = roster.chains.find((/** @type {any} */ chain) => chain.path === roster.ownChain);
+  listedUrl = nodes.find((/** @type {any} */ node) => node.address.toLowerCase() === ownAddress)?.rpcUrl ?? "";
+  for (const { path, nodes: members } of roster.chains) {
+    for (const { name, rpcUrl } of members) relayPaths.set(reachable(rpcUrl), path ? `${path}/${name}` : name);
+  }
+  relayPaths.delete(connection.url);
+}
 
 /** @type {WebSocket | null} */
 let socket = null;
@@ -75,7 +107,10 @@ export const tryCall = (method, ...params) => call(method, ...params).catch(() =
  * @param {string} url @param {Request[]} requests @param {number} timeout @returns {Promise<any[]>}
  */
 async function post(url, requests, timeout) {
-  const body = JSON.stringify(requests.map(([method, ...params], id) => ({ jsonrpc: "2.0", id, method, params })));
+  const batch = requests.map(([method, ...params], id) => ({ jsonrpc: "2.0", id, method, params }));
+  const path = requests.some(([method]) => unrelayed.includes(method)) ? undefined : relayPaths.get(url);
+  if (path) return relay(path, batch, timeout);
+  const body = JSON.stringify(batch);
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(), timeout);
   try {
@@ -88,6 +123,17 @@ async function post(url, requests, timeout) {
   } finally {
     clearTimeout(timer);
   }
+}
+
+/** @param {string} path @param {{id: number}[]} batch @param {number} timeout @returns {Promise<any[]>} */
+async function relay(path, batch, timeout) {
+  const { response, failure, reason } = await callAt(
+    connection.url,
+    ["council_relay", path, batch, hex(timeout)],
+    timeout,
+  );
+  if (failure) throw Object.assign(new RequestError(`${path}: ${reason}`), { isTimeout: failure === "timeout" });
+  return batch.map(({ id }) => response.find((/** @type {any} */ answer) => answer.id === id));
 }
 
 /**
@@ -112,9 +158,11 @@ export async function callAt(url, request, timeout = httpTimeout) {
  * @param {string} url
  */
 export function reachable(url) {
+  if (connection.isRelaying && url === listedUrl) return connection.url;
   const result = new URL(url);
   result.hostname = new URL(connection.ownUrl).hostname;
-  return result.origin;
+  // A forwarded port may have the number of another node's.
+  return connection.isRelaying && result.origin === connection.url ? `${result.origin}/` : result.origin;
 }
 
 export function connect() {
