@@ -196,6 +196,11 @@ async function readMembership() {
   if (network.isExternal) return void (network.nodes[0] ??= newNode({ name: "this node", url: connection.url }));
   if (!council || (!launched && network.nodes.some((node) => node.process))) return;
   if (launched) await readRoster(launched.nodes);
+  noteMembers(launched, council);
+}
+
+/** @param {any} launched @param {any} council */
+function noteMembers(launched, council) {
   /** @type {{address: string, rewardAddress: string}[]} */
   const members = council.members;
   network.council = new Map(members.map(({ address, rewardAddress }) => [address, rewardAddress]));

@@ -56,7 +56,7 @@ const unrelayed = ["testnet_command", "eth_sendTransaction"];
 export async function useRoster(ownAddress) {
   // Nodes of earlier releases have none.
   const roster = (await post(connection.url, [["council_roster"]], surveyTimeout))[0]?.result;
-  connection.isRelaying = Boolean(roster) && roster.supervisor.kind !== "launcher";
+  Object.assign(connection, { isRelaying: Boolean(roster) && roster.supervisor.kind !== "launcher" });
   relayPaths.clear();
   if (!connection.isRelaying) return;
   const { nodes } = roster.chains.find((/** @type {any} */ chain) => chain.path === roster.ownChain);
