@@ -23,7 +23,7 @@ services:
       context: ..
       dockerfile: docker/Dockerfile
     volumes: [network:/var/lib/firetower]
-    command: [prepare, --dir, net, --containers]
+    command: [prepare, --dir, net, --containers, --managed-by, docker/compose.yaml]
 
   cn1:
     <<: *node

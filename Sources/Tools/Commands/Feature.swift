@@ -28,7 +28,13 @@ package struct Feature: Sendable {
     package var commands: [FeatureCommand]
     package var demos: [Demo]
     /// Completes the options of a new child chain before `up` creates it. It also gets the chain ids that are in use.
-    package var beforeCreate: (@Sendable (Up.Wishes, _ takenChainIDs: [UInt64]) async throws -> Up.Wishes)?
+    package var beforeCreate:
+        (
+            @Sendable (Up.Wishes, _ takenChainIDs: [UInt64], _ supervisedParent: (any NetworkView)?) async throws ->
+                Up.Wishes
+        )?
+    /// Does the on-chain part of `afterUp` for a child chain that a supervisor is going to start.
+    package var afterPrepareChild: (@Sendable (LocalNetwork) async throws -> Void)?
     /// For the feature that forks other chains: it asks the origin before a network is created, and opens it in a node.
     package var pinOrigin: OriginPinning.Pin?
     package var connectOrigin: OriginConnector?

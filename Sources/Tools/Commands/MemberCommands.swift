@@ -12,6 +12,9 @@ struct AddCommand: ResultCommand {
         discussion: """
             A new validator first syncs the chain. The council then votes it in, and it seals blocks from the next \
             block on. `add validator rn1` votes in an existing node.
+
+            Under Compose, Kubernetes or another supervisor, `prepare` with a higher --validators or --rangers creates \
+            the node. Once it runs, `add validator cn5` votes it in, and `add ranger rn3` funds its accounts.
             """)
 
     enum Role: String, ExpressibleByArgument, CaseIterable {
@@ -23,41 +26,79 @@ struct AddCommand: ResultCommand {
 
     @Argument(help: "The role of the node.")
     var role: Role
-    @Argument(help: ArgumentHelp("Existing nodes to add to the council, such as rangers.", valueName: "node"))
+    @Argument(help: ArgumentHelp("Existing nodes, such as rangers that are to join the council.", valueName: "node"))
     var nodes: [String] = []
     @Option(help: "The number of nodes to add.")
     var count = 1
     @OptionGroup var program: ExecutableOptions
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
     func validate() throws {
         guard (1...TestnetManifest.councilMax).contains(count) else {
             throw ValidationError("--count: expected 1 to \(TestnetManifest.councilMax), found \(count)")
         }
-        guard nodes.isEmpty || (role != .ranger && count == 1) else {
-            throw ValidationError(
-                "a node name is allowed only with `add validator`, and without --count")
-        }
+        guard nodes.isEmpty || count == 1 else { throw ValidationError("a node name is allowed only without --count") }
     }
 
     func result() async throws -> JSONValue {
-        let hooks = Feature.installed.compactMap(\.membership)
-        let membership = Membership(try options.network(), executable: try program.path(), hooks: hooks) { say($0) }
-        // A misspelled name must not leave the council half changed.
-        for name in nodes.dropFirst() { _ = try options.network().record.node(name) }
+        let (network, executable): (any NetworkView, String) = (try await options.open(), try program.path())
+        try check(network)
         return try await interruptible { () throws(TestnetError) -> JSONValue in
-            var (membership, all): (Membership, [JSONValue]) = (membership, [])
+            var all: [JSONValue] = []
             let names: [String?] = nodes.isEmpty ? Array(repeating: nil, count: count) : nodes.distinct.map { $0 }
-            for node in names {
-                let added: NodeRecord =
-                    if let node { try await membership.join(node) } else { try await membership.add(NodeRole(role)) }
-                try await LocalNetwork(options.folder).barrier(through: added)
+            for name in names {
+                let added: NodeRecord = try await add(name, to: network, executable: executable)
+                try await network.chain(at: network.location.child).barrier(through: added)
                 say(added.place)
                 all.append(added.json)
             }
             return ["added": .array(all)]
         }
+    }
+
+    /// A misspelled name must not leave the council half changed.
+    private func check(_ network: any NetworkView) throws {
+        let record: NetworkRecord = network.local?.record ?? network.record
+        let isSupervised: Bool = network.supervisor.kind != .launcher
+        guard nodes.isEmpty || role != .ranger || isSupervised else {
+            throw ValidationError(
+                "a node name is allowed only with `add validator`, unless a supervisor runs the nodes")
+        }
+        for name in nodes where try record.node(name).role != .ranger && role == .ranger {
+            throw ValidationError("\(name) is not a ranger")
+        }
+        guard nodes.isEmpty, isSupervised else { return }
+        let word: String = role == .ranger ? "ranger" : "validator"
+        let prepare: String = "prepare --\(word)s \(record.nodes.count { $0.role == NodeRole(role) } + count)"
+        throw TestnetError.operation(
+            "cannot start a node, because a supervisor runs this network",
+            reason: "create it with `\(Invocation.testnet(prepare, in: network.local?.folder.path ?? "DIR"))`, which "
+                + "prints the remaining steps")
+    }
+
+    private func add(_ name: String?, to network: any NetworkView, executable: String) async throws(TestnetError)
+        -> NodeRecord
+    {
+        let hooks: [MembershipHooks] = Feature.installed.compactMap(\.membership)
+        guard let name else {
+            let local: LocalNetwork = try network.requireLauncher(to: "start a node", instead: "add \(role.rawValue)")
+            var membership: Membership = .init(local, executable: executable, hooks: hooks) { say($0) }
+            return try await membership.add(NodeRole(role))
+        }
+        if role != .ranger, let local = network.local {
+            var membership: Membership = .init(local, executable: executable, hooks: hooks) { say($0) }
+            return try await membership.join(name)
+        }
+        let node: NodeRecord = try (network.local?.record ?? network.record).node(name)
+        let change: CouncilChange = .init(network, hooks: hooks) { say($0) }
+        if role == .ranger {
+            try await change.waitUntilSynced(node, to: 0)
+            try await change.equip(node)
+        } else {
+            try await change.voteIn(node)
+        }
+        return node
     }
 }
 
@@ -65,27 +106,42 @@ struct RemoveCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove",
         abstract: "Remove nodes from a running network. Validators are voted out first.",
-        discussion: "The nodes are stopped, and their directories are deleted, including keys, data and logs.")
+        discussion: """
+            The nodes are stopped, and their directories are deleted, including keys, data and logs. Under a \
+            supervisor, a node is deleted only once you have stopped it. With --rpc-url, validators are only voted out.
+            """)
 
     @Argument(
         help: "Node names, such as cn4 or rn2, or the address of a validator that runs outside this network.",
         completion: .processes)
     var nodes: [String]
     @OptionGroup var program: ExecutableOptions
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
         let hooks = Feature.installed.compactMap(\.membership)
-        let membership = Membership(try options.network(), executable: try program.path(), hooks: hooks) { say($0) }
-        let before: String? = try options.network().record.nodes.first?.url
+        let network: any NetworkView = try await options.open()
+        // Before the first is gone.
+        for name in nodes { _ = try (network.local?.record ?? network.record).member(name) }
+        guard let local = network.local else {
+            if let ranger = network.record.rangers.first(where: { nodes.contains($0.name) }) {
+                throw TestnetError.operation("cannot remove the ranger \(ranger.name) by URL", reason: "use --dir")
+            }
+            try await interruptible { () throws(TestnetError) in
+                for name in nodes { try await CouncilChange(network, hooks: hooks) { say($0) }.voteOut(name) }
+            }
+            say("no node was stopped or deleted, because that needs --dir")
+            return ["removed": .texts(nodes)]
+        }
+        let membership = Membership(local, executable: try program.path(), hooks: hooks) { say($0) }
         try await interruptible { () throws(TestnetError) in
             var membership = membership
-            // Before the first is gone.
-            try membership.check(nodes)
             for node in nodes { try await membership.remove(node) }
         }
-        if let before, let first = try options.network().record.nodes.first, first.url != before {
+        if let before = local.record.nodes.first?.url, let first = try local.folder.record().nodes.first,
+            first.url != before
+        {
             say("no node serves \(before) any more; \(first.place)")
         }
         return ["removed": .texts(nodes)]

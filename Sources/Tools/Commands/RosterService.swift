@@ -1,5 +1,6 @@
 import ChainClient
 import Configuration
+import Crypto
 import JSON
 import LabRunner
 import Launcher
@@ -41,6 +42,9 @@ final class RosterService: Sendable {
                 return try await Self.served { try members.local?.convictions(inDatabaseOf: members.record.node(name)) }
             },
             .immediate(LoggedNotice.method) { LoggedNotice.recent(after: $0 ?? 0) },
+            .asking(RosterAPI.publicKey) { _ throws(RPCError) in
+                try await Self.served { try NodeKeyFile.read(self.settings.keyPath).publicKey.bytes }
+            },
             .asking(RosterAPI.links) { _ throws(RPCError) in
                 guard self.network.isLaunched else { return self.links.withLock { $0 } }
                 return try await Self.served { LinkState(try self.network.members.linkFaults()) }

@@ -13,6 +13,9 @@ struct PrepareCommand: ResultCommand {
 
             If each node runs on its own machine, set "hosts" in the manifest: either {"cn1": "192.0.2.1", …} or a \
             pattern for all nodes, such as "{node}.example.org".
+
+            For an existing network, a higher --validators or --rangers adds nodes, and --child adds a child chain to \
+            a running one. The Compose or Kubernetes file is then written again.
             """)
 
     @Option(help: ArgumentHelp("The number of validators (default: 4).", valueName: "number"))
@@ -29,7 +32,19 @@ struct PrepareCommand: ResultCommand {
         help: ArgumentHelp(
             "Also write Kubernetes objects for `kubectl apply --server-side -f` to this file.", valueName: "file"))
     var kubernetes: String?
-    @Option(help: ArgumentHelp("The container image that Kubernetes runs (default: firetower).", valueName: "name"))
+    @Option(
+        help: ArgumentHelp(
+            "The Kubernetes namespace, for qualified host names (default: firetower).", valueName: "name"))
+    var namespace: String?
+    @Option(help: ArgumentHelp("Also write a Docker Compose file. This implies --containers.", valueName: "file"))
+    var compose: String?
+    @Option(
+        help: ArgumentHelp(
+            "A Compose file of your own that runs the nodes, for the advice of other commands.", valueName: "file"))
+    var managedBy: String?
+    @Option(
+        help: ArgumentHelp(
+            "The container image that Compose or Kubernetes runs (default: firetower).", valueName: "name"))
     var image: String?
     /// For scripts/references.py, with `--json`.
     @Flag(help: .private)
@@ -38,13 +53,37 @@ struct PrepareCommand: ResultCommand {
     @OptionGroup var place: FolderOptions
     @OptionGroup var format: FormatOptions
 
+    private static let namespaceLengthMax: Int = 63
+
     private var options: FolderOptions { place.withoutSearch }
 
     func validate() throws {
         try checkOption(validators, 1...TestnetManifest.councilMax, "validators")
         try checkOption(rangers, 0...TestnetManifest.rangersMax, "rangers")
         try checkShardCount(shards)
-        guard image == nil || kubernetes != nil else { throw ValidationError("--image requires --kubernetes") }
+        let files: [String] = [kubernetes, compose, managedBy].compactMap(\.self)
+        guard files.count <= 1 else {
+            throw ValidationError("use only one of --kubernetes, --compose and --managed-by")
+        }
+        guard !files.contains("") else { throw ValidationError("expected a file name, found an empty string") }
+        guard image == nil || kubernetes ?? compose != nil else {
+            throw ValidationError("--image requires --kubernetes or --compose")
+        }
+        if let image, image.isEmpty || image.contains(where: \.isWhitespace) {
+            throw ValidationError("--image: expected the name of an image, found \(image.debugDescription)")
+        }
+        guard place.child == nil || compose == nil else {
+            throw ValidationError("--compose writes all chains of a network, so leave out --child")
+        }
+        guard let namespace else { return }
+        guard kubernetes != nil else { throw ValidationError("--namespace requires --kubernetes") }
+        guard (1...Self.namespaceLengthMax).contains(namespace.count), namespace.first != "-", namespace.last != "-",
+            namespace.allSatisfy({ $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-") })
+        else {
+            throw ValidationError(
+                "--namespace: expected up to \(Self.namespaceLengthMax) lower-case letters, digits and inner hyphens, "
+                    + "found \(namespace.debugDescription)")
+        }
     }
 
     func result() async throws -> JSONValue {
@@ -55,18 +94,64 @@ struct PrepareCommand: ResultCommand {
         wishes.options = try genesis.values()
         (wishes.council, wishes.rangers) = (validators, rangers)
         wishes.shards = shards.map { UInt8($0) }
-        if containers || (kubernetes != nil && wishes.merged.shards != nil) {
-            (wishes.hosts, wishes.rpcHost) = (.byName, Container.rpcHost)
+        wishes.addsNodes = true
+        let folder: NetworkFolder = options.folder
+        let before: LocalNetwork? = try folder.holdsNetwork() ? LocalNetwork(folder) : nil
+        let inContainers: Bool =
+            containers || compose != nil || (kubernetes != nil && wishes.merged.shards != nil)
+            || (before?.record.supervisor != nil && before?.record.hosts == .byName)
+        if inContainers || kubernetes != nil {
+            guard wishes.merged.fork == nil else { throw TestnetError.forkInContainers }
+            try before?.requireFitForContainers()
         }
-        let up = Up(options.folder, executable: try ThisProgram.path(), deadline: .zero)
-        let network = try up.prepare(wishes) { say($0) }
-        try network.writeRosters()
+        if inContainers {
+            try before?.requireStoppedTree()
+            wishes.useContainers(in: folder)
+        }
+        let child: SupervisedChild? = try SupervisedChild(options, wishes)
+        let up = Up(folder, executable: try ThisProgram.path(), deadline: .zero)
+        let network: LocalNetwork = try await child?.prepare(with: up) ?? up.prepare(wishes) { say($0) }
+        if inContainers || kubernetes != nil || network.isForContainers {
+            try network.updateChildren(inContainers: inContainers)
+        }
+        try writeDeployment()
+        try await child?.connect(network)
         for line in Reports.nodes(network) { say(line) }
-        guard let kubernetes else { return try network.overview() }
-        let text = try Kubernetes(network, image: image ?? "firetower").yaml()
-        try SettingsFile.write(Bytes(text.utf8), to: kubernetes, mode: 0o600)
-        say("\nto start it in a cluster: kubectl apply --server-side -f \(Invocation.quoted(kubernetes))")
-        say("\(kubernetes) contains the nodes' private keys: do not share it")
+        try showNextSteps(for: LocalNetwork(folder), after: before?.record)
         return try network.overview()
+    }
+
+    private func writeDeployment() throws(TestnetError) {
+        let deployment: Deployment = .init(options.folder)
+        if let file = compose ?? kubernetes {
+            try deployment.generate(
+                file, for: compose == nil ? .kubernetes : .compose, image: image, namespace: namespace)
+        } else if let managedBy {
+            try deployment.record(Supervisor(.compose, file: managedBy))
+        } else {
+            try deployment.update()
+        }
+    }
+
+    private func showNextSteps(for network: LocalNetwork, after before: NetworkRecord?) throws {
+        let (folder, deployment): (NetworkFolder, Deployment) = (network.folder, .init(network.folder))
+        let isCluster: Bool = network.record.supervisor?.kind == .kubernetes
+        let added: [NodeRecord] = network.record.nodes.filter { !(before?.nodes ?? []).map(\.name).contains($0.name) }
+        if let command = try deployment.applyCommand() {
+            say("\nto start it\(isCluster ? " in a cluster" : ""): \(command)")
+        } else if !added.isEmpty, before != nil || options.child != nil {
+            say("\nto start the new nodes, \(try deployment.advice(toStart: added.map(\.name), of: folder))")
+        }
+        for node in added where before != nil {
+            let words: String = "add \(node.role == .council ? "validator" : "ranger") \(node.name)"
+            say("once \(node.name) runs: \(Invocation.testnet(words, in: folder.path))")
+        }
+        if let kubernetes {
+            say("\(kubernetes) contains the nodes' private keys: do not share it")
+            if network.hasChainData {
+                Console.complain("warning: the pods start at the genesis block, without the data in \(folder.path)\n")
+            }
+        }
+        //TOKEN
     }
 }

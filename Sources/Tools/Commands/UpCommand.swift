@@ -140,7 +140,7 @@ struct UpCommand: ResultCommand {
             if options.child != nil, wishes.manifest?.isChosen(\.basePort) != true {
                 wishes.basePort = wishes.basePort ?? 0
             }
-            for hook in Feature.installed.compactMap(\.beforeCreate) { wishes = try await hook(wishes, taken) }
+            for hook in Feature.installed.compactMap(\.beforeCreate) { wishes = try await hook(wishes, taken, nil) }
             return wishes
         }
         guard let above = options.above else { return try await run(placed(besides: [])) }

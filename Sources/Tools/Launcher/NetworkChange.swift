@@ -20,11 +20,17 @@ extension LocalNetwork {
         for node in record.nodes { try? SettingsFile.makePrivate(folder.configPath(of: node.name)) }
         let network = try adopting(genesis, report)
         let demand = Demand(wishes, after: folder.lastManifest, isFork: genesis.origin != nil)
-        if let difference = demand.difference(from: network.record, genesis) {
+        // The nodes of a running launcher are added by `add`, which also starts them.
+        let canGrow: Bool = wishes.addsNodes && runningNodes.isEmpty
+        if let difference = demand.difference(from: network.record, genesis, canGrow: canGrow) {
             throw .otherShape(directory: folder.path, difference: difference)
         }
         if let fork = demand.manifest.fork { try network.adopt(fork, genesis) }
-        let changed = try network.reconfigured(demand, genesis, report)
+        var changed = try network.reconfigured(demand, genesis, report)
+        if canGrow {
+            changed = try changed.grown(to: demand.count(of: .council), .council).grown(
+                to: demand.count(of: .ranger), .ranger)
+        }
         try changed.grantDecisions()
         try configured { () throws(ConfigurationError) in try changed.completeEnvironment() }
         if let manifest = wishes.manifest {
@@ -74,7 +80,8 @@ extension LocalNetwork {
             record.blockTime = after.blockTime
             if wanted != stored { edits.append((path, stored, wanted)) }
         }
-        guard !edits.isEmpty else { return self }
+        // A host for a node that is yet to be added changes no configuration.
+        guard !edits.isEmpty else { return record.hosts == self.record.hosts ? self : try written(record) }
         let names = changedKeys.sorted().joined(separator: ", ")
         try refuseWhileRunning("cannot change \(names)")
         // The shards go first, so that a repeated command completes a change that was interrupted.
@@ -106,7 +113,7 @@ extension LocalNetwork {
         }
     }
 
-    private func refuseWhileRunning(_ what: String) throws(TestnetError) {
+    func refuseWhileRunning(_ what: String) throws(TestnetError) {
         let running = runningNodes.map(\.name)
         guard running.isEmpty else {
             throw .operation(
@@ -117,9 +124,14 @@ extension LocalNetwork {
         }
     }
 
-    private func written(_ record: NetworkRecord) throws(TestnetError) -> LocalNetwork {
+    func written(_ record: NetworkRecord) throws(TestnetError) -> LocalNetwork {
         try configured { () throws(ConfigurationError) in try record.write(to: folder) }
-        return LocalNetwork(folder: folder, record: record)
+        let network: LocalNetwork = .init(folder: folder, record: record)
+        if record.nodes.contains(where: { System.exists("\(folder.directory(of: $0.name))/\(NetworkRoster.fileName)") })
+        {
+            try network.writeRosters()
+        }
+        return network
     }
 }
 
@@ -163,16 +175,25 @@ struct Demand {
     }
 
     /// What `record` and `genesis` have and cannot change, where that is not what was asked for; nil where it is.
-    func difference(from record: NetworkRecord, _ genesis: Genesis) -> String? {
+    func difference(from record: NetworkRecord, _ genesis: Genesis, canGrow: Bool = false) -> String? {
         if keys.contains(SettingTable.key(\.chainID)), manifest.chainID != record.chainID {
             return "chain id \(record.chainID)"
         }
         if manifest.emulation.isEnabled, !genesis.rules.isForDevelopment { return "cheat codes disabled" }
-        let network: ComparedNetwork = .init(record: record, genesis: genesis, manifest: manifest, last: last)
+        let network: ComparedNetwork = .init(
+            record: record, genesis: genesis, manifest: manifest, last: last, canGrow: canGrow)
         // Nodes may have come and gone since the manifest was given, and the genesis may have been edited: only what is
         // new in the manifest speaks against them.
         return SettingTable.all.filter { newKeys.contains($0.key) }.compactMap { $0.comparison?(manifest, network) }
             .first { !$0.isSame }?.actual
+    }
+
+    /// How many nodes of this role are newly asked for, or 0.
+    func count(of role: NodeRole) -> Int {
+        let (key, count): (String, Int) =
+            role == .council
+            ? (SettingTable.key(\.council), manifest.council) : (SettingTable.key(\.rangers), manifest.rangers)
+        return newKeys.contains(key) ? count : 0
     }
 
     /// `current` with what was asked for, and the settings that this changed.
@@ -226,9 +247,10 @@ private struct ComparedNetwork: ExistingNetwork {
     let genesis: Genesis
     let manifest: TestnetManifest
     let last: [String: JSONValue]
+    let canGrow: Bool
 
-    var validators: Int { record.council.count }
-    var rangers: Int { record.rangers.count }
+    var validators: Int { max(record.council.count, canGrow ? manifest.council : 0) }
+    var rangers: Int { max(record.rangers.count, canGrow ? manifest.rangers : 0) }
     var accounts: Int { record.accounts.count }
 
     var hasRequestedMnemonic: Bool {
@@ -303,13 +325,15 @@ extension NetworkFolder {
 
 extension NetworkRecord {
     /// Gives every node the ports that belong to `base`, at its host.
-    fileprivate mutating func move(to base: Int, at hosts: NodeHosts?) {
+    mutating func move(to base: Int, at hosts: NodeHosts?) {
         guard base != basePort || hosts != self.hosts else { return }
         for index in nodes.indices {
             let ports = Ports(base: base, host: hosts?.host(of: nodes[index].name) ?? Ports.host)
-            nodes[index].rpc = ports.rpc(index)
-            nodes[index].webSocket = nodes[index].webSocket.map { _ in ports.webSocket(index) }
-            nodes[index].listen = ports.listen(index)
+            // Added nodes are not in the order of their ports, and keep them at another host.
+            let place: Int = base == basePort ? nodes[index].listen.port - ports.listen(0).port : index
+            nodes[index].rpc = ports.rpc(place)
+            nodes[index].webSocket = nodes[index].webSocket.map { _ in ports.webSocket(place) }
+            nodes[index].listen = ports.listen(place)
         }
         (basePort, self.hosts) = (base, hosts)
     }

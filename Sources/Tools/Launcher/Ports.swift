@@ -51,7 +51,7 @@ extension Endpoint {
 
 extension Ports {
     /// Ports are given out in blocks of this many, so that `add` finds the next ones free.
-    private static let blockSize: Int = 20
+    static let blockSize: Int = 20
     /// A band has 1,000 base ports, followed by their WebSocket and peer ports.
     private static let bandSize: Int = listenOffset + webSocketOffset
     private static let rangeVariable: String = "FIRETOWER_PORTS"

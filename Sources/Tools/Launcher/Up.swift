@@ -29,6 +29,8 @@ public struct Up: Sendable {
         /// The chain that a new one is to stand below.
         public var parent: Placement?
         package var options: SettingValues = .init()
+        /// Whether an existing network gets further nodes if more validators or rangers are asked for.
+        package var addsNodes: Bool = false
 
         public init() {}
 

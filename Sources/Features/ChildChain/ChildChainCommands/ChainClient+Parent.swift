@@ -83,7 +83,9 @@ extension LocalNetwork {
         // The configured node may be down. If the parent is the network of the enclosing folder, its record has the
         // others.
         let enclosing = folder.enclosing.flatMap { try? LocalNetwork($0) }
-        if let enclosing, enclosing.record.nodes.contains(where: { $0.url == url }) { return enclosing.chainClient() }
+        if let enclosing, enclosing.record.nodes.contains(where: { $0.url == url }) {
+            return try await enclosing.observed().chainClient()
+        }
         return try await .forCommand(at: [address])
     }
 

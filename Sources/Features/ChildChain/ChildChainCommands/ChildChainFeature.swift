@@ -50,7 +50,8 @@ extension Feature {
                         .run(basePort: stage.basePort)
                 }
             ])
-        feature.beforeCreate = { try await place($0, besides: $1) }
+        feature.beforeCreate = { try await place($0, besides: $1, below: $2) }
+        feature.afterPrepareChild = { try await connectToParent($0, isNew: true) }
         feature.afterUp = { try await connectToParent($0, isNew: $1) }
         feature.beforeChildReset = { try await withdrawFunds(of: $0) }
         feature.membership = .childChains
@@ -70,10 +71,13 @@ extension Feature {
 }
 
 /// Gives a new child chain its parent terms and its chain id.
-private func place(_ wishes: Up.Wishes, besides taken: [UInt64]) async throws -> Up.Wishes {
+private func place(_ wishes: Up.Wishes, besides taken: [UInt64], below view: (any NetworkView)?) async throws
+    -> Up.Wishes
+{
     guard let node = wishes.parentNode else { return wishes }
     var wishes = wishes
-    let parent = try await ChainClient.forCommand(at: [RPCAddress(option: "parent", node)])
+    let parent: ChainClient =
+        if let view { view.chainClient() } else { try await .forCommand(at: [RPCAddress(option: "parent", node)]) }
     try await ChainClient.requireSoundChain(at: parent.addresses)
     wishes.parent = try await parent.placement(besides: taken)
     try wishes.merged.requireMoneyFromAbove()

@@ -42,9 +42,8 @@ struct RelayerAccounts {
     }
 
     /// Unregisters the ranger of a stopped node, and returns its funds on both chains to the owner.
-    func retire(_ key: AccountKey) async throws(ChainError) {
+    func retire(_ key: AccountKey, on child: ChainClient) async throws(ChainError) {
         try await updateRangers { $0.filter { $0 != key.address } }
-        let child = network.chainClient()
         try await waitForDeposits(on: child)
         let rest = try await child.withdrawable(by: key)
         if !rest.isZero {
@@ -93,12 +92,24 @@ extension MembershipHooks {
     /// Makes a ranger that joins a child chain a relayer, and undoes that when it leaves.
     static let childChains = MembershipHooks(
         afterStart: { node, network throws(TestnetError) in
-            try await network.withRelayer(of: node) { accounts, _ throws(ChainError) in try await accounts.enroll() }
+            try await network.relayerFiles(of: node)?.withRelayer(of: node) { accounts, _ throws(ChainError) in
+                try await accounts.enroll()
+            }
         },
         beforeRemoval: { node, network throws(TestnetError) in
-            try await network.withRelayer(of: node) { accounts, key throws(ChainError) in try await accounts.retire(key)
+            try await network.relayerFiles(of: node)?.withRelayer(of: node) { accounts, key throws(ChainError) in
+                try await accounts.retire(key, on: network.chainClient())
             }
         })
+}
+
+extension NetworkView {
+    /// The directory with the relayers' keys. By URL, it is nil for a node that has none: added validators never relay.
+    fileprivate func relayerFiles(of node: NodeRecord) throws(TestnetError) -> LocalNetwork? {
+        guard local == nil, hasParent, node.role == .ranger else { return local }
+        throw .operation(
+            "cannot update the relayer account of \(node.name)", reason: "that needs its key, so use --dir")
+    }
 }
 
 extension LocalNetwork {
@@ -109,7 +120,9 @@ extension LocalNetwork {
     fileprivate func withRelayer(
         of node: NodeRecord, _ body: (RelayerAccounts, AccountKey) async throws(ChainError) -> Void
     ) async throws(TestnetError) {
-        guard let key = relayers.first(where: { $0.node == node })?.key, let owner = try developmentKeys().first else {
+        guard let key = relayers.first(where: { $0.node.name == node.name })?.key,
+            let owner = try developmentKeys().first
+        else {
             return
         }
         do {

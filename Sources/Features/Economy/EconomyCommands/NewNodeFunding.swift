@@ -14,15 +14,15 @@ extension MembershipHooks {
 }
 
 /// Pays for the node's gas, and for a ranger's bond.
-private func fundAccount(of node: NodeRecord, in network: LocalNetwork) async throws(TestnetError) {
-    guard let economy = try network.genesis().rules.economy, let key = try network.accountKey(for: node) else { return }
+private func fundAccount(of node: NodeRecord, in network: any NetworkView) async throws(TestnetError) {
+    guard let economy = try network.rules().economy, let key = try network.accountKey(for: node) else { return }
     let bond = node.role == .ranger ? economy.rangerBond : 0
     _ = try await network.fund(key.address, with: (bond + Provision.purse).klay)
 }
 
 /// Funds the accounts of added nodes again, if a rollback has discarded that.
-func restoreNodeFunds(in network: LocalNetwork) async throws(TestnetError) {
-    guard try network.genesis().rules.economy != nil else { return }
+func restoreNodeFunds(in network: any NetworkView) async throws(TestnetError) {
+    guard try network.rules().economy != nil else { return }
     for node in network.record.nodes {
         guard let key = try network.accountKey(for: node), try await network.hasLostFunding(key.address) else {
             continue
@@ -33,9 +33,9 @@ func restoreNodeFunds(in network: LocalNetwork) async throws(TestnetError) {
 
 /// Raises the node's stake to the minimum for a validator, after any slashing that is due.
 private func stake(
-    for node: NodeRecord, in network: LocalNetwork, on chain: ChainClient
+    for node: NodeRecord, in network: any NetworkView, on chain: ChainClient
 ) async throws(TestnetError) -> String? {
-    guard let economy = try network.genesis().rules.economy, let owner = node.rewardAddress else { return nil }
+    guard let economy = try network.rules().economy, let owner = node.rewardAddress else { return nil }
     guard let key = try network.rewardKey(of: owner) else {
         throw .operation(
             "cannot stake for \(node.name)", reason: "this network does not have the private key of \(owner)")
@@ -59,7 +59,7 @@ private func stake(
             ?? "")
 }
 
-extension LocalNetwork {
+extension NetworkView {
     /// Gives the owner of a node's stake `amount` peb and some more for gas, and waits until `chain` shows them.
     func fundForStaking(
         _ owner: Address, with amount: UInt256, for node: NodeRecord, on chain: ChainClient

@@ -14,7 +14,7 @@ struct PendingSlashing {
     private typealias Fault = (height: Height, guilty: [NodeRecord])
 
     let node: NodeRecord
-    let network: LocalNetwork
+    let network: any NetworkView
     let chain: ChainClient
     let economy: EconomyRules
 

@@ -6,7 +6,7 @@ internal import CourtAgents
 internal import Crypto
 package import Primitives
 
-extension LocalNetwork {
+extension NetworkView {
     /// Gives the challenger of a new ranger the balance that those in the genesis have.
     ///
     /// A fallback challenger is a default that the user did not ask for. If it cannot be funded, the ranger is still
@@ -35,7 +35,7 @@ extension LocalNetwork {
 
     /// Whether an account that was funded after the genesis is unused and empty, on a root chain that can fund it now.
     package func hasLostFunding(_ address: Address) async throws(TestnetError) -> Bool {
-        let genesis = try genesis()
+        let genesis = try await loadGenesis()
         guard genesis.rules.parent == nil, !genesis.accounts.contains(where: { $0.address == address }),
             case let condition = await ChainCondition(of: self), condition.goesOn, condition.cause != .fault
         else { return false }
@@ -48,6 +48,9 @@ extension LocalNetwork {
 
     /// Nil if the ranger does not challenge, or gets its KLAY from a parent chain.
     private func challenger(of ranger: NodeRecord) throws(TestnetError) -> (Address, NodeConfiguration)? {
+        guard let folder = local?.folder else {
+            throw .operation("cannot fund the challenger of \(ranger.name)", reason: "that needs its key, so use --dir")
+        }
         let (settings, key) = try configured { () throws(ConfigurationError) in
             let settings = try NodeConfiguration(file: folder.configPath(of: ranger.name))
             return (settings, try NodeKeyFile.read(settings.keyPath))

@@ -2,9 +2,9 @@ package import ChainClient
 
 /// What a feature does for a node that joins or leaves a running network.
 package struct MembershipHooks: Sendable {
-    package typealias Hook = @Sendable (NodeRecord, LocalNetwork) async throws(TestnetError) -> Void
+    package typealias Hook = @Sendable (NodeRecord, any NetworkView) async throws(TestnetError) -> Void
     package typealias BeforeVote =
-        @Sendable (NodeRecord, LocalNetwork, ChainClient) async throws(TestnetError) -> String?
+        @Sendable (NodeRecord, any NetworkView, ChainClient) async throws(TestnetError) -> String?
 
     /// Runs when a new node responds.
     let afterStart: Hook?

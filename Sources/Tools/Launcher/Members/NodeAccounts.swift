@@ -2,7 +2,7 @@ internal import Configuration
 package import Crypto
 package import Primitives
 
-extension LocalNetwork {
+extension NetworkView {
     /// The key of an account that nodes are paid to; nil where the network's mnemonic does not have it.
     package func rewardKey(of address: Address) throws(TestnetError) -> AccountKey? {
         try rewardAccount(address)?.key

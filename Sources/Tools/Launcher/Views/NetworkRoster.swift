@@ -1,7 +1,7 @@
 package import Chain
 internal import Configuration
 package import JSON
-internal import Primitives
+package import Primitives
 
 /// The members of a tree of chains. It has no secret, so every node keeps a copy and gives it to any client.
 package struct NetworkRoster: JSONDocument {
@@ -107,6 +107,9 @@ package enum RosterAPI {
     package static let genesis: MethodDeclaration<Void, JSONValue> = .init(
         "council_genesis", "Returns the genesis file of this node's chain, with which fault proofs are verified.",
         result: "object", .any)
+
+    package static let publicKey: MethodDeclaration<Void, Bytes> = .init(
+        "council_publicKey", "Returns this node's public key, by which the council votes it in.", result: "data", .data)
 
     package static let links: MethodDeclaration<Void, LinkState> = .init(
         "council_links", "Returns this node's record of the link faults of its chain.", result: "object",

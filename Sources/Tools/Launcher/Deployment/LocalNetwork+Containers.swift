@@ -1,0 +1,87 @@
+internal import Chain
+internal import Configuration
+internal import Primitives
+
+extension LocalNetwork {
+    /// Whether each process of this root chain's tree has its own name as its host name.
+    package var isForContainers: Bool { record.hosts == .byName || record.supervisor != nil }
+
+    /// Whether nodes have run in this directory, and left their chain here.
+    package var hasChainData: Bool {
+        record.nodes.contains { node in
+            System.names(in: "\(folder.directory(of: node.name))/data").contains {
+                $0 != NodeConfiguration.neverVotedMark
+            }
+        }
+    }
+
+    /// Refuses a tree that cannot run in separate containers.
+    package func requireFitForContainers() throws(TestnetError) {
+        guard try genesis().origin == nil else { throw .forkInContainers }
+        for chain in try withDescendants() where try chain.isShard() {
+            guard chain.record.nodes.allSatisfy({ $0.rpc.host == chain.folder.workloadName(of: $0.name) }) else {
+                throw .operation(
+                    "cannot run these shards in containers",
+                    reason: "their host names and standby validators are chosen when they are created. Prepare a new "
+                        + "directory with --shards")
+            }
+        }
+        var names: [String] = []
+        for workload in try workloads() {
+            try workload.chain.folder.checkWorkloadName(of: workload.member, besides: names)
+            names.append(workload.name)
+        }
+    }
+
+    /// Refuses to give a tree other addresses while the launcher runs any part of it.
+    package func requireStoppedTree() throws(TestnetError) {
+        for chain in try withDescendants() where chain.record.hosts == nil {
+            try chain.refuseWhileRunning("cannot move the network into containers")
+        }
+    }
+
+    /// Makes the child chains follow this chain's addresses and token. Shards have been changed with their root.
+    package func updateChildren(inContainers: Bool) throws(TestnetError) {
+        for (_, folder) in folder.children {
+            var child: LocalNetwork = try .init(folder)
+            if try !child.isShard() {
+                var wishes: Up.Wishes = .init()
+                if inContainers { wishes.useContainers(in: folder) }
+                if child.hasParent, inContainers || child.record.hosts != nil,
+                    !record.nodes.contains(where: { $0.url == child.parentNode })
+                {
+                    wishes.parentNode = record.nodes.first?.url
+                }
+                child = try child.changed(to: wishes) { _ in }
+            }
+            try child.updateChildren(inContainers: inContainers)
+        }
+    }
+
+    /// The lowest block of ports above this root chain's that no process of the tree has, for a chain in containers.
+    package func nextBasePort(nodes: Int) throws(TestnetError) -> Int {
+        let reserved: [Int] = try withDescendants().flatMap {
+            Ports(base: $0.record.basePort).reserved(nodes: $0.record.nodes.count)
+        }
+        let taken: Set<Int> = Set(try reserved + workloads().map { $0.ports[0].port })
+        let last: Int = Int(UInt16.max) - Ports.listenOffset - nodes
+        for base in stride(from: record.basePort, through: last, by: Ports.blockSize)
+        where taken.isDisjoint(with: Ports(base: base).reserved(nodes: nodes)) {
+            return base
+        }
+        throw .operation("cannot find ports for another chain", reason: "set basePort in its manifest")
+    }
+}
+
+extension Up.Wishes {
+    /// Gives each node the name of its container as its host. Clients come from outside the container.
+    package mutating func useContainers(in folder: NetworkFolder) {
+        (self.hosts, self.rpcHost) = (.pattern(folder.workloadName(of: "{node}")), "0.0.0.0")
+    }
+}
+
+extension TestnetError {
+    package static let forkInContainers: TestnetError = .operation(
+        "cannot run a fork in separate containers",
+        reason: "its nodes share one cache of the origin's state. Run `up` in a single container instead")
+}
