@@ -43,6 +43,10 @@ package struct ServiceFolder: Sendable {
     /// The directory of the network.
     package let network: String
     package let name: String
+    /// Whether this process is outside the containers, and reaches the service at a published or forwarded port.
+    package var isForwarded: Bool = false
+    /// Where its records are, if its own directory is read-only.
+    package var dataDirectory: String?
 
     package init(_ kind: ServiceKind, _ name: String, in network: String) {
         (self.kind, self.name, self.network) = (kind, name, network)
@@ -58,6 +62,7 @@ package struct ServiceFolder: Sendable {
     package var directoryName: String { "\(kind.name)-\(name)" }
     package var process: LaunchedProcess { LaunchedProcess(directoryName, in: network) }
     package func path(_ file: String) -> String { "\(network)/\(directoryName)/\(file)" }
+    package func dataPath(_ file: String) -> String { dataDirectory.map { "\($0)/\(file)" } ?? path(file) }
     fileprivate func has(_ file: String) -> Bool { FileManager.default.fileExists(atPath: path(file)) }
 
     /// Whether the feature's `down` has stopped it. It is then neither started with the network nor missed.
@@ -83,6 +88,16 @@ package struct ServiceFolder: Sendable {
         try RecordFile.create(at: path(records))
         try SettingsFile.write([], to: path(marker))
         try SettingsFile.write(configuration.json(pretty: true), to: path("config.json"))
+    }
+
+    /// Creates the data directory with empty records at the first start. If they are missing later, they count as lost.
+    package func createDataDirectory(records: String) throws {
+        guard let dataDirectory, !FileManager.default.fileExists(atPath: dataDirectory) else { return }
+        let draft: String = URL(filePath: dataDirectory).path + ".draft"
+        try FileManager.default.createDirectory(
+            atPath: draft, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+        try RecordFile.create(at: "\(draft)/\(records)")
+        try FileManager.default.moveItem(atPath: draft, toPath: dataDirectory)
     }
 
     package func configuration<Value: Sendable>(_ format: JSONFormat<Value>) throws(ConfigurationError) -> Value {
@@ -143,33 +158,38 @@ package struct ServiceFolder: Sendable {
 
     private var realPath: String { Self.realPath(path("config.json")) }
 
-    package static func realPath(_ path: String) -> String { URL(filePath: path).resolvingSymlinksInPath().path }
-
-    private typealias Ports = (owner: String, api: Int, link: Int?)
-    private static let ports: JSONFormat<Ports> = .object("ServicePorts", blank: ("", 0, nil)) {
-        $0.required("of", \.owner, .string)
-        $0.required("api", \.api, .integer(in: 1...65_535))
-        $0.optional("link", \.link, .integer(in: 1...65_535))
-    }
+    package static func realPath(_ path: String) -> String { ServicePorts.owner(configuredBy: path) }
 
     /// Nil if the service has never run here. A copy of a network must not reach the services of the original, which
     /// have the same accounts.
+    private func ports() throws -> ServicePorts? {
+        guard has(ServicePorts.fileName) else { return nil }
+        let ports: ServicePorts = try read(ServicePorts.fileName, ServicePorts.format)
+        return ports.host != nil || ports.owner == realPath ? ports : nil
+    }
+
+    /// Nil unless it has a container of its own.
+    func containerHost() throws -> String? { try ports()?.host }
+
     package func endpoints() throws -> Endpoints? {
-        guard has("ports.json") else { return nil }
-        let ports: Ports = try read("ports.json", Self.ports)
-        guard ports.owner == realPath else { return nil }
-        func endpoint(_ port: Int) -> Endpoint { Endpoint(host: Self.host, port: port) }
+        guard let ports = try ports() else { return nil }
+        let host: String = isForwarded ? Self.host : ports.host ?? Self.host
+        func endpoint(_ port: Int) -> Endpoint { Endpoint(host: host, port: port) }
         return Endpoints(link: ports.link.map(endpoint), api: endpoint(ports.api))
     }
 
     func publish(_ endpoints: Endpoints) throws {
-        let ports: JSONValue = Self.ports.write((realPath, endpoints.api.port, endpoints.link?.port))
-        try SettingsFile.write(ports.json(pretty: true), to: path("ports.json"))
+        guard try containerHost() == nil else { return }
+        var ports: ServicePorts = .init(api: endpoints.api.port, link: endpoints.link?.port)
+        ports.owner = realPath
+        try SettingsFile.write(ports.json.json(pretty: true), to: path(ServicePorts.fileName))
     }
-}
 
-/// Listens on the port that a service had earlier, and on any other if that fails.
-package func listening<Value>(on port: Int?, _ listen: (Int) async throws -> Value) async throws -> Value {
-    if let port, let value = try? await listen(port) { return value }
-    return try await listen(0)
+    /// Listens on the port that the service had earlier, and on any other if that fails. In a container, the port is
+    /// fixed, and clients come from outside.
+    package func listening<Value>(on port: Int?, _ listen: (Endpoint) async throws -> Value) async throws -> Value {
+        if let port, try containerHost() != nil { return try await listen(Endpoint(host: "0.0.0.0", port: port)) }
+        if let port, let value = try? await listen(Endpoint(host: Self.host, port: port)) { return value }
+        return try await listen(Endpoint(host: Self.host, port: 0))
+    }
 }

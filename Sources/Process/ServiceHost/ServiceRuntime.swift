@@ -64,7 +64,7 @@ package struct ServiceRouter: Sendable {
     }
 }
 
-/// The host of one service: it serves the API on loopback, follows the chain, and watches that for a proven fault.
+/// The host of one service: it serves the API, follows the chain, and watches that for a proven fault.
 package final class ServiceRuntime: Sendable {
     package let folder: ServiceFolder
     package let chain: ChainClient
@@ -101,7 +101,7 @@ package final class ServiceRuntime: Sendable {
                 }
             } catch { request.responder.refuse(error) }
         }
-        let server: RPCServer = try await listening(on: folder.endpoints()?.api.port) {
+        let server: RPCServer = try await folder.listening(on: folder.endpoints()?.api.port) {
             try await start(router, on: $0)
         }
         let endpoints: ServiceFolder.Endpoints = .init(
@@ -114,7 +114,7 @@ package final class ServiceRuntime: Sendable {
         await server.stop()
     }
 
-    private func start(_ router: ServiceRouter, on port: Int) async throws -> RPCServer {
+    private func start(_ router: ServiceRouter, on endpoint: Endpoint) async throws -> RPCServer {
         let status: HandlerStatus = .init(page: "The API is below /v1.\n") { [follower] in
             let (head, reasons): (UInt64, [String]) = await follower.readiness()
             return (head, reasons.isEmpty && !router.isReady() ? ["see the findings in /v1/status"] : reasons)
@@ -124,7 +124,9 @@ package final class ServiceRuntime: Sendable {
         limits.bodyBytesMax = router.bodyBytesMax
         limits.bodyBytesInFlightMax = max(limits.bodyBytesInFlightMax, 2 * router.bodyBytesMax)
         return try await RPCServer.start(
-            ServerOptions(http: (ServiceFolder.host, port), webSocket: nil, hostNames: [], origins: []),
+            ServerOptions(
+                http: (endpoint.host, endpoint.port), webSocket: nil,
+                hostNames: folder.containerHost().map { [$0] } ?? [], origins: []),
             dispatcher: Dispatcher([], limits: limits),
             handler: RequestHandler(on: loop, isREST: true, serve: router.route), status: status)
     }

@@ -23,6 +23,9 @@ extension ServiceFleet {
         guard existing.count < ServiceFolder.countMax else {
             throw refusal("a network has at most \(ServiceFolder.countMax)")
         }
+        if supervised != nil {
+            try Deployment(network.folder).checkNew("\(Self.kind.name)-\(name)", in: network.folder)
+        }
         guard let account else {
             guard let key = try freeServiceKey() else { throw refusal("all accounts for services are taken") }
             return key
@@ -50,7 +53,7 @@ extension ServiceFleet {
 
     /// Funds the services whose accounts the chain does not have: the genesis lacks them, or a rollback has removed them.
     package func fundMissingAccounts() async throws {
-        let (chain, donors): (ChainClient, [Address]) = (network.chainClient(), network.record.accounts.map(\.address))
+        let (chain, donors): (ChainClient, [Address]) = (view.chainClient(), network.record.accounts.map(\.address))
         for account in try nodes.map({ try $0.account() }) where !donors.contains(account) {
             guard try await chain.balance(of: account, at: .pending).isZero,
                 try await chain.nonce(of: account, at: .latest) == 0
@@ -67,7 +70,7 @@ extension ServiceFleet {
                     "no development account has KLAY for a \(Self.kind.noun)", reason: network.wayToMoney)
             }
             // Half leaves enough for the next service.
-            _ = try await network.fund(account, with: richest / 2)
+            _ = try await view.fund(account, with: richest / 2)
         }
     }
 }

@@ -13,8 +13,10 @@ package protocol ServiceFleet: Sendable {
     static var kind: ServiceKind { get }
     var network: LocalNetwork { get }
     var executable: String { get }
+    /// The running network, if a supervisor has its processes.
+    var supervised: (any NetworkView)? { get }
 
-    init(network: LocalNetwork, executable: String)
+    init(network: LocalNetwork, executable: String, supervised: (any NetworkView)?)
 
     /// Whether a service with this status has completed its start.
     func isReady(_ node: ServiceFolder, status: JSONValue) async throws -> Bool
@@ -26,11 +28,37 @@ extension ServiceFleet {
     private static var resumeTimeout: Duration { .seconds(10) }
 
     package var nodes: [ServiceFolder] {
-        get throws { try Self.kind.folders(in: network.folder.path) }
+        get throws {
+            // If this process reaches the chain's nodes on loopback, it is outside the containers.
+            let isForwarded: Bool =
+                supervised.map { $0.address(of: $0.record.nodes[0]).endpoint.host == ServiceFolder.host } ?? false
+            var all: [ServiceFolder] = try Self.kind.folders(in: network.folder.path)
+            for index in all.indices { all[index].isForwarded = isForwarded }
+            return all
+        }
+    }
+
+    /// For all requests to the chain.
+    package var view: any NetworkView { supervised ?? network }
+
+    package func requireRunningNetwork() throws {
+        guard view.record.nodes.contains(where: { [.running, .paused].contains(view.presence(of: $0)) }) else {
+            throw view.isDown
+        }
+    }
+
+    /// - Parameter arguments: Those of a command that acts on processes, such as "kill channel-alice".
+    package func requireLauncher(to arguments: String) throws {
+        _ = try view.requireLauncher(to: arguments, instead: arguments)
+    }
+
+    /// A supervisor's service is expected to run, so a request to a stopped one fails instead of being left out.
+    package func state(of node: ServiceFolder) -> ProcessState {
+        supervised == nil ? process(node).state : node.isDisabled ? .stopped : .running
     }
 
     /// One of the feature's commands, as the user can paste it.
-    package func command(_ words: String) -> String { network.command("\(Self.kind.name) \(words)") }
+    package func command(_ words: String) -> String { view.command("\(Self.kind.name) \(words)") }
 
     package func node(_ name: String) throws -> ServiceFolder {
         let all = try nodes
@@ -48,7 +76,7 @@ extension ServiceFleet {
     /// - Throws: Unless the service is running.
     package func client(_ name: String) throws -> ServiceClient {
         let node = try node(name)
-        guard process(node).state != .stopped else {
+        guard state(of: node) != .stopped else {
             throw TestnetError.operation(
                 "the \(Self.kind.noun) \(node.name) is not running", reason: "run \(command("start \(node.name)"))")
         }
@@ -58,14 +86,14 @@ extension ServiceFleet {
     package func reports() async throws -> [ServiceReport] {
         var reports: [ServiceReport] = []
         for node in try nodes {
-            reports.append(try await ServiceReport(of: node, isRunning: process(node).state == .running))
+            reports.append(try await ServiceReport(of: node, isRunning: state(of: node) == .running))
         }
         return reports
     }
 
     /// What the chain shows does not count once it has sealed an invalid block.
     package func requireSoundChain() async throws {
-        try await ChainClient.requireSoundChain(at: network.chainClient().addresses)
+        try await ChainClient.requireSoundChain(at: view.chainClient().addresses)
     }
 
     /// Refuses the reset of a child chain while the feature's contract holds KLAY there or on a descendant. The reset
@@ -76,11 +104,11 @@ extension ServiceFleet {
         _ folder: NetworkFolder, holder: String, advice: String, contract: (Self) throws -> Address?
     ) async throws {
         for folder in folder.descendants.map(\.folder) + [folder] {
-            let fleet = Self(network: try LocalNetwork(folder), executable: try ThisProgram.path())
+            let fleet = Self(network: try LocalNetwork(folder), executable: try ThisProgram.path(), supervised: nil)
             guard let address = try contract(fleet), !fleet.network.runningNodes.isEmpty else { continue }
-            let held: UInt256 = try await fleet.network.chainClient().balance(of: address)
+            let held: UInt256 = try await fleet.view.chainClient().balance(of: address)
             guard held.isZero else {
-                let isHalted: Bool = await ChainClient.hasHalted(at: fleet.network.chainClient().addresses)
+                let isHalted: Bool = await ChainClient.hasHalted(at: fleet.view.chainClient().addresses)
                 let remedy: String =
                     isHalted
                     ? "it cannot be withdrawn while the chain has a proven fault"
@@ -103,17 +131,16 @@ extension ServiceFleet {
                 NodeProcess(node.directoryName, in: network.folder), url: (try? node.endpoints())?.url,
                 isDisabled: node.isDisabled
             ) {
-                try await Self(network: network, executable: $0).start([node])
+                try await Self(network: network, executable: $0, supervised: nil).start([node])
             }
         }
     }
 
     /// Returns when they are ready.
     package func start(_ starting: [ServiceFolder]) async throws {
-        try network.requireOwnProcesses(to: "start \(Self.kind.noun)s")
-        guard !network.runningNodes.isEmpty else { throw network.isDown }
+        try requireRunningNetwork()
         for node in starting { try node.setDisabled(false) }
-        try await launch(starting)
+        if supervised == nil { try await launch(starting) } else { try await deploy(starting) }
         try await waitUntilReady(starting, within: Self.timeout)
     }
 
@@ -124,6 +151,27 @@ extension ServiceFleet {
         do { try await waitUntilReady(enabled, within: Self.resumeTimeout) } catch {
             Console.complain("warning: \(error)\n")
         }
+    }
+
+    /// Writes the supervisor's files, and throws with the command that starts the services unless they respond.
+    private func deploy(_ nodes: [ServiceFolder]) async throws {
+        let deployment: Deployment = .init(network.folder)
+        let hasNew: Bool = try nodes.contains { try $0.endpoints() == nil }
+        try deployment.update()
+        var silent: [String] = []
+        let poll: Poll = .init(every: .milliseconds(200), atMost: hasNew ? .zero : Self.resumeTimeout)
+        repeat {
+            silent = []
+            for node in nodes where try await ServiceReport(of: node).status == nil {
+                silent.append(node.directoryName)
+            }
+            if silent.isEmpty { return }
+        } while await poll.next()
+        let forwards: [String] = try deployment.forwardCommands(for: silent, of: network.folder)
+        throw TestnetError.operation(
+            "the supervisor has to start \(silent.enumeration)",
+            reason: "\(try deployment.advice(toStart: silent, of: network.folder)), and then \(command("up"))"
+                + (forwards.isEmpty ? "" : ". That needs these ports:\n" + forwards.joined(separator: "\n")))
     }
 
     /// Two commands at once would start a service twice, and keep the id of the process that fails.
@@ -137,9 +185,13 @@ extension ServiceFleet {
     /// Runs `body` while no other command creates services, which could take the same account, and funds the new ones.
     package func creating(_ body: () async throws -> Void) async throws {
         try network.genesis().rules.requireShippedContracts()
+        // Only containers have host names for services.
+        if try !network.chain(at: nil).isForContainers {
+            _ = try view.requireLauncher(to: "start \(Self.kind.noun)s", instead: "up")
+        }
         try await network.folder.exclusively("service-create") {
             try await body()
-            guard !network.runningNodes.isEmpty else { throw network.isDown }
+            try requireRunningNetwork()
             try await fundMissingAccounts()
         }
     }
@@ -182,14 +234,14 @@ extension ServiceFleet {
         through period: Duration? = nil, until condition: (JSONValue) async throws -> Bool
     ) async throws -> JSONValue {
         if let period {
-            return try await network.chainClient().mining {
+            return try await view.chainClient().mining {
                 try await wait(for: what, at: node, path: path, within: timeout + period, until: condition)
             }
         }
         let (end, client) = (ContinuousClock.now + timeout, ServiceClient(node, timeout: .seconds(5)))
-        var notice = WaitNotice(network.chainClient())
+        var notice = WaitNotice(view.chainClient())
         while true {
-            guard process(node).state != .stopped else {
+            guard state(of: node) != .stopped else {
                 throw TestnetError.died(node: node.name, log: process(node).log)
             }
             do {
@@ -201,7 +253,8 @@ extension ServiceFleet {
             guard .now < end else {
                 throw TestnetError.operation(
                     "timed out after \(timeout.text) waiting for \(what)",
-                    reason: "the node keeps trying. See \(command("status")) and \(node.path("log"))")
+                    reason: "the node keeps trying. See \(command("status")) and "
+                        + (supervised?.command("logs \(node.directoryName)") ?? node.path("log")))
             }
             await notice.reportIfDue()
             guard await Poll(every: .milliseconds(40)).next() else { throw TestnetError.waitGivenUp }

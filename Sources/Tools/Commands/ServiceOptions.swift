@@ -19,8 +19,18 @@ package struct ServiceOptions: ParsableArguments {
         if json { sayJSON(document) } else { say(text()) }
     }
 
+    /// The services of the selected network, whoever runs them.
+    package func open<Fleet: ServiceFleet>() async throws -> Fleet {
+        let network: LocalNetwork = try folder.network()
+        let view: any NetworkView = try await network.observed()
+        return Fleet(
+            network: network, executable: try ThisProgram.path(), supervised: view.launched == nil ? view : nil)
+    }
+
     /// Stops all services until the feature's next `up`.
     package func disable<Fleet: ServiceFleet>(_ fleet: Fleet) async throws {
+        let names: [String] = try fleet.nodes.map(\.directoryName)
+        if !names.isEmpty { try fleet.requireLauncher(to: "stop \(names.joined(separator: " "))") }
         var lines: [String] = []
         for node in try fleet.nodes {
             try node.setDisabled(true)
@@ -39,6 +49,7 @@ package struct ServiceOptions: ParsableArguments {
     }
 
     package func kill(_ node: String, in fleet: some ServiceFleet) async throws {
+        try fleet.requireLauncher(to: "kill \(fleet.node(node).directoryName)")
         let wasRunning = try await fleet.process(fleet.node(node)).kill() == .killed
         print(["killed": .bool(wasRunning)], or: wasRunning ? "\(node) was killed" : "\(node) was not running")
     }
@@ -51,13 +62,20 @@ package struct ServiceLaunch: Sendable {
     package let allowsFaults: Bool
     package let contractChainID: UInt64
 
+    package static var dataDirectoryHelp: ArgumentHelp {
+        ArgumentHelp(
+            "Where to keep its records (default: beside the configuration). It must not exist at the first start.",
+            valueName: "directory")
+    }
+
     /// A node that takes longer is replaced by another, because a deadline may be near.
     private static let requestTimeout = Duration.seconds(2)
 
-    package init(_ kind: ServiceKind, config: String) throws {
-        guard let folder = ServiceFolder(kind, configPath: System.absolute(config)) else {
+    package init(_ kind: ServiceKind, config: String, dataDirectory: String? = nil) throws {
+        guard var folder = ServiceFolder(kind, configPath: System.absolute(config)) else {
             throw ValidationError("--config: expected the config.json in a directory named \(kind.name)-NAME")
         }
+        folder.dataDirectory = dataDirectory
         let network = try LocalNetwork(NetworkFolder(folder.network))
         (self.folder, self.network) = (folder, network)
         contractChainID = try network.genesis().rules.contractChainID

@@ -114,18 +114,18 @@ struct PrepareCommand: ResultCommand {
         if inContainers || kubernetes != nil || network.isForContainers {
             try network.updateChildren(inContainers: inContainers)
         }
-        try writeDeployment()
+        try writeDeployment(isNew: before == nil && options.child == nil)
         try await child?.connect(network)
         for line in Reports.nodes(network) { say(line) }
         try showNextSteps(for: LocalNetwork(folder), after: before?.record)
         return try network.overview()
     }
 
-    private func writeDeployment() throws(TestnetError) {
+    private func writeDeployment(isNew: Bool) throws(TestnetError) {
         let deployment: Deployment = .init(options.folder)
         if let file = compose ?? kubernetes {
             try deployment.generate(
-                file, for: compose == nil ? .kubernetes : .compose, image: image, namespace: namespace)
+                file, for: compose == nil ? .kubernetes : .compose, image: image, namespace: namespace, isNew: isNew)
         } else if let managedBy {
             try deployment.record(Supervisor(.compose, file: managedBy))
         } else {

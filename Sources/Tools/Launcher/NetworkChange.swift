@@ -247,7 +247,7 @@ private struct ComparedNetwork: ExistingNetwork {
     let genesis: Genesis
     let manifest: TestnetManifest
     let last: [String: JSONValue]
-    let canGrow: Bool
+    var canGrow: Bool = false
 
     var validators: Int { max(record.council.count, canGrow ? manifest.council : 0) }
     var rangers: Int { max(record.rangers.count, canGrow ? manifest.rangers : 0) }

@@ -29,9 +29,7 @@ struct ChannelCommand: AsyncParsableCommand {
 }
 
 extension ServiceOptions {
-    func fleet() throws -> ChannelFleet {
-        ChannelFleet(network: try folder.network(), executable: try ThisProgram.path())
-    }
+    func fleet() async throws -> ChannelFleet { try await open() }
 
     func printStatus(of fleet: ChannelFleet) async throws {
         let overview = try await ChannelOverview(of: fleet)
@@ -62,8 +60,8 @@ struct ChannelUpCommand: AsyncParsableCommand {
     func validate() throws { try checkOption(timeout, ChannelContracts.timeouts, "settlement-timeout") }
 
     func run() async throws {
-        let fleet = try options.fleet()
-        guard !fleet.network.runningNodes.isEmpty else { throw fleet.network.isDown }
+        let fleet = try await options.fleet()
+        try fleet.requireRunningNetwork()
         try fleet.requireRootChain(unless: force)
         try await fleet.creating { try await start(fleet) }
         try await options.printStatus(of: fleet)
@@ -119,7 +117,7 @@ struct ChannelAddCommand: AsyncParsableCommand {
     func validate() throws { try checkOption(feeRate, 0...ForwardingFee.rateMax, "fee-rate") }
 
     func run() async throws {
-        let fleet = try options.fleet()
+        let fleet = try await options.fleet()
         guard let timeout = try fleet.settlementTimeout() else {
             throw TestnetError.operation(
                 "there are no channel nodes", reason: "run \(fleet.network.command("channel up"))")
@@ -163,9 +161,11 @@ struct ChannelRunCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp("The node's configuration, such as .testnet/channel-alice/config.json.", valueName: "file"))
     var config: String
+    @Option(help: ServiceLaunch.dataDirectoryHelp)
+    var dataDir: String?
 
     func run() async throws {
-        let launch = try ServiceLaunch(.channel, config: config)
+        let launch = try ServiceLaunch(.channel, config: config, dataDirectory: dataDir)
         let genesisHash = try launch.network.genesis().hash
         try await interruptible {
             try await ChannelHost.run(

@@ -49,7 +49,7 @@ struct ChannelDemo {
     private func transactionCount() async throws -> UInt64 {
         var count: UInt64 = 0
         for node in try fleet.nodes {
-            count += try await fleet.network.chainClient().nonce(of: node.channelConfiguration().account, at: .pending)
+            count += try await fleet.view.chainClient().nonce(of: node.channelConfiguration().account, at: .pending)
         }
         return count
     }

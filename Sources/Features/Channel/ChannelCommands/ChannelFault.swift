@@ -78,7 +78,7 @@ struct ChannelFaultRun {
 
     private func statuses() async throws -> [String: ChannelStatus] {
         var all: [String: ChannelStatus] = [:]
-        for node in try fleet.nodes where fleet.process(node).state == .running {
+        for node in try fleet.nodes where fleet.state(of: node) == .running {
             all[node.name] = try await ServiceClient(node).request(ChannelAPI.status())
         }
         return all
@@ -91,6 +91,11 @@ struct ChannelFaultRun {
     /// - Returns: What was done, as a sentence.
     mutating func inject() async throws -> String {
         (payer, hub, target) = (try fleet.node(payer).name, try fleet.node(hub).name, try fleet.node(target).name)
+        guard fleet.supervised == nil || (fault != .oldBalance && fault != .disappear) else {
+            throw TestnetError.operation(
+                "cannot inject \(fault.rawValue)",
+                reason: "\(hub) would have to stay offline, but its supervisor would restart it")
+        }
         // This fails if the network does not allow faults.
         try await arm(culprit, .none)
         before = try await statuses()
@@ -262,7 +267,7 @@ struct ChannelInjectCommand: AsyncParsableCommand {
 
     func run() async throws {
         let outcome: ChannelFaultOutcome? = try await answering {
-            var run = ChannelFaultRun(fault, in: try options.fleet())
+            var run = ChannelFaultRun(fault, in: try await options.fleet())
             (run.payer, run.hub, run.target) = (payer, hub, target)
             let deed = try await run.inject()
             if !options.json || wait == nil {

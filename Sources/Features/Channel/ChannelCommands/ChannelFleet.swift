@@ -15,6 +15,7 @@ struct ChannelFleet: ServiceFleet {
 
     let network: LocalNetwork
     let executable: String
+    var supervised: (any NetworkView)?
 
     /// The settlement timeout of demos and scenarios. Its margin of four seconds suffices on a busy machine.
     static let shortTimeout: UInt64 = 32
@@ -42,7 +43,7 @@ struct ChannelFleet: ServiceFleet {
     }
 
     func deployContracts(timeout: UInt64) async throws {
-        let (contracts, chain) = (try ChannelContracts.shipped(timeout: timeout), network.chainClient())
+        let (contracts, chain) = (try ChannelContracts.shipped(timeout: timeout), view.chainClient())
         guard let payer = try network.developmentKeys().first else {
             throw TestnetError.operation(
                 "cannot deploy the channel contracts", reason: "the network has no development account")
@@ -82,7 +83,7 @@ struct ChannelFleet: ServiceFleet {
     /// partners. Until both ends of a channel have done that, payments avoid it.
     func isReady(_ node: ServiceFolder, status: JSONValue) async throws -> Bool {
         let status: ChannelStatus = try .init(json: status)
-        let running = try nodes.filter { $0.name != node.name && process($0).state == .running }
+        let running = try nodes.filter { $0.name != node.name && state(of: $0) == .running }
         guard status.health.isReady, running.allSatisfy({ status.peers.contains($0.name) }) else {
             return false
         }
@@ -123,7 +124,7 @@ struct ChannelFleet: ServiceFleet {
     /// Waits until the chain has the node's deposit or withdrawal, and a partner that is running has seen it.
     @discardableResult
     func waitUntilFunded(_ name: String, _ partner: String) async throws -> ChannelReport {
-        let isRunning = try nodes.contains { $0.name == partner && process($0).state == .running }
+        let isRunning = try nodes.contains { $0.name == partner && state(of: $0) == .running }
         let channel = try await waitForChannel(of: name, with: partner, "to be updated on chain") {
             $0.state != .opening && !$0.isPending
         }

@@ -29,7 +29,7 @@ struct ChannelEnds: ParsableArguments {
 
 extension ServiceOptions {
     fileprivate func printFunded(_ ends: ChannelEnds, after call: RouteCall<ChannelReport?>) async throws {
-        let fleet = try fleet()
+        let fleet = try await fleet()
         let partner = try await ends.request(call, in: fleet)
         let channel = try await fleet.waitUntilFunded(ends.node, partner)
         try await fleet.requireSoundChain()
@@ -78,7 +78,7 @@ struct ChannelWithdrawCommand: AsyncParsableCommand {
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
-        let fleet = try options.fleet()
+        let fleet = try await options.fleet()
         let before = try await fleet.client(ends.node).request(ChannelAPI.status())
         let partner = try await ends.request(ChannelAPI.withdraw(ends.partner, amount.peb), in: fleet)
         let channel = try await fleet.waitUntilFunded(ends.node, partner)
@@ -109,7 +109,7 @@ struct ChannelCloseCommand: AsyncParsableCommand {
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
-        let fleet = try options.fleet()
+        let fleet = try await options.fleet()
         let partner = try await ends.request(ChannelAPI.close(ends.partner, force), in: fleet)
         var channel = try await fleet.waitForChannel(of: ends.node, with: partner, "to be closed") {
             [.closed, .unlocking, .settled].contains($0.state)
@@ -182,7 +182,7 @@ struct ChannelPayCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let (client, id) = (try options.fleet().client(node), id ?? InvoiceCode.randomIdentifier)
+        let (client, id) = (try await options.fleet().client(node), id ?? InvoiceCode.randomIdentifier)
         let request: PaymentRequest = amount.map { .amount($0.peb, to: target, id: id) } ?? .invoice(target)
         let advice = "repeat the command\(isInvoice ? "" : " with --id \(id)") to learn the result"
         let payment: PaymentReport

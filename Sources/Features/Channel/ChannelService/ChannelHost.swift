@@ -36,7 +36,8 @@ package actor ChannelHost {
 
     private init(_ runtime: ServiceRuntime, _ settings: ChannelSettings, allowsFaults: Bool) throws {
         let folder: ServiceFolder = runtime.folder
-        let path = folder.path(ServiceFolder.channelRecords)
+        try folder.createDataDirectory(records: ServiceFolder.channelRecords)
+        let path = folder.dataPath(ServiceFolder.channelRecords)
         do { records = try RecordFile(path: path, lossRecord: ChannelNode.lostLogRecord) } catch {
             throw ChainError.failed(
                 "cannot open the log of \(folder.name): \(error)",
@@ -60,7 +61,7 @@ package actor ChannelHost {
         let host = try ChannelHost(runtime, settings, allowsFaults: allowsFaults)
         // Nodes of other chains or token networks fail the TLS handshake.
         let domain = keccak256(genesisHash.bytes + settings.contracts.network.bytes)
-        let (network, link) = try await listening(on: folder.endpoints()?.link?.port) {
+        let (network, link) = try await folder.listening(on: folder.endpoints()?.link?.port) {
             try await host.listen(on: $0, domain: domain)
         }
         var router: ServiceRouter = .init(
@@ -80,12 +81,12 @@ package actor ChannelHost {
         if let failure = await host.failure { throw ChainError.failed("\(folder.name) has stopped", reason: failure) }
     }
 
-    private func listen(on port: Int, domain: Hash32) async throws -> (PeerNetwork, Endpoint) {
+    private func listen(on endpoint: Endpoint, domain: Hash32) async throws -> (PeerNetwork, Endpoint) {
         let key = NodeKey()
         var limits = NetworkLimits()
         (limits.frameBytesMax, limits.reservedForCouncil) = (ChannelLinks.frameBytesMax, 0)
         let configuration = NetworkConfiguration(
-            key: key, genesisHash: domain, listen: Endpoint(host: ServiceFolder.host, port: port), limits: limits)
+            key: key, genesisHash: domain, listen: endpoint, limits: limits)
         let network = PeerNetwork(configuration: configuration, eventLoop: loop, events: self)
         links = ChannelLinks(network, node.book.settings, key: key.publicKey.address)
         return (network, try await network.start())
@@ -189,7 +190,7 @@ package actor ChannelHost {
         isFlushScheduled = false
         guard failure == nil else { return }
         let effects = node.takeEffects(includingDeferred: includingDeferred)
-        failure = effects.damage.map { "\(folder.path(ServiceFolder.channelRecords)) is damaged: \($0)" }
+        failure = effects.damage.map { "\(folder.dataPath(ServiceFolder.channelRecords)) is damaged: \($0)" }
         do { if failure == nil { try records.commit(effects.writes) } } catch { failure = "\(error)" }
         if node.book.hasDisappeared { failure = failure ?? "the injected fault `disappear` has occurred" }
         guard failure == nil else { return }

@@ -57,7 +57,7 @@ struct PlasmaPayCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let fleet = try options.plasma()
+        let fleet = try await options.plasma()
         let chosen: [CoinReport]? = amount == nil ? try await fleet.coins(coin, of: wallet) : nil
         let coins = try await fleet.startPayment(chosen, amount: amount?.peb, from: wallet, to: target)
         let isAccepted = try await answering { try await fleet.finishPayment(coins, from: wallet, to: target) }
@@ -79,13 +79,13 @@ struct PlasmaCoinsCommand: AsyncParsableCommand {
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
-        let fleet = try options.plasma()
+        let fleet = try await options.plasma()
         _ = try fleet.node(PlasmaFleet.operatorName)
         var (table, all): (Table, [JSONValue]) = (Table("wallet", "coin", "amount", "status", "history", "note"), [])
         for node in try wallet.map({ [try fleet.node($0)] })
             ?? fleet.nodes.filter({ $0.name != PlasmaFleet.operatorName })
         {
-            guard wallet != nil || fleet.process(node).state == .running else {
+            guard wallet != nil || fleet.state(of: node) == .running else {
                 Console.complain("warning: \(node.name) is not running\n")
                 continue
             }
@@ -112,7 +112,7 @@ struct PlasmaHistoryCommand: AsyncParsableCommand {
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
-        let fleet = try options.plasma()
+        let fleet = try await options.plasma()
         let history = try await fleet.wallet(wallet).request(WalletAPI.coin(fleet.coins([coin], of: wallet)[0].id))
         options.print(history.json, or: history.lines.joined(separator: "\n"))
     }
@@ -154,7 +154,7 @@ struct PlasmaTruncateCommand: AsyncParsableCommand {
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
-        let (fleet, wallet) = (try options.plasma(), selection.wallet)
+        let (fleet, wallet) = (try await options.plasma(), selection.wallet)
         let coins = try await selection.resolve(in: fleet, statuses: [.owned])
         let goal: UInt64 = coins.map { ($0.checkpoint ?? 0) + $0.historyBlocks }.min() ?? 0
         try await fleet.wallet(wallet).request(WalletAPI.truncate(coins.map(\.id)))
@@ -182,7 +182,7 @@ struct PlasmaExitCommand: AsyncParsableCommand {
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
-        let (fleet, wallet) = (try options.plasma(), selection.wallet)
+        let (fleet, wallet) = (try await options.plasma(), selection.wallet)
         let coins = try await selection.resolve(
             in: fleet, statuses: [.owned, .exiting] + (force ? [.sending, .unverified] : []))
         try await fleet.wallet(wallet).request(WalletAPI.exit((coins: coins.map(\.id), force: force)))

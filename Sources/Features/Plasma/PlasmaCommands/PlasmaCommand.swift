@@ -32,9 +32,7 @@ struct PlasmaCommand: AsyncParsableCommand {
 }
 
 extension ServiceOptions {
-    func plasma() throws -> PlasmaFleet {
-        PlasmaFleet(network: try folder.network(), executable: try ThisProgram.path())
-    }
+    func plasma() async throws -> PlasmaFleet { try await open() }
 
     fileprivate func printStatus(of fleet: PlasmaFleet) async throws {
         let reports = try await fleet.reports()
@@ -79,7 +77,7 @@ struct PlasmaUpCommand: AsyncParsableCommand {
     func validate() throws { try checkOption(challengePeriod, PlasmaContract.challengePeriods, "challenge-period") }
 
     func run() async throws {
-        let fleet = try options.plasma()
+        let fleet = try await options.plasma()
         if let existing = try fleet.configuration()?.challengePeriod, let challengePeriod, existing != challengePeriod {
             throw ValidationError("--challenge-period: the existing contract has \(existing), which cannot be changed")
         }
@@ -120,7 +118,7 @@ struct PlasmaWatchCommand: AsyncParsableCommand {
     private static let interval = Duration.milliseconds(200)
 
     func run() async throws {
-        let (fleet, isJSON) = (try options.plasma(), options.json)
+        let (fleet, isJSON) = (try await options.plasma(), options.json)
         let chosen: [String] = try wallets.map { try fleet.wallet($0).folder.name }
         _ = try fleet.node(PlasmaFleet.operatorName)
         try await untilInterrupted { () -> Result<Void, any Error> in
@@ -159,7 +157,7 @@ struct PlasmaAddCommand: AsyncParsableCommand {
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
-        let fleet = try options.plasma()
+        let fleet = try await options.plasma()
         _ = try fleet.node(PlasmaFleet.operatorName)
         try await fleet.creating { try fleet.create(name, account: account) }
         try await fleet.start([fleet.node(name)])
@@ -196,9 +194,11 @@ struct PlasmaRunCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp("The node's configuration, such as .testnet/plasma-alice/config.json.", valueName: "file"))
     var config: String
+    @Option(help: ServiceLaunch.dataDirectoryHelp)
+    var dataDir: String?
 
     func run() async throws {
-        let launch = try ServiceLaunch(.plasma, config: config)
+        let launch = try ServiceLaunch(.plasma, config: config, dataDirectory: dataDir)
         try await interruptible {
             try await runPlasmaNode(
                 launch.folder, on: launch.chain, contractChainID: launch.contractChainID,

@@ -60,7 +60,7 @@ struct PlasmaDemo {
     }
 
     private func exit(_ coins: [CoinReport]) async throws {
-        let (chain, contract) = (fleet.network.chainClient(), try fleet.contract())
+        let (chain, contract) = (fleet.view.chainClient(), try fleet.contract())
         let first: Height = try await chain.height() + 1
         try await fleet.wallet("bob").request(WalletAPI.exit((coins: coins.map(\.id), force: false)))
         try check(try await fleet.waitForExits(coins, of: "bob").count == coins.count, "Bob is paid")

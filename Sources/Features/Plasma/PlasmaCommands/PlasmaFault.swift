@@ -60,7 +60,7 @@ struct PlasmaFaultRun {
     private static let attemptGas: Gas = 200_000
 
     init(_ fault: PlasmaFault, in fleet: PlasmaFleet, thief: String = "alice", victim: String = "bob") throws {
-        (self.fault, self.fleet, contract, chain) = (fault, fleet, try fleet.contract(), fleet.network.chainClient())
+        (self.fault, self.fleet, contract, chain) = (fault, fleet, try fleet.contract(), fleet.view.chainClient())
         (self.thief, self.victim) = (try fleet.wallet(thief).folder, try fleet.wallet(victim).folder)
         key = try self.thief.key()
     }

@@ -17,6 +17,7 @@ struct PlasmaFleet: ServiceFleet {
 
     let network: LocalNetwork
     let executable: String
+    var supervised: (any NetworkView)?
 
     /// The challenge period of demos and scenarios.
     static let shortPeriod: UInt64 = 12
@@ -48,7 +49,7 @@ struct PlasmaFleet: ServiceFleet {
 
     /// Starts all nodes. The first time, it creates the operator, alice and bob, and deploys the contract.
     func up(period: UInt64) async throws {
-        guard !network.runningNodes.isEmpty else { throw network.isDown }
+        try requireRunningNetwork()
         try await requireSoundChain()
         try await creating {
             for name in [Self.operatorName, "alice", "bob"] where try !nodes.contains(where: { $0.name == name }) {
@@ -56,7 +57,7 @@ struct PlasmaFleet: ServiceFleet {
             }
         }
         let (contract, key) = (try contract(), try node(Self.operatorName).key())
-        try await contract.proxy.deploy(contract.creationCode, on: network.chainClient(), from: key)
+        try await contract.proxy.deploy(contract.creationCode, on: view.chainClient(), from: key)
         try await start(nodes)
     }
 
@@ -152,7 +153,7 @@ struct PlasmaFleet: ServiceFleet {
         guard try await client(Self.operatorName).request(OperatorAPI.status()).isReady else {
             throw TestnetError.operation("the operator accepts no transfers", reason: "see \(command("status"))")
         }
-        if process(node).state == .running, try await !client(node.name).request(WalletAPI.status()).isReady {
+        if state(of: node) == .running, try await !client(node.name).request(WalletAPI.status()).isReady {
             throw TestnetError.operation("\(node.name) cannot accept coins", reason: "see \(command("status"))")
         }
         let payer: ServiceClient = try wallet(name)
@@ -167,7 +168,7 @@ struct PlasmaFleet: ServiceFleet {
 
     /// - Returns: Whether the target has accepted the coins. If it is not running, they are only in a block.
     func finishPayment(_ coins: [CoinReport], from name: String, to target: String) async throws -> Bool {
-        let isRunning: Bool = try account(of: target).node.map { process($0).state == .running } ?? false
+        let isRunning: Bool = try account(of: target).node.map { state(of: $0) == .running } ?? false
         let before: [CoinID: UInt64] = Dictionary(uniqueKeysWithValues: coins.map { ($0.id, $0.receivedAt) })
         let waiting: [CoinStatus] = isRunning ? [.pending, .sending, .sent] : [.pending, .sending]
         let left = try await waitForCoins(coins.map(\.id), of: name, "to be delivered") {

@@ -35,7 +35,7 @@ struct PlasmaInjectCommand: AsyncParsableCommand {
 
     func run() async throws {
         let outcome: PlasmaFaultOutcome? = try await answering {
-            var run = try PlasmaFaultRun(fault, in: options.plasma(), thief: thief, victim: victim)
+            var run = try await PlasmaFaultRun(fault, in: options.plasma(), thief: thief, victim: victim)
             let action = try await run.inject()
             if !options.json || wait == nil {
                 options.print(["fault": .string(fault.rawValue), "coin": .string(run.coin.coinText)], or: action)

@@ -54,7 +54,9 @@ package func runPlasmaNode(
 ) async throws {
     let (configuration, key) = (try PlasmaNodeConfiguration(of: folder), try folder.key())
     let contract = try configuration.contract(chainID: contractChainID)
-    let records = try RecordFile(path: folder.path(PlasmaNodeConfiguration.recordsFile), lossRecord: plasmaLossRecord)
+    try folder.createDataDirectory(records: PlasmaNodeConfiguration.recordsFile)
+    let records = try RecordFile(
+        path: folder.dataPath(PlasmaNodeConfiguration.recordsFile), lossRecord: plasmaLossRecord)
     if contractChainID != chain.chainID { try records.forgetVoidTransfers(of: key.address) }
     let identity: ServiceIdentity = .init(name: folder.name, role: configuration.role, account: key.address)
     let runtime: ServiceRuntime = .init(folder, on: chain, tickInterval: tickInterval, log: log)

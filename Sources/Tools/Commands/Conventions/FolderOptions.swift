@@ -105,6 +105,18 @@ package struct FolderOptions: ParsableArguments {
     func parentNode() throws -> String? {
         guard let above else { return nil }
         let parent = try LocalNetwork(above)
+        // Only a parent on this machine's loopback can reach the nodes that the launcher starts.
+        let isNearby: Bool =
+            parent.supervisor.kind == .other && parent.record.nodes.allSatisfy { $0.rpc.host.hasPrefix("127.") }
+        if parent.launched == nil, !isNearby {
+            guard try !folder.holdsNetwork() else {
+                throw parent.location.refusal(to: "start the child chain", instead: "up")
+            }
+            throw TestnetError.operation(
+                "cannot start a child chain, because a supervisor runs its parent chain",
+                reason: "create it with `\(Invocation.testnet("prepare", in: folder.path))`, which says how to start it"
+            )
+        }
         guard let node = parent.record.nodes.first(where: parent.isRunning) else { throw parent.isDown }
         return node.url
     }

@@ -50,11 +50,13 @@ struct ComposeFile {
             "stop_grace_period": "30s",
         ]
         if workload.host != workload.name { fields["networks"] = ["default": ["aliases": [.string(workload.host)]]] }
-        guard workload.node != nil else { return .object(fields) }
-        fields["environment"] = ["FIRETOWER_CONFIG": .string(config)]
-        fields["healthcheck"] = [
-            "test": ["CMD", "firetower", "ready"], "interval": "3s", "timeout": "6s", "start_period": "60s",
-        ]
+        var test: [String] = ["CMD", "firetower", "ready"]
+        if workload.node == nil {
+            test += ["--rpc-url", "http://\(Ports.host):\(port)"]
+        } else {
+            fields["environment"] = ["FIRETOWER_CONFIG": .string(config)]
+        }
+        fields["healthcheck"] = ["test": .texts(test), "interval": "3s", "timeout": "6s", "start_period": "60s"]
         return .object(fields)
     }
 

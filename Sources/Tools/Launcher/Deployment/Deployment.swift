@@ -10,10 +10,12 @@ package struct Deployment: Sendable {
         /// From the network's directory.
         var path: String = ""
         var image: String = "firetower"
+        var labelsVolumes: Bool = false
 
         static let format: JSONFormat<Self> = .object("DeploymentRecipe", blank: Self()) { fields in
             fields.required("path", \.path, .string)
             fields.required("image", \.image, .string)
+            fields.defaulted("labelsVolumes", \.labelsVolumes, .bool)
         }
     }
 
@@ -32,10 +34,10 @@ package struct Deployment: Sendable {
     }
 
     /// Nil if no file was generated, if it was deleted, or if this process is in a container that does not have it.
-    private func generated() throws(TestnetError) -> (file: String, image: String)? {
+    private func generated() throws(TestnetError) -> (file: String, recipe: Recipe)? {
         guard let recipe = try recipe() else { return nil }
         let file: String = System.absolute("\(folder.path)/\(recipe.path)")
-        return System.exists(file) ? (file, recipe.image) : nil
+        return System.exists(file) ? (file, recipe) : nil
     }
 
     /// Records a supervisor whose file the user maintains.
@@ -45,14 +47,16 @@ package struct Deployment: Sendable {
     }
 
     /// Records the supervisor, and writes its file. The image and the namespace default to those of the last time.
-    package func generate(_ file: String, for kind: Supervisor.Kind, image: String?, namespace: String?)
+    ///
+    /// - Parameter isNew: Whether the network has just been created, so that no cluster can have it yet.
+    package func generate(_ file: String, for kind: Supervisor.Kind, image: String?, namespace: String?, isNew: Bool)
         throws(TestnetError)
     {
-        var recipe: Recipe = try recipe() ?? Recipe()
+        var recipe: Recipe = try recipe() ?? Recipe(labelsVolumes: isNew)
         (recipe.path, recipe.image) = (Self.path(of: file, from: folder.path), image ?? recipe.image)
         let last: Supervisor? = try folder.record().supervisor
         let space: String = namespace ?? last?.namespace ?? Self.defaultNamespace
-        try write(Supervisor(kind, file: file, namespace: kind == .kubernetes ? space : nil), to: (file, recipe.image))
+        try write(Supervisor(kind, file: file, namespace: kind == .kubernetes ? space : nil), to: (file, recipe))
         try configured { () throws(ConfigurationError) in
             try SettingsFile.write(recipe.json.json(pretty: true), to: recipePath)
         }
@@ -61,14 +65,16 @@ package struct Deployment: Sendable {
     /// Writes the rosters and the generated file again, after the members have changed.
     package func update() throws(TestnetError) { try write(folder.record().supervisor, to: generated()) }
 
-    private func write(_ supervisor: Supervisor?, to output: (file: String, image: String)?) throws(TestnetError) {
+    private func write(_ supervisor: Supervisor?, to output: (file: String, recipe: Recipe)?) throws(TestnetError) {
         let root: LocalNetwork = try .init(folder)
         let workloads: [Workload] = try supervisor != nil || root.isForContainers ? root.workloads() : []
         if let output, let supervisor {
             let text: String =
                 supervisor.kind == .compose
-                ? try ComposeFile(root, image: output.image, path: output.file).yaml()
-                : try Kubernetes(root, image: output.image, supervisor: supervisor).yaml()
+                ? try ComposeFile(root, image: output.recipe.image, path: output.file).yaml()
+                : try Kubernetes(
+                    root, image: output.recipe.image, supervisor: supervisor, labelsVolumes: output.recipe.labelsVolumes
+                ).yaml()
             try configured { () throws(ConfigurationError) in
                 try SettingsFile.write(
                     Bytes(text.utf8), to: output.file, mode: supervisor.kind == .compose ? 0o644 : 0o600)

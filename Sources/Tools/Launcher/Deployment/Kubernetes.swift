@@ -12,13 +12,17 @@ struct Kubernetes {
     /// The container image, as a registry or the cluster's machines know it.
     private let image: String
     private let supervisor: Supervisor
+    /// The volume template of a StatefulSet cannot change, and earlier releases wrote it without labels.
+    private let labelsVolumes: Bool
 
-    init(_ root: LocalNetwork, image: String, supervisor: Supervisor = .init(.kubernetes)) {
-        (self.root, self.image, self.supervisor) = (root, image, supervisor)
+    init(_ root: LocalNetwork, image: String, supervisor: Supervisor = .init(.kubernetes), labelsVolumes: Bool = true) {
+        (self.root, self.image, self.supervisor, self.labelsVolumes) = (root, image, supervisor, labelsVolumes)
     }
 
     /// What the image runs as; the number stands in docker/Dockerfile.
     static let user: JSONValue = 999
+    /// Selects the whole tree in the kubectl commands that this program advises.
+    private static let treeLabel: [String: JSONValue] = ["app.kubernetes.io/part-of": "firetower"]
     /// Of a ConfigMap or a Secret.
     private static let objectBytesMax: Int = 1 << 20
 
@@ -49,7 +53,8 @@ struct Kubernetes {
         _ kind: String, _ name: String, api: String = "v1", _ labels: JSONValue, _ fields: [String: JSONValue]
     ) -> JSONValue {
         let own: [String: JSONValue] = [
-            "apiVersion": .string(api), "kind": .string(kind), "metadata": ["name": .string(name), "labels": labels],
+            "apiVersion": .string(api), "kind": .string(kind),
+            "metadata": ["name": .string(name), "labels": labels.setting(Self.treeLabel)],
         ]
         return .object(own.merging(fields) { own, _ in own })
     }
@@ -128,15 +133,16 @@ struct Kubernetes {
     }
 
     private func statefulSet(_ workload: Workload, running pod: JSONValue) -> JSONValue {
-        object(
+        let volume: JSONValue = labelsVolumes ? ["name": "data", "labels": .object(Self.treeLabel)] : ["name": "data"]
+        return object(
             "StatefulSet", workload.name, api: "apps/v1", labels(workload),
             [
                 "spec": [
                     "replicas": 1, "serviceName": .string(workload.name), "selector": ["matchLabels": labels(workload)],
-                    "template": ["metadata": ["labels": labels(workload)], "spec": pod],
+                    "template": ["metadata": ["labels": labels(workload).setting(Self.treeLabel)], "spec": pod],
                     "volumeClaimTemplates": [
                         [
-                            "metadata": ["name": "data"],
+                            "metadata": volume,
                             "spec": [
                                 "accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "10Gi"]],
                             ],

@@ -34,6 +34,10 @@ struct Workload: Sendable {
         }
     }
 
+    static func name(of member: String, on child: String?) -> String {
+        String(((child.map { "\($0)-" } ?? "") + member).lowercased().map { "/._".contains($0) ? "-" : $0 })
+    }
+
     func arguments(config: String) -> [String] { (feature.map { [$0] } ?? []) + ["run", "--config", config] }
 }
 
@@ -42,9 +46,7 @@ extension NetworkFolder {
     private static let workloadNameMax: Int = 52
 
     /// Such as "cn1", or "shop-till-cn1" on the child chain shop/till.
-    package func workloadName(of member: String) -> String {
-        String(((place.child.map { "\($0)-" } ?? "") + member).lowercased().map { "/._".contains($0) ? "-" : $0 })
-    }
+    package func workloadName(of member: String) -> String { Workload.name(of: member, on: place.child) }
 
     func checkWorkloadName(of member: String, besides taken: [String]) throws(TestnetError) {
         let name: String = workloadName(of: member)

@@ -72,7 +72,8 @@ extension LocalNetwork {
         let reached: [NodeRecord] = record.nodes.filter(direct.isRunning)
         guard reached.count < record.nodes.count else { return direct }
         // Outside the containers, only published or forwarded ports respond.
-        let published: [Endpoint] = record.nodes.map { Endpoint(host: Ports.host, port: $0.rpc.port) }
+        let entries: [NodeRecord] = try record.nodes + (location.child == nil ? [] : chain(at: nil).record.nodes)
+        let published: [Endpoint] = entries.map { Endpoint(host: Ports.host, port: $0.rpc.port) }
         for endpoint in reached.isEmpty ? published : [reached[0].rpc] {
             do throws(TestnetError) {
                 let relayed: RemoteNetwork = try await .init(through: RPCAddress(endpoint), local: self)

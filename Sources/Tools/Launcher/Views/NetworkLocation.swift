@@ -36,7 +36,7 @@ package struct NetworkLocation: Sendable {
                 guard request.child == nil, !nodes.isEmpty else { return nil }
                 request.names = nodes
             }
-            request.names = request.names.map { "\(path)/\($0)".replacing("/", with: "-") }
+            request.names = request.names.map { Workload.name(of: $0, on: path) }
         }
         return supervisor.command(for: request)
     }
