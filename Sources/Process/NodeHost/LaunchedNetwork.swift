@@ -11,6 +11,8 @@ package import RPCServer
 package protocol LaunchedNetwork: NetworkService {
     /// Nil if the node has only its own files, as in a pod.
     var directory: String? { get }
+    /// Where the directories of the services are. A pod has their public files beside its configuration.
+    var serviceDirectory: String { get }
     /// The nodes of its chain, running or not.
     var roster: [RosterEntry] { get }
     /// Whether they are processes of this machine that the launcher has started.

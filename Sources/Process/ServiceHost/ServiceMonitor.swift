@@ -17,7 +17,7 @@ package struct ServiceMonitor: Sendable {
         for kind: ServiceKind, checkName: String, in node: NodeContext, methods: (String) -> [RPCMethod] = { _ in [] },
         terms: @escaping @Sendable (ServiceFolder) throws -> RollbackGuard.Terms
     ) -> NodeExtension {
-        guard node.network?.directory != nil else { return NodeExtension() }
+        guard node.network != nil else { return NodeExtension() }
         let monitor = ServiceMonitor(kind: kind, checkName: checkName, network: node.networkDirectory)
         let (all, rollbackGuard) = (
             [monitor.method] + methods(monitor.network), RollbackGuard(kind, in: node, terms: terms)
@@ -102,6 +102,6 @@ package struct ServiceMonitor: Sendable {
 }
 
 extension NodeContext {
-    /// Of a node that a launcher has started.
-    package var networkDirectory: String { "\(settings.dataDirectory)/../.." }
+    /// Where the files of the services beside this node are.
+    package var networkDirectory: String { network?.serviceDirectory ?? "\(settings.dataDirectory)/../.." }
 }

@@ -30,6 +30,7 @@ final class HostNeighbours: LaunchedNetwork {
 
     var methods: [RPCMethod] { service.methods }
     var directory: String? { own.folder?.path }
+    var serviceDirectory: String { own.serviceFolder.path }
     var roster: [RosterEntry] { network.entries }
     var hasOwnProcesses: Bool { own.isLaunched }
 
@@ -65,8 +66,9 @@ final class HostNeighbours: LaunchedNetwork {
         // A chain whose files cannot be read cannot run either.
         return network.descendantNames.compactMap { name in
             guard let chain = try? network.descendant(name), let rules = try? chain.rules() else { return nil }
+            let directory: String? = (try? own.serviceFolder.child(name).path).flatMap { System.exists($0) ? $0 : nil }
             return LaunchedChain(
-                name: name, directory: chain.local?.folder.path, rules: rules, roster: chain.entries)
+                name: name, directory: directory, rules: rules, roster: chain.entries)
         }
     }
 

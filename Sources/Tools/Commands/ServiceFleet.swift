@@ -52,9 +52,11 @@ extension ServiceFleet {
         _ = try view.requireLauncher(to: arguments, instead: arguments)
     }
 
-    /// A supervisor's service is expected to run, so a request to a stopped one fails instead of being left out.
+    /// A supervisor's service counts as running unless it is known to have stopped, so that a request reports why.
     package func state(of node: ServiceFolder) -> ProcessState {
-        supervised == nil ? process(node).state : node.isDisabled ? .stopped : .running
+        guard let supervised else { return process(node).state }
+        let listed: ChainRoster? = try? supervised.currentRoster()[supervised.location.child]
+        return node.isDisabled || listed?.presence[node.directoryName] == .stopped ? .stopped : .running
     }
 
     /// One of the feature's commands, as the user can paste it.
@@ -165,7 +167,7 @@ extension ServiceFleet {
             for node in nodes where try await ServiceReport(of: node).status == nil {
                 silent.append(node.directoryName)
             }
-            if silent.isEmpty { return }
+            if silent.isEmpty { return try await view.refresh() }
         } while await poll.next()
         let forwards: [String] = try deployment.forwardCommands(for: silent, of: network.folder)
         throw TestnetError.operation(

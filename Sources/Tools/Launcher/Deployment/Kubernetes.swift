@@ -206,7 +206,7 @@ struct Kubernetes {
             // Executing blocks again after a crash may take long, and ending the node would begin it anew.
             "startupProbe": probe("/health", every: 2, failures: 1_800),
             "livenessProbe": probe("/health", every: 10, failures: 6),
-            "readinessProbe": probe("/ready", every: 5, failures: 2),
+            "readinessProbe": probe("/serving", every: 5, failures: 2),
             "securityContext": [
                 "allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true,
                 "capabilities": ["drop": ["ALL"]],

@@ -26,6 +26,9 @@ package final class OwnNetwork: Sendable {
         parsed = Mutex(([], view))
     }
 
+    /// The network's directory, or else that of the node's configuration, which `PodFiles` lays out alike.
+    package var serviceFolder: NetworkFolder { folder ?? NetworkFolder(SettingsPath.resolve(".", besides: rosterPath)) }
+
     private static func load(_ folder: NetworkFolder?, _ rosterPath: String) throws(TestnetError) -> any NetworkView {
         if let folder { return try LocalNetwork(folder) }
         return try RemoteNetwork { () throws(TestnetError) in
