@@ -13,15 +13,10 @@ package struct ScenarioHooks: Sendable {
 
     /// Has the council vote, and returns when the result is in force.
     func decide(_ motion: CouncilMotion, on network: any NetworkView) async throws(TestnetError) {
-        func members() throws(TestnetError) -> Membership {
-            Membership(try network.requireLauncher(to: "\(motion)", instead: "add"), executable: "", hooks: membership)
-            { _ in }
-        }
+        let council: CouncilChange = .init(network, hooks: membership) { _ in }
         switch motion {
-        case .addNew(let name), .add(let name):
-            var members: Membership = try members()
-            _ = try await members.join(name)
-        case .remove(let name): try await members().leave(name)
+        case .addNew(let name), .add(let name): try await council.voteIn(network.record.node(name))
+        case .remove(let name): try await council.voteOut(name)
         case .set(let parameter, let values): try await network.vote(on: parameter, for: values)
         }
     }

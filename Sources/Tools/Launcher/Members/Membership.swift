@@ -87,9 +87,6 @@ public struct Membership: Sendable {
         return node
     }
 
-    /// Votes a validator out of the council. Its node keeps running, and follows the chain.
-    public func leave(_ name: String) async throws(TestnetError) { try await council(network.observed()).voteOut(name) }
-
     /// Takes a node out of the council, ends its process and removes its folder.
     ///
     /// - Parameter name: The node's, or the address of a member that runs elsewhere or nowhere.
