@@ -120,6 +120,8 @@ class Features(unittest.TestCase):
             self.assertEqual(root.json("trace", send(node))["child"], "shop")
             root.run("vote", "block.gaslimit", 70_000_000, "--child", "shop")
             shop.run("mine")
+            root.run("bridge", "deploy")
+            self.assertEqual(shop.json("bridge", "status", "--child", "shop"), network.json("bridge", "status"))
 
     def test_shards(self):
         with Network(council=1, rangers=1, shards=2, blockTime="1s") as network:

@@ -43,8 +43,7 @@ extension BridgeClient {
         }
         let token = try await token(order.token, on: source)
         let heights = (source: try await source.chain.height(), target: try await target.chain.height())
-        // An approval replaces the previous one, so the transfers of one account and token take turns.
-        let transfer = try await source.network.folder.exclusively("bridge-\(sender.hex)-\(token.address.hex)") {
+        func approveAndSend() async throws -> BridgeTransfer {
             let valueOrID = try await ownedQuantity(order.quantity, of: token, on: source)
             try await source.requireGasMoney(sender)
             // The bridge burns its own wrapped tokens without an approval.
@@ -53,6 +52,12 @@ extension BridgeClient {
             }
             return try await request(valueOrID, of: token, for: order)
         }
+        // An approval replaces the previous one, so the transfers of one account and token take turns. Without a
+        // directory to lock, one of two concurrent transfers may fail, and then moves no tokens.
+        let transfer: BridgeTransfer =
+            if let folder = source.network.local?.folder {
+                try await folder.exclusively("bridge-\(sender.hex)-\(token.address.hex)", approveAndSend)
+            } else { try await approveAndSend() }
         report(
             "Sent \(token.formatted(transfer.valueOrID)) from \(source.name) as message \(transfer.number), in transaction "
                 + "\(transfer.transaction.hex).")

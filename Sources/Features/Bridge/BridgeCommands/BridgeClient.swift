@@ -10,7 +10,7 @@ import Launcher
 import NodeAPI
 import Primitives
 
-/// The token bridge (contracts/TokenBridge.vy) between a local network and one of its child chains.
+/// The token bridge (contracts/TokenBridge.vy) between a network and one of its child chains.
 ///
 /// It keeps no state of its own: everything is read from the two chains each time.
 struct BridgeClient: Sendable {
@@ -33,7 +33,7 @@ struct BridgeClient: Sendable {
     /// The address of the bridge contract on both chains, whether or not it is deployed.
     var address: Address { contracts.bridge }
 
-    init(parent: LocalNetwork, child: LocalNetwork, key: AccountKey? = nil) throws {
+    init(parent: any NetworkView, child: any NetworkView, key: AccountKey? = nil) throws {
         (self.parent, self.child) = try (BridgeSide(.parent, of: parent), BridgeSide(.child, of: child))
         contracts = try BridgeContracts(parent: self.parent.chainID, child: self.child.chainID)
         self.key = key
@@ -111,7 +111,8 @@ struct BridgeClient: Sendable {
     /// - Throws: If either chain has sealed an invalid block.
     func requireSoundChains() async throws(ChainError) {
         for side in [parent, child] {
-            let nodes = side.network.runningNodes.map { RPCAddress($0.rpc) }
+            let nodes = side.network.record.nodes.filter { side.network.presence(of: $0) != .stopped }.map(
+                side.network.address)
             try await ChainClient.requireSoundChain(at: nodes)
         }
     }

@@ -17,32 +17,39 @@ struct BridgeCommand: AsyncParsableCommand {
 
 /// Which two chains.
 struct BridgeOptions: ParsableArguments {
-    @OptionGroup var place: FolderOptions
+    @OptionGroup var selection: NetworkOptions
     @Flag(help: "Print JSON.")
     var json = false
 
     /// The child chain that --child names, or else the only one, and its parent.
-    func networks() throws(TestnetError) -> (parent: LocalNetwork, child: LocalNetwork) {
-        let parent = try LocalNetwork(place.above ?? place.folder)
-        let children = parent.folder.children
-        let names = children.map(\.name).joined(separator: ", ")
-        if let name = place.child {
-            guard children.contains(where: { $0.folder == place.folder }) else {
-                throw .operation(
-                    "there is no child chain named \(name)",
-                    reason: (children.isEmpty ? "" : "found \(names). ")
-                        + "Create it with `\(Invocation.testnet("up", in: place.folder.path))`")
+    func networks() async throws -> (parent: any NetworkView, child: any NetworkView) {
+        let path: [Substring] = selection.place.child?.split(separator: "/") ?? []
+        var above: NetworkOptions = selection
+        above.place.child = path.count > 1 ? path.dropLast().joined(separator: "/") : nil
+        var parent: any NetworkView = try await above.open()
+        // The URL may be that of the child itself.
+        if path.count == 1, selection.url != nil { parent = try parent.chain(at: nil) }
+        let children: [String] = parent.descendantNames.filter { !$0.contains("/") }
+        let names: String = children.joined(separator: ", ")
+        if let name = path.last.map(String.init) {
+            guard children.contains(name) else {
+                var missing: NetworkLocation = parent.location
+                missing.child = selection.place.child
+                throw TestnetError.operation(
+                    "there is no child chain named \(path.joined(separator: "/"))",
+                    reason: (children.isEmpty ? "" : "found \(names). ") + "Create it with `\(missing.command("up"))`")
             }
-            return (parent, try LocalNetwork(place.folder))
+            return (parent, try parent.descendant(name))
         }
         guard let only = children.first else {
-            throw .operation(
+            throw TestnetError.operation(
                 "the network has no child chain", reason: "create one with \(parent.command("up --child NAME"))")
         }
         guard children.count == 1 else {
-            throw .operation("the network has several child chains (\(names))", reason: "choose one with --child")
+            throw TestnetError.operation(
+                "the network has several child chains (\(names))", reason: "choose one with --child")
         }
-        return (parent, try LocalNetwork(only.folder))
+        return (parent, try parent.descendant(only))
     }
 
     /// Prints a line of progress, unless the output is JSON.
@@ -65,7 +72,7 @@ struct BridgeSenderOptions: ParsableArguments {
         guard account == nil || key == nil else { throw ValidationError("expected --account or --key, found both") }
     }
 
-    func signer(on network: LocalNetwork) throws -> AccountKey {
+    func signer(on network: any NetworkView) throws -> AccountKey {
         try network.signer(account: account ?? 0, keyFile: key)
     }
 }
@@ -83,7 +90,7 @@ struct BridgeDeployCommand: AsyncParsableCommand {
 
     func run() async throws {
         let (bridge, created) = try await answering {
-            let (parent, child) = try options.networks()
+            let (parent, child) = try await options.networks()
             let bridge = try BridgeClient(parent: parent, child: child, key: sender.signer(on: parent))
             return (bridge, try await bridge.deploy(timeout: sender.timeout.duration, report: options.report))
         }
@@ -115,14 +122,15 @@ struct BridgeSendCommand: AsyncParsableCommand {
     @OptionGroup var sender: BridgeSenderOptions
     @OptionGroup var options: BridgeOptions
 
-    func validate() throws { _ = try order(from: .zero) }
+    func validate() throws { _ = try order(for: .zero) }
 
     func run() async throws {
         let (bridge, (transfer, problem)) = try await answering {
-            let (parent, child) = try options.networks()
+            let (parent, child) = try await options.networks()
             let key = try sender.signer(on: parent)
             let bridge = try BridgeClient(parent: parent, child: child, key: key)
-            let (order, timeout, options) = (try order(from: key.address), sender.timeout.duration, options)
+            let receiver: Address = try recipient?.address(in: parent.chain(at: nil)) ?? key.address
+            let (order, timeout, options) = (try order(for: receiver), sender.timeout.duration, options)
             let result = try await interruptible {
                 try await bridge.send(order, timeout: timeout, report: options.report)
             }
@@ -135,14 +143,14 @@ struct BridgeSendCommand: AsyncParsableCommand {
         throw ExitCode.failure
     }
 
-    private func order(from sender: Address) throws -> TransferOrder {
+    private func order(for recipient: Address) throws -> TransferOrder {
         guard let destination = BridgeSide.Role(rawValue: to) else {
             let hint = (try? Address(hex: to)) == nil ? "" : ". Use --recipient for the receiving account"
             throw ValidationError("--to: expected parent or child, found \"\(to)\"\(hint)")
         }
         return TransferOrder(
             token: try Self.address(token, "<token>"), quantity: try quantity(), destination: destination,
-            recipient: try recipient?.address(in: LocalNetwork(options.place.folder.top)) ?? sender)
+            recipient: recipient)
     }
 
     private func quantity() throws -> TransferOrder.Quantity {
@@ -178,7 +186,7 @@ struct BridgeStatusCommand: AsyncParsableCommand {
 
     func run() async throws {
         let (bridge, status) = try await answering {
-            let (parent, child) = try options.networks()
+            let (parent, child) = try await options.networks()
             let bridge = try BridgeClient(parent: parent, child: child)
             return (bridge, try await bridge.status())
         }

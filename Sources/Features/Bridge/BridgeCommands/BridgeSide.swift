@@ -18,7 +18,7 @@ struct BridgeSide: Sendable {
     let role: Role
     /// The JSON-RPC URL of the first running node.
     let url: String
-    let network: LocalNetwork
+    let network: any NetworkView
     let chain: ChainClient
 
     var chainID: UInt64 { chain.chainID }
@@ -26,7 +26,7 @@ struct BridgeSide: Sendable {
     /// "the child chain (1338)"
     var name: String { "the \(role.rawValue) chain (\(chainID))" }
 
-    init(_ role: Role, of network: LocalNetwork) throws(ChainError) {
+    init(_ role: Role, of network: any NetworkView) throws(ChainError) {
         guard let node = network.record.nodes.first(where: network.isRunning) else {
             throw .failed(
                 "the \(role.rawValue) chain is not running", reason: "start it with \(network.command("up"))")
@@ -75,7 +75,7 @@ struct BridgeSide: Sendable {
         var sent = try await chain.messageCounts(with: neighbor).sent
         for node in network.record.nodes where sent < expected && network.isRunning(node) {
             sent = max(
-                sent, try await ChainClient([RPCAddress(node.rpc)], chainID: chainID).messageCounts(with: neighbor).sent
+                sent, try await network.chainClient(of: node).messageCounts(with: neighbor).sent
             )
         }
         return sent
