@@ -131,7 +131,6 @@ RELEASED_CLIENTS: list[str] = [
     "custom-faults",
     "economy-clients",
     "everyday-commands",
-    "supervision",
     "follow-recordings",
     "forced-exits",
     "fork-origins",
