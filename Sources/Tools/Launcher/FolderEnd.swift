@@ -63,10 +63,8 @@ extension NetworkFolder {
     ///
     /// - Returns: Whether there were any.
     @discardableResult
-    func endStrays(onlyDeleted: Bool = false, named name: String? = nil, _ report: (String) -> Void)
-        async throws(TestnetError) -> Bool
-    {
-        let strays = try askSystem(strays).filter { ($0.isDeleted || !onlyDeleted) && $0.name == name ?? $0.name }
+    func endStrays(onlyDeleted: Bool = false, _ report: (String) -> Void) async throws(TestnetError) -> Bool {
+        let strays = try askSystem(strays).filter { $0.isDeleted || !onlyDeleted }
         guard !strays.isEmpty else { return false }
         _ = try await together(strays) { stray throws(TestnetError) in
             try await NodeProcess.stop(stray.identity, name: stray.name)

@@ -70,8 +70,7 @@ public struct LocalNetwork: Sendable {
         }
         let data = try dataDirectory(of: node)
         report(try await process(node).stop().text(node.name))
-        // Its process id may have been lost.
-        try await folder.endStrays(named: node.name, report)
+        try process(node).requireStopped()
         for name in System.names(in: data) { try System.removeTree("\(data)/\(name)") }
         report("deleted the data of \(node.name)")
         _ = try await startLocked(node, executable: executable, within: deadline, report)

@@ -31,7 +31,7 @@ extension NetworkFolder {
         }
         guard !found.isEmpty else { return }
         let advice: String =
-            NetworkLocation(of: self).supervisorCommand(arguments).map { "run `\($0)`" }
+            NetworkLocation(of: self).supervisorAdvice(arguments)
             ?? "use the supervisor, container or terminal that started \(found.count == 1 ? "it" : "them")"
         throw .operation(
             "cannot \(doing)",
@@ -39,7 +39,7 @@ extension NetworkFolder {
                 + "this command; \(advice)")
     }
 
-    private func hasLockedData(_ name: String) throws(TestnetError) -> Bool {
+    fileprivate func hasLockedData(_ name: String) throws(TestnetError) -> Bool {
         let own: String = directory(of: name)
         var locks: [String] = System.names(in: own).filter { $0.hasSuffix(Self.lockSuffix) }.map { "\(own)/\($0)" }
         // A service has another kind of configuration, and that of a node may be damaged.
@@ -61,5 +61,16 @@ extension NetworkFolder {
         }
         _ = flock(file, LOCK_UN)
         return false
+    }
+}
+
+extension NodeProcess {
+    /// The last check before its files are deleted. It also finds a process whose id the launcher has lost.
+    func requireStopped() throws(TestnetError) {
+        let doing: String = "delete the files of \(name)"
+        try folder.requireNoUnmanaged(among: [name], to: doing, instead: "stop \(name)")
+        guard try folder.hasLockedData(name) else { return }
+        throw .operation(
+            "cannot \(doing)", reason: "it is still running; run `\(Invocation.testnet("down", in: folder.path))`")
     }
 }

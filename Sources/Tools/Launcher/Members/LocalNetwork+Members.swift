@@ -38,6 +38,7 @@ extension LocalNetwork {
         if role == .ranger, settings.parentNode != nil { provision.relayKeys[node.name] = NodeKey().secret }
         if manifest.economy != nil { provision.accountSecrets[node.name] = try accountKey(for: node)?.secret }
         let configuration = provision.configuration(of: node, among: record.nodes)
+        try process(node).requireStopped()
         // What an interrupted command left of a node with this name.
         try System.removeTree(folder.directory(of: node.name))
         try System.makeDirectories(folder.directory(of: node.name) + "/data")
@@ -59,6 +60,7 @@ extension LocalNetwork {
     }
 
     func forgetting(_ node: NodeRecord) throws(TestnetError) -> LocalNetwork {
+        try process(node).requireStopped()
         var record = record
         record.nodes.removeAll { $0.name == node.name }
         // The record first: a folder that nobody knows is no trouble, a node without its folder is.

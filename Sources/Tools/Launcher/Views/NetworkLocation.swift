@@ -30,21 +30,32 @@ package struct NetworkLocation: Sendable {
     /// The equivalent of `arguments` for Compose or Kubernetes, if there is one.
     package func supervisorCommand(_ arguments: String) -> String? {
         guard var request = ProcessRequest(arguments) else { return nil }
-        if let path = request.child ?? child {
-            if request.names.isEmpty, request.action != .up {
-                // A command without names would act on the whole network.
-                guard request.child == nil, !nodes.isEmpty else { return nil }
-                request.names = nodes
-            }
-            request.names = request.names.map { Workload.name(of: $0, on: path) }
+        let path: String? = request.child ?? child
+        if path != nil, request.names.isEmpty, request.action != .up {
+            // A command without names would act on the whole network.
+            guard request.child == nil, !nodes.isEmpty else { return nil }
+            request.names = nodes
         }
+        request.names = request.names.map { Workload.name(of: $0, on: path) }
         return supervisor.command(for: request)
+    }
+
+    /// The same as an imperative clause, with the steps that are left to the user.
+    func supervisorAdvice(_ arguments: String) -> String? {
+        guard let request = ProcessRequest(arguments) else { return nil }
+        if request.action == .resync, supervisor.kind == .compose, let name = request.names.first {
+            return "run `\(command("stop \(name)"))`, empty \(name)/data in the chain's directory, and run "
+                + "`\(command("start \(name)"))`"
+        }
+        let own: String = ownCommand(arguments, with: hasDirectory ? options : Self.someDirectory)
+        return supervisorCommand(arguments).map {
+            "run `\($0)`" + (request.action == .reset ? ", and then `\(own)`" : "")
+        }
     }
 
     /// Why this process cannot do something that needs the launcher, and what the user can do instead.
     package func refusal(to doing: String, instead arguments: String) -> TestnetError {
-        let advice: String =
-            supervisorCommand(arguments).map { "; run `\($0)`" } ?? ", and has no command that does the same"
+        let advice: String = supervisorAdvice(arguments).map { "; \($0)" } ?? ", and has no command that does the same"
         let reason: String =
             switch supervisor.kind {
             case .launcher:

@@ -25,8 +25,6 @@ extension LocalNetwork {
     /// The supervisor that the directory was prepared for. Nil if the launcher is in charge.
     var preparedSupervisor: Supervisor? {
         guard record.hosts != nil else { return record.supervisor.flatMap { runningNodes.isEmpty ? $0 : nil } }
-        // With a damaged record of the root chain, advice is less specific.
-        let root: NetworkRecord = folder.enclosing == nil ? record : (try? folder.top.record()) ?? record
-        return root.supervisor ?? Supervisor(root.hosts == .byName ? .compose : .other)
+        return record.supervisor ?? Supervisor(record.hosts == .byName ? .compose : .other)
     }
 }
