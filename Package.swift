@@ -174,7 +174,7 @@ let process: [Target] = [
         "EthRPC",
         uses: [
             "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
-            "FaultProofs", "Governance", "Consensus", "Ranger", "RPCServer", "NodeAPI", "ToolProfiles",
+            "FaultProofs", "Governance", "Coordination", "Consensus", "Ranger", "RPCServer", "NodeAPI", "ToolProfiles",
         ]),
     // Methods for developers' tools: debug_, trace_, txpool_, ots_, anvil_, eth_simulateV1.
     shell(

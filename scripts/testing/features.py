@@ -94,6 +94,8 @@ FEATURES = {
         "rpc-conversations",
         "klaytn-rpc",
         "web3-basics",
+        "access-control",
+        "access-features",
     ],
     "scenarios": [
         "ProcessTests.Processes/FeatureScenarioTests",

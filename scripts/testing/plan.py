@@ -242,6 +242,8 @@ class Plan:
             client("gateway-faults", *with_program(gateway, "Faults", "GoodProvider"), installs=["chromium"]),
             client("gateway-providers", *with_program("Tests/Clients/gateway_providers.py")),
             client("request-limits", *with_program("Tests/Clients/request_limits.py"), is_large=True),
+            client("access-control", *with_program("Tests/Clients/access.py", "Token", "Hardened")),
+            client("access-features", *with_program("Tests/Clients/access.py", "Features"), installs=["chromium"], is_large=True),
             client("gateway-chaos", *with_program(gateway, "Chaos")),
             client("klaytn-tools", STEPS, "run_clients", no_tips, "klaytn_tools"),
             client("child-chain-clients", STEPS, "run_child_chain_clients"),

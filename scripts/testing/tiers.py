@@ -26,7 +26,7 @@ ONLY_WITH_ALL: list[str] = [
     # Third-party frameworks and contracts.
     *GROUPS["frameworks"], *GROUPS["upstream-suites"], "klaytn-tools", "channel-contracts", "differential",
     # Long runs with a browser.
-    "dashboard-incidents", "web3-clients", "court-tasks", "shard-clients",
+    "dashboard-incidents", "web3-clients", "court-tasks", "shard-clients", "access-features",
     # Searches, load and long scenarios. Each of these features has other tests on real processes in CI.
     "gateway-chaos", "random-faults", "soak-step", "child-chain-clients", "economy-clients", "court-dogecoin", "bridge-contracts",
     "bridge-deployment", "fork-origins", "fork-recordings", "incident-scenarios", "url-walk", "remote-features",

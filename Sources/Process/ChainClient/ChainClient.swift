@@ -23,6 +23,8 @@ public final class ChainClient: Sendable {
         public var explainStall: (@Sendable () async -> String?)?
         /// Whether the nodes are configured to produce hardly any empty blocks.
         public var hasLongIdlePeriod: @Sendable () -> Bool = { false }
+        /// Adds the `rpcToken` to the address of an ancestor's node, if that belongs to the caller's own network.
+        package var authorizeAncestor: @Sendable (RPCAddress) -> RPCAddress = { $0 }
 
         public init() {}
     }

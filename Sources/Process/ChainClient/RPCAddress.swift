@@ -99,6 +99,15 @@ public struct RPCAddress: Hashable, Sendable {
         return address
     }
 
+    /// The same with a network's `rpcToken`, unless the address has credentials of its own.
+    package func authorized(by token: String?) -> RPCAddress {
+        guard let token, !headers.contains(where: { $0.name.lowercased() == "authorization" }) else { return self }
+        var address: RPCAddress = self
+        address.headers.append(Header(name: "Authorization", value: "Bearer " + token))
+        address.keepSecret([token])
+        return address
+    }
+
     /// Whoever set these would break the exchange.
     private static let ownHeaders: Set<String> = [
         "accept-encoding", "connection", "content-length", "content-type", "host", "transfer-encoding",

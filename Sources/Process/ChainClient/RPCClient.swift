@@ -49,8 +49,8 @@ public final class RPCClient: Sendable {
     /// A node of ours, nearby: one connection, nothing packed.
     ///
     /// - Parameter timeout: For each call, from the moment it is made, connecting included.
-    public convenience init(_ endpoint: Endpoint, timeout: Duration = .seconds(5)) {
-        self.init(RPCAddress(endpoint), timeout: timeout)
+    public convenience init(_ endpoint: Endpoint, token: String? = nil, timeout: Duration = .seconds(5)) {
+        self.init(RPCAddress(endpoint).authorized(by: token), timeout: timeout)
     }
 
     package convenience init(_ address: RPCAddress, timeout: Duration) {

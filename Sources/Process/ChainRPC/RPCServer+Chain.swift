@@ -16,7 +16,7 @@ extension RPCServer {
         var options = ServerOptions(
             http: (configuration.host, configuration.port),
             webSocket: configuration.webSocketPort.map { (configuration.webSocketHost, $0) },
-            hostNames: configuration.hostNames, origins: configuration.origins)
+            hostNames: configuration.hostNames, origins: configuration.origins, policy: configuration.policy)
         (options.others, options.ipcPath) = (configuration.otherEndpoints, configuration.ipcPath)
         return try await start(
             options, dispatcher: Dispatcher(context, testnet: testnet),

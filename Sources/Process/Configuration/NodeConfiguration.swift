@@ -168,7 +168,7 @@ extension NodeConfiguration {
             "Milliseconds by which the chain's clock starts ahead of the machine's")
         fields.optional(
             "developmentAccounts", \.developmentAccounts, DevelopmentWallet.format,
-            "Off unless set. Remove it and `allowFaultInjection` if untrusted clients can reach the node")
+            "Off unless set. Without it and `allowFaultInjection`, the node is [hardened](../guides/access.md)")
         fields.optional(
             "account", \.account, accountKey,
             "Private key of the account with which the node takes part in the [economy](../features/economy.md)")

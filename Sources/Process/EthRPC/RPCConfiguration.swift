@@ -8,7 +8,7 @@ public import Validation
 
 /// Where the server listens and what it tells of itself.
 public struct RPCConfiguration: Sendable {
-    /// The address to listen on. Only loopback is safe to leave open: there is no authentication.
+    /// The address to listen on. Without a token in `policy`, only loopback is safe.
     public var host = "127.0.0.1"
     /// 0 takes any free port.
     public var port: Int
@@ -43,6 +43,7 @@ public struct RPCConfiguration: Sendable {
     public var hostNames: [String] = []
     /// Web origins that may call beyond those on loopback; "*" for any.
     public var origins: [String] = []
+    package var policy: AccessPolicy = .init()
     public var limits = RPCLimits()
     public var cheatCodes = CheatCodeSettings()
     /// Who has signed what the node has seen lately, from wherever it came.

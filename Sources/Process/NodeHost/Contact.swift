@@ -29,8 +29,11 @@ package struct Contact: Sendable {
     }
 
     /// A dependent that has JSON-RPC.
-    package init(_ name: String, stage: Int, at endpoint: Endpoint, in host: Address? = nil, process: LaunchedProcess) {
-        let client: RPCClient = RPCClient(endpoint, timeout: Self.timeout)
+    package init(
+        _ name: String, stage: Int, at endpoint: Endpoint, token: String?, in host: Address? = nil,
+        process: LaunchedProcess
+    ) {
+        let client: RPCClient = RPCClient(endpoint, token: token, timeout: Self.timeout)
         self.init(name, .dependent(stage: stage), in: host, process: process) { await client.reportOrFailure(on: $0) }
         self.endpoint = endpoint
     }

@@ -1,5 +1,6 @@
 package import Coordination
 import EthRPC
+import JSON
 import NodeAPI
 package import RPCServer
 import Waiting
@@ -7,7 +8,13 @@ import Waiting
 extension RPCMethod {
     /// The method by which a coordinator asks a node or a service.
     package static func position(_ report: @escaping @Sendable (PositionRequest) async -> PositionReport) -> RPCMethod {
-        .asking(CoordinationAPI.position) { await report($0 ?? PositionRequest()) }
+        RPCMethod(
+            CoordinationAPI.position.description,
+            .asking { arguments, writer throws(RPCError) in
+                let request: PositionRequest = try arguments.parameters(of: CoordinationAPI.position) ?? .init()
+                try arguments.access.check(request)
+                writer.value(CoordinationAPI.position.result.write(await report(request)))
+            })
     }
 }
 

@@ -9,6 +9,7 @@ import RPCServer
 /// Drops pending transactions. Other nodes are asked by JSON-RPC, at the addresses in the roster.
 struct HostPool: PoolService {
     let coordinator: Coordinator
+    let token: String?
 
     /// Gossip that is in flight during one pass arrives before the next, so passes repeat until one finds nothing. The
     /// limit ends this if a client keeps sending.
@@ -28,7 +29,7 @@ struct HostPool: PoolService {
             do { count = try await dropHere(selection) } catch { return .failure(FaultRefusal(error.message)) }
             for node in others where failures[node.name] == nil {
                 do {
-                    count += try await node.call(CheatCodeAPI.dropTransactions(selection))
+                    count += try await node.call(CheatCodeAPI.dropTransactions(selection), token: token)
                 } catch {
                     failures[node.name] = "\(node.name): \(error.readableDescription)"
                 }

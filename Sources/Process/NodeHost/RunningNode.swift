@@ -263,7 +263,7 @@ package struct RunningNode: Sendable {
             configuration.cheatCodes = settings.cheatCodes
             configuration.cheatCodes.barrier = coordinator
             configuration.cheatCodes.impersonation = neighbours?.impersonationPath.map(ImpersonationFolder.init)
-            configuration.cheatCodes.pool = HostPool(coordinator: coordinator)
+            configuration.cheatCodes.pool = HostPool(coordinator: coordinator, token: settings.rpcToken)
         }
         if chain.rules.hasOverrides {
             configuration.cheatCodes.overrides = HostOverrides(
@@ -273,6 +273,7 @@ package struct RunningNode: Sendable {
         // Whoever finds the node by its name may also ask it there.
         configuration.hostNames = settings.rpcHostNames + (settings.announce.map { [$0.host] } ?? [])
         configuration.origins = settings.rpcOrigins
+        configuration.policy = settings.accessPolicy(on: chain.rules)
         if let webSocket = settings.webSocket {
             (configuration.webSocketHost, configuration.webSocketPort) = (webSocket.host, webSocket.port)
         }
@@ -292,7 +293,7 @@ package struct RunningNode: Sendable {
         configuration.identity = NodeIdentity(
             address: key.publicKey.address, protocolVersion: ChainProtocol.version)
         configuration.featureMethods = extensions.compactMap(\.methods) + [{ _ in coordinator.methods }]
-        if let neighbours { configuration.featureMethods.append { _ in neighbours.methods + [neighbours.relayMethod] } }
+        if let neighbours { configuration.serve(neighbours, token: settings.rpcToken, under: chain.rules) }
         if settings.allowFaultInjection {
             configuration.featureMethods.append { coordinator.customFaultMethods($0) + coordinator.injectionMethods }
         }
@@ -361,6 +362,12 @@ package struct RunningNode: Sendable {
 extension NodeConfiguration {
     /// Who may take the network back, where this node may.
     package var decider: NodeKey? { decisionKey.flatMap { try? NodeKey($0) } }
+
+    /// On a chain without cheat codes, a hardened node has nothing left to refuse.
+    fileprivate func accessPolicy(on rules: ChainRules) -> AccessPolicy {
+        let isHardened: Bool = developmentAccounts == nil && !self.allowFaultInjection
+        return AccessPolicy(token: self.rpcToken, isHardened: isHardened && rules.isForDevelopment)
+    }
 
     fileprivate var cheatCodes: CheatCodeSettings {
         var settings = CheatCodeSettings()

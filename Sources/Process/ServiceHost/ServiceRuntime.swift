@@ -25,7 +25,9 @@ extension ClientResponder {
     package func respond(_ status: HTTPResponseStatus, _ document: JSONValue) {
         var writer = JSONWriter()
         writer.value(document)
-        respond(.json(status, writer.finish()))
+        var answer: HTTPAnswer = .json(status, writer.finish())
+        if status == .unauthorized { answer.headers = [("www-authenticate", "Bearer")] }
+        respond(answer)
     }
 
     package func refuse(_ refusal: ServiceRefusal) { respond(refusal.status, refusal.json) }
@@ -56,6 +58,11 @@ package struct ServiceRouter: Sendable {
         )
         for row in rows {
             guard let parameter = row.route.match(method, path) else { continue }
+            do throws(RPCError) {
+                if row.route.isPost { try request.caller.access.requireFull(for: "POST \(row.route.path)") }
+            } catch {
+                return responder.later { responder.refuse(.init(.unauthorized, "unauthorized", error.message)) }
+            }
             let last: UInt64? = head.headers.first(name: "Last-Event-ID").flatMap { UInt64($0) }
             return row.accept(
                 ServiceRequest(parameter: parameter, body: request.body, lastEvent: last, responder: responder))
@@ -126,7 +133,8 @@ package final class ServiceRuntime: Sendable {
         return try await RPCServer.start(
             ServerOptions(
                 http: (endpoint.host, endpoint.port), webSocket: nil,
-                hostNames: folder.containerHost().map { [$0] } ?? [], origins: []),
+                hostNames: folder.containerHost().map { [$0] } ?? [], origins: [],
+                policy: AccessPolicy(token: RPCToken.stored(inNetwork: folder.network))),
             dispatcher: Dispatcher([], limits: limits),
             handler: RequestHandler(on: loop, isREST: true, serve: router.route), status: status)
     }

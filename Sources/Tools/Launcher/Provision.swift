@@ -52,6 +52,7 @@ public struct Provision: Sendable {
         try Self.checkPruning(of: manifest)
         var checked = manifest
         checked.mnemonic = mnemonic
+        checked.rpcToken = try folder.rpcToken(requested: manifest.rpcToken)
         let start: UInt64 = manifest.startMilliseconds ?? timestampMilliseconds
         checked.clockOffset = Int64(start) - Int64(timestampMilliseconds)
         var provision = Provision(checked, in: folder)

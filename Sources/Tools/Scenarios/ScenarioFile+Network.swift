@@ -21,7 +21,7 @@ extension NetworkSettings {
 
     /// Nil if the file sets nothing beyond the basic keys.
     init?(_ settings: [String: JSONValue], as manifest: TestnetManifest, in root: JSONReader) throws(JSONMismatch) {
-        if let key = ["hosts", "parent", "parentNode"].first(where: { settings[$0] != nil }) {
+        if let key = ["hosts", "parent", "parentNode", "rpcToken"].first(where: { settings[$0] != nil }) {
             throw root.mismatch(key, expected: "no such key, because a scenario starts a root chain on this machine")
         }
         guard manifest.accounts >= Self.accountsMin else {

@@ -126,7 +126,9 @@ package struct TreeRollback: Sendable {
             let nodes: [RosterEntry] =
                 purpose != .timeJump || (chain.depth == 1 && chain.rules.shard == nil) ? chain.roster : []
             return nodes.map {
-                Contact("\($0.name) of \(chain.name)", stage: chain.depth, at: $0.rpc, process: $0.process)
+                Contact(
+                    "\($0.name) of \(chain.name)", stage: chain.depth, at: $0.rpc, token: host.settings.rpcToken,
+                    process: $0.process)
             }
         }
     }

@@ -34,10 +34,12 @@ struct CourtPlaceOptions: ParsableArguments {
     }
 
     func nodes() throws -> [RPCAddress] {
-        guard rpc.isEmpty else { return try rpc.map { try RPCAddress(option: "rpc-url", $0) } }
+        guard rpc.isEmpty else {
+            return try rpc.map { try RPCAddress(option: "rpc-url", $0).authorized(by: RPCToken.fromEnvironment()) }
+        }
         let network = try folder.network()
         guard network.record.nodes.contains(where: network.isRunning) else { throw network.isDown }
-        return network.record.nodes.map { RPCAddress($0.rpc) }
+        return network.record.nodes.map(network.address)
     }
 
     /// A command line for the same chain.

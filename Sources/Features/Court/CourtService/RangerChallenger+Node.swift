@@ -23,7 +23,9 @@ extension RangerChallenger {
             // A challenger stores nothing, so a rollback need not wait for its computations.
             guard purpose != .rollback, activity.hasMoves else { return [] }
             return (node.network?.roster ?? []).filter(\.isRanger).map {
-                Contact("the challenger of \($0.name)", stage: 1, at: $0.rpc, in: $0.address, process: $0.process)
+                Contact(
+                    "the challenger of \($0.name)", stage: 1, at: $0.rpc, token: node.settings.rpcToken, in: $0.address,
+                    process: $0.process)
             }
         }
         result.blockWaits = { context in

@@ -105,6 +105,8 @@ struct GatewayRunCommand: AsyncParsableCommand {
                 for: folder.network(), through: entry.chosen(in: folder.network()), listen: listen)
             : Gateway.Settings(upstreams: given, listen: listen)
         (settings.hostNames, settings.origins) = (settings.hostNames + allowHost, settings.origins + allowOrigin)
+        // It guards the gateway only: an upstream may be a third party.
+        if !given.isEmpty { settings.token = try RPCToken.fromEnvironment() }
         if addresses.contains(where: \.isSecure) { settings.pollInterval = Self.remotePollInterval }
         guard let poll else { return settings }
         guard let interval = Duration(text: poll), interval >= Self.pollIntervalMin else {

@@ -70,7 +70,8 @@ struct RunningGatewayOptions: ParsableArguments {
         }
         var options = RPCClientOptions()
         options.timeout = Self.timeout
-        return try await RPCClient(RPCAddress(parsing: found), options).call(request)
+        let token: String? = url == nil ? service.folder.folder.rpcToken : try RPCToken.fromEnvironment()
+        return try await RPCClient(RPCAddress(parsing: found).authorized(by: token), options).call(request)
     }
 }
 
@@ -95,16 +96,20 @@ struct EntryPointOptions: ParsableArguments {
 extension Gateway.Settings {
     /// - Parameter entry: The upstream to use in place of the network's nodes.
     init(for network: LocalNetwork, through entry: EntryPoint?, listen: Endpoint) throws {
+        let token: String? = network.folder.rpcToken
         var upstreams: [Upstream] = (network.record.rangers + network.record.council).map {
-            Upstream(name: $0.name, address: RPCAddress($0.rpc), isPreferred: $0.role == .ranger)
+            Upstream(name: $0.name, address: RPCAddress($0.rpc).authorized(by: token), isPreferred: $0.role == .ranger)
         }
         if let entry {
-            upstreams = [Upstream(name: entry.name, address: RPCAddress(entry.endpoint), isPreferred: true)]
+            upstreams = [
+                Upstream(name: entry.name, address: RPCAddress(entry.endpoint).authorized(by: token), isPreferred: true)
+            ]
         }
         self.init(upstreams: upstreams, listen: listen)
         let node: NodeConfiguration = try NodeConfiguration(
             file: network.folder.configPath(of: network.record.nodes[0].name))
         (hostNames, origins) = (node.rpcHostNames, node.rpcOrigins)
+        self.token = token
         self.network = System.absolute(network.folder.path)
     }
 }

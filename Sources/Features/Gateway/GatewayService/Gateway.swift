@@ -1,5 +1,6 @@
 import ChainClient
 import Configuration
+import EthRPC
 package import GatewayAgents
 import JSON
 import NIOCore
@@ -19,6 +20,8 @@ package actor Gateway {
         package var listen: Endpoint
         package var hostNames: [String] = []
         package var origins: [String] = []
+        /// The `rpcToken` that it requires of its clients.
+        package var token: String?
         /// How often it looks for new blocks.
         package var pollInterval: Duration = .milliseconds(50)
         /// The directory of the network, if it has one.
@@ -72,7 +75,7 @@ package actor Gateway {
         let server: RPCServer = try await RPCServer.start(
             ServerOptions(
                 http: (settings.listen.host, settings.listen.port), webSocket: nil, hostNames: settings.hostNames,
-                origins: settings.origins),
+                origins: settings.origins, policy: AccessPolicy(token: settings.token)),
             dispatcher: dispatcher,
             handler: RequestHandler(on: loop, isREST: false) { request, responder in
                 self.assumeIsolated { $0.accept(request, responder) }
@@ -137,6 +140,10 @@ package actor Gateway {
             return responder.respond(.json(.ok, dispatcher.answer(error)))
         }
         let send: @Sendable (GatewayReply) -> Void = { responder.respond($0.answer(overWebSocket: client.head == nil)) }
+        // The nodes see the gateway's own token, so the gateway must refuse what they would refuse this client.
+        do throws(RPCError) {
+            for call in request.calls { try client.caller.access.checkForwarding(call.method, call.parameters) }
+        } catch { return send(request.reply(error)) }
         guard !request.calls.contains(where: Self.isControl) else {
             return _ = Task.immediate { send(await self.control(request)) }
         }

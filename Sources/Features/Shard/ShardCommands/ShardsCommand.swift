@@ -175,6 +175,7 @@ struct ShardsRunCommand: AsyncParsableCommand {
         let settings = ShardRouter.Settings(
             rules: network.rules, listen: Endpoint(host: node.rpc.host, port: network.routerEndpoint.port),
             hostNames: node.rpcHostNames + [network.routerEndpoint.host], origins: node.rpcOrigins,
+            token: launch.network.folder.rpcToken,
             keys: try node.developmentAccounts?.keys ?? [],
             poolPath: (data.map { $0 + "/" } ?? launch.folder.path("")) + "transactions.sqlite")
         // Validators may have sealed an invalid block, at which rangers stop.

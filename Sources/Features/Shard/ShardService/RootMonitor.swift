@@ -1,6 +1,7 @@
 import Chain
 import ChainAccess
 import ChainClient
+import Configuration
 import EthRPC
 import Health
 import JSON
@@ -47,7 +48,7 @@ struct RootMonitor: Sendable {
             guard purpose != .timeJump, let endpoint = node.network?.routerEndpoint else { return [] }
             return [
                 Contact(
-                    "the router", stage: 2, at: endpoint,
+                    "the router", stage: 2, at: endpoint, token: node.settings.rpcToken,
                     process: ServiceFolder(.shards, "router", in: node.networkDirectory).process)
             ]
         }

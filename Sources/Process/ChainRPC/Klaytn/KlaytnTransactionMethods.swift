@@ -52,7 +52,7 @@ func klaytnTransactionMethods(_ context: RPCContext, of family: String) -> [RPCM
                 + "the others.",
             [.required("transactions", .transactions)], result: "array of hashes",
             .asking { arguments, writer throws(RPCError) in
-                writer.array(try await context.submitAll(arguments.required(0))) { $0.hex($1) }
+                writer.array(try await context.submitAll(arguments)) { $0.hex($1) }
             }),
     ]
 }
@@ -61,11 +61,11 @@ extension RPCContext {
     /// As many as one batch of calls usually brings.
     private static let sentAtOnceMax = 1_000
 
-    fileprivate func submitAll(_ argument: JSONValue) async throws(RPCError) -> [Hash32] {
-        guard let envelopes = argument.array, envelopes.count <= Self.sentAtOnceMax else {
+    fileprivate func submitAll(_ arguments: Arguments) async throws(RPCError) -> [Hash32] {
+        guard let envelopes = try arguments.required(0).array, envelopes.count <= Self.sentAtOnceMax else {
             throw .invalidArgument(0, "expected an array of at most \(Self.sentAtOnceMax.grouped) transactions")
         }
-        let fates = await submit(envelopes.map { Arguments(values: [$0]) })
+        let fates = await submit(envelopes.map { Arguments(values: [$0], access: arguments.access) })
         let hashes: [Hash32?] = fates.map { try? $0.get() }
         for case (let index, .failure(let error)) in fates.enumerated() {
             throw RPCError(

@@ -252,6 +252,10 @@ public final class SettingTable: Sendable {
         "rpcOrigins", .array(.trimmed, max: NodeConfiguration.rpcNamesMax), default: [],
         "Web origins that may call the nodes (CORS), besides loopback origins; `*` allows any")
 
+    public let rpcToken: NodeSetting<String?> = .init(
+        "rpcToken", .optional(RPCToken.format), default: nil,
+        "A secret that clients must send to [control the network or have nodes sign](../guides/access.md)")
+
     public let allowFaultInjection: NodeSetting<Bool> = .init(
         "allowFaultInjection", .bool, default: true, nodeDefault: false, traits: [.alwaysWritten],
         "Enables `firetower inject`")

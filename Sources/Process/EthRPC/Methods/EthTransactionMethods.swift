@@ -205,6 +205,7 @@ extension RPCContext {
             } catch {
                 throw error.inRPCTerms
             }
+            if case .own(let chain) = profile.rules, chain.rules.isForDevelopment { try arguments.access.check(sent) }
             if origin != nil { try readOrigin(for: sent.transaction.content, from: sent.sender) }
             return .success(sent)
         } catch {

@@ -2,6 +2,7 @@
 
 import { emit, redraw, RequestError } from "./events.js";
 import { hex, messageOf } from "./format.js";
+import { unauthorizedCode, withToken } from "./token.js";
 import { overHttp, overIdleSocket } from "./transport.js";
 
 /** @typedef {[method: string, ...params: unknown[]]} Request */
@@ -82,7 +83,21 @@ const topics = new Map();
  * Calls a method on the connected node.
  * @param {string} method @param {unknown[]} params @returns {Promise<any>}
  */
-export function call(method, ...params) {
+export const call = (method, ...params) => resultOf((token) => send([method, ...params], token));
+
+/**
+ * Sends a request, and again with the token if the node asks for that. Throws if the node refuses.
+ * @param {(token?: string) => Promise<any>} exchange Returns the response object.
+ */
+async function resultOf(exchange) {
+  const first = await exchange();
+  const response = first?.error?.code === unauthorizedCode ? await withToken(exchange) : first;
+  if (!response || response.error) throw new RequestError(response?.error.message ?? "the node sent no response");
+  return response.result;
+}
+
+/** @param {Request} request @param {string} [token] @returns {Promise<any>} */
+function send([method, ...params], token) {
   return new Promise((resolve, reject) => {
     if (socket?.readyState !== WebSocket.OPEN) return reject(new RequestError("no node is connected"));
     if (pending.size >= pendingCallsMax) return reject(new RequestError("too many requests are pending"));
@@ -92,7 +107,7 @@ export function call(method, ...params) {
       reject(new RequestError(`${method} timed out`));
     }, callTimeout);
     pending.set(id, { resolve, reject, timer });
-    socket.send(JSON.stringify({ jsonrpc: "2.0", id, method, params }));
+    socket.send(JSON.stringify({ jsonrpc: "2.0", id, method, params, token }));
   });
 }
 
@@ -104,12 +119,13 @@ export const tryCall = (method, ...params) => call(method, ...params).catch(() =
 
 /**
  * Sends a batch, and returns the response objects in the order of the requests.
- * @param {string} url @param {Request[]} requests @param {number} timeout @returns {Promise<any[]>}
+ * @param {string} url @param {Request[]} requests @param {number} timeout @param {string} [token]
+ * @returns {Promise<any[]>}
  */
-async function post(url, requests, timeout) {
-  const batch = requests.map(([method, ...params], id) => ({ jsonrpc: "2.0", id, method, params }));
+async function post(url, requests, timeout, token) {
+  const batch = requests.map(([method, ...params], id) => ({ jsonrpc: "2.0", id, method, params, token }));
   const path = requests.some(([method]) => unrelayed.includes(method)) ? undefined : relayPaths.get(url);
-  if (path) return relay(path, batch, timeout);
+  if (path) return relay(path, batch, timeout, token);
   const body = JSON.stringify(batch);
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(), timeout);
@@ -125,12 +141,16 @@ async function post(url, requests, timeout) {
   }
 }
 
-/** @param {string} path @param {{id: number}[]} batch @param {number} timeout @returns {Promise<any[]>} */
-async function relay(path, batch, timeout) {
+/**
+ * @param {string} path @param {{id: number}[]} batch @param {number} timeout @param {string} [token]
+ * @returns {Promise<any[]>}
+ */
+async function relay(path, batch, timeout, token) {
   const { response, failure, reason } = await callAt(
     connection.url,
     ["council_relay", path, batch, hex(timeout)],
     timeout,
+    token,
   );
   if (failure) throw Object.assign(new RequestError(`${path}: ${reason}`), { isTimeout: failure === "timeout" });
   return batch.map(({ id }) => response.find((/** @type {any} */ answer) => answer.id === id));
@@ -144,13 +164,14 @@ export const ask = async (url, ...all) => (await post(url, all, httpTimeout)).ma
 
 /**
  * Calls a method on any node, and throws if the node refuses.
- * @param {string} url @param {Request} request @returns {Promise<any>}
+ * @param {string} url @param {Request} request @param {number} [timeout] @param {string} [known] The token.
+ * @returns {Promise<any>}
  */
-export async function callAt(url, request, timeout = httpTimeout) {
-  if (url === connection.url && connection.isOpen && timeout === httpTimeout) return call(...request);
-  const [response] = await post(url, [request], timeout);
-  if (!response || response.error) throw new RequestError(response?.error.message ?? "the node sent no response");
-  return response.result;
+export async function callAt(url, request, timeout = httpTimeout, known = undefined) {
+  return resultOf(async (token = known) => {
+    const isConnected = url === connection.url && connection.isOpen && timeout === httpTimeout;
+    return isConnected ? send(request, token) : (await post(url, [request], timeout, token))[0];
+  });
 }
 
 /**
@@ -214,6 +235,5 @@ function receive(message) {
   if (!request) return;
   pending.delete(message.id);
   clearTimeout(request.timer);
-  if (message.error) request.reject(new RequestError(message.error.message));
-  else request.resolve(message.result);
+  request.resolve(message);
 }

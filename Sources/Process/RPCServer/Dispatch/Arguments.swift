@@ -8,9 +8,11 @@ package struct Arguments: Sendable {
     package var caller: UInt64?
     /// Whether the server's `RequestDialect` applies to the call.
     package var usesDialect: Bool = false
+    /// The dispatcher sets it. Arguments that a method builds itself have no privileges unless it passes them on.
+    package var access: ClientAccess
 
-    package init(values: [JSONValue], caller: UInt64? = nil) {
-        (self.values, self.caller) = (values, caller)
+    package init(values: [JSONValue], caller: UInt64? = nil, access: ClientAccess = .tokenMissing) {
+        (self.values, self.caller, self.access) = (values, caller, access)
     }
 
     /// The argument, or nil where it was left out or null.

@@ -14,9 +14,10 @@ struct RPCCall: Sendable {
     let arguments: [JSONValue]?
     /// Whether it is exempt from the server's `RequestDialect`.
     let isPlain: Bool
+    let access: ClientAccess
 
     /// - Throws: the error to answer with, and the id to answer under.
-    init(_ value: JSONValue, among places: [String: Int] = [:]) throws(InvalidCall) {
+    init(_ value: JSONValue, among places: [String: Int] = [:], from caller: Caller? = nil) throws(InvalidCall) {
         guard let members = value.object else { throw InvalidCall(id: .null) }
         let id = members["id"]
         switch id {
@@ -28,6 +29,8 @@ struct RPCCall: Sendable {
         }
         (self.id, isPlain) = (id, members["dialect"] == .string("geth"))
         (self.method, place) = (method, places[method])
+        // Only calls from within the process have no caller.
+        access = caller?.access(withToken: members["token"]?.string) ?? .full
         switch members["params"] {
         case nil, .null: arguments = []
         case .array(let values): arguments = values
@@ -93,7 +96,7 @@ package final class Dispatcher: Sendable {
         var writer = JSONWriter(limit: limits.responseBytesMax)
         let call: RPCCall
         do {
-            call = try RPCCall(request, among: places)
+            call = try RPCCall(request, among: places, from: caller)
         } catch {
             metrics.addInvalid()
             writeError(.invalidRequest, id: error.id, to: &writer)
@@ -163,7 +166,7 @@ package final class Dispatcher: Sendable {
                 index += 1
                 continue
             }
-            let group = neighbours(in: batch, from: index)
+            let group = neighbours(in: batch, from: index, of: caller)
             if group.calls.count > 1, let body = group.body {
                 await answer(group.calls, with: body, to: &writer)
                 index += group.calls.count
@@ -180,11 +183,14 @@ package final class Dispatcher: Sendable {
     private typealias Together = @Sendable ([Arguments]) async -> [Result<Hash32, RPCError>]
 
     /// The calls from `start` on that go to one method which takes them together.
-    private func neighbours(in batch: [JSONValue], from start: Int) -> (calls: [RPCCall], body: Together?) {
+    private func neighbours(in batch: [JSONValue], from start: Int, of caller: Caller?) -> (
+        calls: [RPCCall], body: Together?
+    ) {
         var calls: [RPCCall] = []
         var body: Together?
         for value in batch[start...] {
-            guard let call = try? RPCCall(value, among: places), case .together(let together) = self.body(of: call),
+            guard let call = try? RPCCall(value, among: places, from: caller),
+                case .together(let together) = self.body(of: call),
                 calls.first.map({ $0.method == call.method }) ?? true
             else { break }
             calls.append(call)
@@ -218,7 +224,7 @@ package final class Dispatcher: Sendable {
     private func answer(one value: JSONValue, from caller: Caller?, to writer: inout JSONWriter) async {
         let call: RPCCall
         do {
-            call = try RPCCall(value, among: places)
+            call = try RPCCall(value, among: places, from: caller)
         } catch {
             metrics.addInvalid()
             return writeError(.invalidRequest, id: error.id, to: &writer)
@@ -272,6 +278,7 @@ package final class Dispatcher: Sendable {
 
     private func arguments(of call: RPCCall, from caller: Caller? = nil) throws(RPCError) -> Arguments {
         guard let place = call.place else { throw .methodNotFound(call.method) }
+        try call.access.check(method: call.method)
         guard var values = call.arguments else { throw .nonArrayArguments }
         if let dialect, !call.isPlain {
             let parameters: [Parameter] = table[place].parameters
@@ -282,6 +289,7 @@ package final class Dispatcher: Sendable {
         }
         var arguments = try table[place].arguments(values)
         (arguments.caller, arguments.usesDialect) = (caller?.connection, dialect != nil && !call.isPlain)
+        arguments.access = call.access
         return arguments
     }
 

@@ -33,7 +33,8 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
     private let service: HTTPService
     private let connections: Connections
     private let http: HTTPPipeline
-    private let caller: Caller
+    /// Its access is that of `lastCall`: a proxy may send the requests of several clients over one connection.
+    private var caller: Caller
     /// Whether this connection is one more than there may be: it is told so and no more.
     let isExtra: Bool
     private var state = State.idle
@@ -48,7 +49,9 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     init(service: HTTPService, connections: Connections, http: HTTPPipeline) {
         (self.service, self.connections, self.http) = (service, connections, http)
-        caller = Caller(connection: connections.nextNumber(), subscriptions: nil)
+        caller = Caller(
+            connection: connections.nextNumber(), subscriptions: nil, access: service.policy.anonymous,
+            under: service.policy)
         isExtra = connections.isFull
         deadline = .now() + (isExtra ? service.limits.farewellTimeout : service.limits.receiveTimeout)
     }
@@ -91,7 +94,11 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         isLastDecoded = HTTPPipeline.isLast(head)
         let length = head.headers.first(name: "content-length").flatMap { Int($0) } ?? 0
         switch demand(head, bodyLength: length) {
-        case .call: lastCall = head
+        case .call:
+            lastCall = head
+            caller = Caller(
+                connection: caller.connection, subscriptions: nil, access: service.policy.access(of: head),
+                under: service.policy)
         case .report(let report): return state = .asking(head, report)
         case .webSocket: return state = .shakingHands(head)
         case .answered(let answer):

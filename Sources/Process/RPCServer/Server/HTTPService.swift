@@ -44,6 +44,7 @@ package struct HTTPAnswer: Sendable {
 /// What all connections share: the dispatcher, who may call it, and the manners of HTTP.
 final class HTTPService: Sendable {
     let access: HTTPAccess
+    let policy: AccessPolicy
     let limits: RPCLimits
     /// A server has either these, or a handler.
     let workers: Workers?
@@ -54,8 +55,8 @@ final class HTTPService: Sendable {
     var reporter: Reporter { current.withLock { $0 } }
     var dispatcher: Dispatcher { current.withLock { $0.dispatcher } }
 
-    init(access: HTTPAccess, limits: RPCLimits, handler: RequestHandler?, reporter: Reporter) {
-        (self.access, self.limits, self.handler) = (access, limits, handler)
+    init(access: HTTPAccess, policy: AccessPolicy, limits: RPCLimits, handler: RequestHandler?, reporter: Reporter) {
+        (self.access, self.policy, self.limits, self.handler) = (access, policy, limits, handler)
         workers = handler == nil ? Workers(threads: limits.workerThreads) : nil
         current = Mutex(reporter)
     }
@@ -66,7 +67,7 @@ final class HTTPService: Sendable {
     }
 
     /// Answers a small request on the spot where that needs no waiting.
-    func begin(_ body: Bytes, from caller: Caller? = nil) -> Beginning {
+    func begin(_ body: Bytes, from caller: Caller) -> Beginning {
         let dispatcher: Dispatcher = dispatcher
         do {
             let request = try dispatcher.parse(body)
@@ -77,7 +78,7 @@ final class HTTPService: Sendable {
     }
 
     /// Answers any request, blocking a worker where it must.
-    func answer(_ body: Bytes, parsed: JSONValue?, from caller: Caller? = nil) async -> Answer {
+    func answer(_ body: Bytes, parsed: JSONValue?, from caller: Caller) async -> Answer {
         if let parsed { return await dispatcher.answer(parsed, from: caller) }
         do {
             return await dispatcher.answer(try dispatcher.parse(body), from: caller)

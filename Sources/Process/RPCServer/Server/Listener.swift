@@ -38,7 +38,8 @@ struct Listener {
             try pipeline.addHandler(IPCFraming(bytesMax: service.limits.bodyBytesMax))
             try pipeline.addHandler(
                 WebSocketHandler(
-                    service: service, connections: connections.value, subscriptions: subscriptions, undecoded: counter))
+                    service: service, connections: connections.value, subscriptions: subscriptions, undecoded: counter,
+                    access: service.policy.anonymous))
         }
         do {
             return try await server.bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true).get()
@@ -55,7 +56,7 @@ struct Listener {
             shouldUpgrade: { channel, head in
                 channel.eventLoop.makeSucceededFuture(service.handshakeHeaders(to: head))
             },
-            upgradePipelineHandler: { channel, _ in
+            upgradePipelineHandler: { channel, head in
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
                     let counter = FrameByteCounter(connections: connections.value)
@@ -64,7 +65,7 @@ struct Listener {
                     try pipeline.addHandler(
                         WebSocketHandler(
                             service: service, connections: connections.value, subscriptions: subscriptions,
-                            undecoded: counter))
+                            undecoded: counter, access: service.policy.access(of: head)))
                 }
             })
     }

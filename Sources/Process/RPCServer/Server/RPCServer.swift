@@ -11,14 +11,16 @@ package struct ServerOptions: Sendable {
     /// A second port, which users know as the one for WebSocket.
     let webSocket: (host: String, port: Int)?
     let access: HTTPAccess
+    let policy: AccessPolicy
     /// Further addresses for the same, and a Unix socket.
     package var others: [Endpoint] = []
     package var ipcPath: String?
 
     package init(
-        http: (host: String, port: Int), webSocket: (host: String, port: Int)?, hostNames: [String], origins: [String]
+        http: (host: String, port: Int), webSocket: (host: String, port: Int)?, hostNames: [String], origins: [String],
+        policy: AccessPolicy
     ) {
-        (self.http, self.webSocket) = (http, webSocket)
+        (self.http, self.webSocket, self.policy) = (http, webSocket, policy)
         access = HTTPAccess(hostNames: hostNames + HTTPAccess.machineNames(listeningOn: http.host), origins: origins)
     }
 }
@@ -90,7 +92,7 @@ public final class RPCServer: Sendable {
             throw .cannotListen(host: options.http.host, port: options.http.port, reason: "\(error)")
         }
         let service = HTTPService(
-            access: options.access, limits: limits, handler: handler,
+            access: options.access, policy: options.policy, limits: limits, handler: handler,
             reporter: Reporter(
                 status: status, dispatcher: dispatcher, load: { await currentLoad(of: connections, on: loop) }))
         let listener = Listener(loop: loop, service: service, connections: connections, subscriptions: subscriptions)

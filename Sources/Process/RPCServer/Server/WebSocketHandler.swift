@@ -30,6 +30,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
     private let connections: Connections
     private let subscriptions: any SubscriptionRegistry
     private let undecoded: FrameByteCounter
+    private let access: ClientAccess
     private var context: ChannelHandlerContext?
 
     /// The frames of a message that is not whole yet.
@@ -63,10 +64,10 @@ final class WebSocketHandler: ChannelDuplexHandler {
 
     init(
         service: HTTPService, connections: Connections, subscriptions: any SubscriptionRegistry,
-        undecoded: FrameByteCounter
+        undecoded: FrameByteCounter, access: ClientAccess
     ) {
         (self.service, self.connections, self.subscriptions) = (service, connections, subscriptions)
-        self.undecoded = undecoded
+        (self.undecoded, self.access) = (undecoded, access)
         number = connections.nextNumber()
     }
 
@@ -176,7 +177,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
 
     private func begin(_ message: ByteBuffer) {
         let bytes = Bytes(message.readableBytesView)
-        let caller = Caller(connection: number, subscriptions: subscriptions)
+        let caller = Caller(connection: number, subscriptions: subscriptions, access: access, under: service.policy)
         if let handler = service.handler {
             return passOn(ClientRequest(head: nil, body: bytes, caller: caller), to: handler)
         }

@@ -68,13 +68,24 @@ package final class Subscriptions<Topic: Sendable>: SubscriptionRegistry {
 package final class Caller: Sendable {
     /// The connection's number.
     package let connection: UInt64
+    /// What the headers of the request, or of the WebSocket handshake, entitle it to.
+    package let access: ClientAccess
+    private let policy: AccessPolicy
     /// nil where nobody can be talked back to: over HTTP.
     private let subscriptions: (any SubscriptionRegistry)?
     /// What the request has changed: nothing may be said of a subscription before its id has been told.
     private let changes = Mutex<(opened: [UInt256], closed: [UInt256])>(([], []))
 
-    init(connection: UInt64, subscriptions: (any SubscriptionRegistry)?) {
+    init(
+        connection: UInt64, subscriptions: (any SubscriptionRegistry)?, access: ClientAccess, under policy: AccessPolicy
+    ) {
+        (self.access, self.policy) = (access, policy)
         (self.connection, self.subscriptions) = (connection, subscriptions)
+    }
+
+    /// A call may carry the token itself, because IPC and a browser's WebSocket have no headers.
+    func access(withToken token: String?) -> ClientAccess {
+        token.map { policy.access(presenting: Bytes($0.utf8)) } ?? access
     }
 
     package var canBeToldLater: Bool { subscriptions != nil }

@@ -18,7 +18,9 @@ extension LocalNetwork: NetworkView {
         record.hosts == nil ? process(node).presence : .running
     }
 
-    package func address(of node: NodeRecord) -> RPCAddress { RPCAddress(node.rpc) }
+    package func address(of node: NodeRecord) -> RPCAddress {
+        RPCAddress(node.rpc).authorized(by: token(of: node))
+    }
 
     /// Process ids and files are read at each use.
     package func refresh() {}

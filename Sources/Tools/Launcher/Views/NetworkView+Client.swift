@@ -26,6 +26,7 @@ extension NetworkView {
                 Console.complain(line + "\n")
             }
         }
+        options.authorizeAncestor = { local?.folder.authorizing(ancestor: $0) ?? $0 }
         options.explainStall = { await stallDiagnosis() }
         // Without a readable configuration, the nodes have not started.
         options.hasLongIdlePeriod = { (try? sealsOnlyTransactions()) == true }

@@ -53,8 +53,13 @@ package struct RemoteNetwork: NetworkView {
         async throws(TestnetError)
     {
         let roster: NetworkRoster = try await Self.roster(at: entry)
+        // The token follows only once the server has turned out to be a node, and of the directory's network.
+        let token: String? = try configured { () throws(ConfigurationError) in
+            if let stored = local?.folder.rpcToken { return stored }
+            return try RPCToken.fromEnvironment()
+        }
         let location: NetworkLocation = local?.location ?? .init(options: options, child: roster.ownChain)
-        try self.init(.through(entry), Latest(roster), location, local)
+        try self.init(.through(entry.authorized(by: token)), Latest(roster), location, local)
     }
 
     /// All nodes are unreachable until the first `refresh`, which also loads the roster again.
@@ -107,7 +112,8 @@ package struct RemoteNetwork: NetworkView {
 
     package func address(of node: NodeRecord) -> RPCAddress {
         guard case .through(var entry) = route else {
-            return RPCAddress(latest.redirections.withLock { $0[node.rpc] } ?? node.rpc)
+            return RPCAddress(latest.redirections.withLock { $0[node.rpc] } ?? node.rpc).authorized(
+                by: local?.token(of: node))
         }
         // Even the entry node is named, because a Service may lead to another one at the next connection.
         entry.relayTarget = RelayTarget((location.child.map { "\($0)/" } ?? "") + node.name, at: node.rpc)

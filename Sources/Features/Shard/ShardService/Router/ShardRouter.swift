@@ -19,17 +19,19 @@ package final class ShardRouter: Sendable {
         package let listen: Endpoint
         package let hostNames: [String]
         package let origins: [String]
+        let token: String?
         /// The accounts that it signs for.
         package let keys: [AccountKey]
         /// The file of the accepted transactions.
         package let poolPath: String
 
         package init(
-            rules: ShardRules, listen: Endpoint, hostNames: [String], origins: [String], keys: [AccountKey],
+            rules: ShardRules, listen: Endpoint, hostNames: [String], origins: [String], token: String?,
+            keys: [AccountKey],
             poolPath: String
         ) {
             (self.rules, self.listen, self.hostNames, self.origins) = (rules, listen, hostNames, origins)
-            (self.keys, self.poolPath) = (keys, poolPath)
+            (self.token, self.keys, self.poolPath) = (token, keys, poolPath)
         }
     }
 
@@ -70,6 +72,7 @@ package final class ShardRouter: Sendable {
         _ settings: Settings, root: [RPCAddress], rootID: UInt64, rangers: [[RPCAddress]],
         log: @escaping @Sendable (String) -> Void
     ) throws {
+        let root: [RPCAddress] = root.map { $0.authorized(by: settings.token) }
         (self.settings, self.log, self.root) = (settings, log, Self.client(root, rootID))
         (pool, feed) = (try RouterPool(path: settings.poolPath), RouterFeed())
         accounts = DevelopmentAccounts(settings.keys)
@@ -105,7 +108,7 @@ package final class ShardRouter: Sendable {
     package func run() async throws {
         let options = ServerOptions(
             http: (settings.listen.host, settings.listen.port), webSocket: nil, hostNames: settings.hostNames,
-            origins: settings.origins)
+            origins: settings.origins, policy: AccessPolicy(token: settings.token))
         let server: RPCServer = try await RPCServer.start(
             options, dispatcher: Dispatcher(methods, limits: feed.limits), status: self,
             subscriptions: feed.subscriptions, startFeed: feed.start)

@@ -1,0 +1,56 @@
+import Chain
+package import Coordination
+package import JSON
+import NodeAPI
+import Primitives
+package import RPCServer
+
+// The arguments with which an open method would control the network after all.
+extension ClientAccess {
+    /// A development chain accepts unsigned transactions, and cheat codes from the `Operators`, whose keys are public.
+    func check(_ sent: SentTransaction) throws(RPCError) {
+        guard self != .full else { return }
+        let transaction: Transaction = sent.transaction
+        try checkSigned(transaction)
+        let accounts: [Address?] =
+            [sent.sender, transaction.klaytn?.fields.feePayer]
+            + transaction.authorizations.map { $0.recoverAuthority() }
+        guard accounts.compactMap(\.self).contains(where: Operators.addresses.contains) else { return }
+        try requireFull(for: "using an account that sends cheat codes")
+    }
+
+    private func checkSigned(_ transaction: Transaction) throws(RPCError) {
+        guard transaction.claimedSender != nil || transaction.klaytn?.fields.hasClaim == true else { return }
+        try requireFull(for: "an impersonated transaction")
+    }
+
+    /// Without a token, a hardened node cannot tell its clients from the nodes that coordinate a rollback.
+    package func check(_ request: PositionRequest) throws(RPCError) {
+        if request.pause != nil, self != .hardened { try requireFull(for: "pausing a service") }
+    }
+
+    /// Makes all of a node's checks, for a server that passes a call on to a node which trusts that server.
+    package func checkForwarding(_ method: String, _ parameters: [JSONValue]) throws(RPCError) {
+        guard self != .full else { return }
+        // The node would relay with the privileges of that server.
+        if method == RelayAPI.relay.name { try requireFull(for: "\(method) through a proxy") }
+        try check(method: method)
+        let arguments: Arguments = .init(values: parameters)
+        if method == CoordinationAPI.position.name {
+            try check(arguments.parameters(of: CoordinationAPI.position) ?? PositionRequest())
+        }
+        guard method.contains("_sendRawTransaction") else { return }
+        let first: JSONValue = try arguments.required(0)
+        for envelope in first.array ?? [first] { try check(envelope: Arguments(values: [envelope]).data(0)) }
+    }
+
+    private func check(envelope: Bytes) throws(RPCError) {
+        let (transaction, sender): (Transaction, Address)
+        do throws(TransactionError) { transaction = try Transaction(envelope: envelope) } catch {
+            throw error.inRPCTerms
+        }
+        try checkSigned(transaction)
+        do throws(TransactionError) { sender = try transaction.recoverSender() } catch { throw error.inRPCTerms }
+        try check(SentTransaction(transaction, from: sender))
+    }
+}
