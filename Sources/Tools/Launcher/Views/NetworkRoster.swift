@@ -105,7 +105,7 @@ package enum RosterAPI {
         result: "object", NetworkRoster.format)
 
     package static let genesis: MethodDeclaration<Void, JSONValue> = .init(
-        "council_genesis", "Returns the genesis file of this node's chain, with which fault proofs are verified.",
+        "council_genesisFile", "Returns the genesis file of this node's chain, with which fault proofs are verified.",
         result: "object", .any)
 
     package static let publicKey: MethodDeclaration<Void, Bytes> = .init(
