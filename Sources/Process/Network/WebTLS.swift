@@ -1,5 +1,6 @@
 internal import COpenSSL
 public import NIOCore
+import Platform
 import Primitives
 
 /// TLS towards a web server, as https has it: the server proves by a certificate that it owns its name.
@@ -25,6 +26,7 @@ public final class WebTLS: TLSTerms {
         guard let context = unsafe SSL_CTX_new(TLS_client_method()) else { throw .openSSL("TLS", opensslError()) }
         unsafe pointer = unsafe context
         ERR_clear_error()
+        let authorities: String? = authorities ?? Self.fallbackBundle()
         let isTrusting =
             unsafe authorities.map { unsafe SSL_CTX_load_verify_file(context, $0) }
             ?? SSL_CTX_set_default_verify_paths(context)
@@ -35,6 +37,25 @@ public final class WebTLS: TLSTerms {
     }
 
     deinit { unsafe SSL_CTX_free(pointer) }
+
+    /// The system's CA bundle, if OpenSSL would not find it. The wheel and the npm package contain Debian's OpenSSL,
+    /// whose default directory does not exist on other distributions.
+    static func fallbackBundle(
+        environment: [String: String] = ProcessInfo.processInfo.environment,
+        exists: (String) -> Bool = { FileManager.default.fileExists(atPath: $0) }
+    ) -> String? {
+        let defaults: [String] = unsafe [
+            String(cString: X509_get_default_cert_file()), String(cString: X509_get_default_cert_dir()),
+        ]
+        let isOverridden: Bool = environment["SSL_CERT_FILE"] != nil || environment["SSL_CERT_DIR"] != nil
+        return isOverridden || defaults.contains(where: exists) ? nil : systemBundles.first(where: exists)
+    }
+
+    /// The CA bundles of Red Hat and Amazon Linux, of SUSE, and of most other distributions.
+    static let systemBundles: [String] = [
+        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "/etc/ssl/ca-bundle.pem",
+        "/etc/ssl/certs/ca-certificates.crt",
+    ]
 
     private func restrict() -> Bool {
         let protocols = Bytes("\u{8}http/1.1".utf8)
