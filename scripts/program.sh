@@ -21,8 +21,10 @@ link_program() {
         printf 'Name: %s\nDescription: as linked here\nVersion: %s\nLibs: -L%q %s\n' "$name" \
             "$(pkg-config --modversion "$name")" "$folder" "$libraries" >"$folder/$name.pc"
     done
+    cc -O2 -fno-builtin -c packaging/hypotf.c -o "$folder/hypotf.o"
     # Nobody shall look for libraries beside a program that stands in /usr/bin.
-    record_build "$node_program" build_product node --pkg-config-path "$folder" --disable-local-rpath
+    record_build "$node_program" build_product node --pkg-config-path "$folder" --disable-local-rpath \
+        -Xlinker "$folder/hypotf.o"
 }
 
 # Lets the linker find the archive of a library before the shared one. The C library's own parts stay shared.

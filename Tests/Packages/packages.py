@@ -7,6 +7,7 @@ Each program brings a network up in an empty folder, as an ordinary user, and ta
 import json
 import os
 import pathlib
+import platform
 import re
 import shutil
 import subprocess
@@ -23,6 +24,9 @@ TOOLCHAIN = SWIFT / "lib/swift" if str(SWIFT) == "/usr" else SWIFT
 IS_ROOT = os.getuid() == 0
 # Over the folders that users do not have lie empty ones, in a view of the file system that is this command's alone.
 HIDE = 'for folder in "$1" "$2"; do mount -t tmpfs none "$folder"; done; shift 2; exec "$@"'
+# The symbol versions of RHEL 9 and Amazon Linux 2023, and the glibc of the newest system that builds for them, Debian 12.
+SYMBOL_VERSIONS_MAX = {"GLIBC": (2, 34), "GLIBCXX": (3, 4, 29), "CXXABI": (1, 3, 13)}
+BUILD_GLIBC_MAX = (2, 36)
 
 # What the manual shows projects in Python: tests for the two fixtures, and a fixture of their own.
 MANUAL = (REPOSITORY / "docs/start/tools.md").read_text(encoding="utf-8")
@@ -43,6 +47,10 @@ def test_the_shop(firetower):
     subprocess.run([sys.executable, "shop/story.py", "--node", firetower.url], check=True)
     assert firetower.wait() == {}
 """
+
+
+def version(text):
+    return tuple(map(int, text.split(".")))
 
 
 def alone(*command, is_user=True):
@@ -113,8 +121,21 @@ class Packages(UserSession):
         for library in ("libc6", "libssl3", "libsqlite3-0", "zlib1g"):
             self.assertRegex(needed.stdout, rf"\b{library}\w* \(>= ")
         self.assertNotIn("secp256k1", needed.stdout)
+        self.assertIn("ca-certificates", needed.stdout)
         subprocess.run(["dpkg-deb", "--extract", self.deb, self.folder / "root"], check=True)
         self.expect_network(self.folder / "root/usr/bin/firetower")
+
+    @unittest.skipIf(version(platform.libc_ver()[1]) > BUILD_GLIBC_MAX, "this system's libraries need a newer glibc")
+    def test_the_packages_need_no_newer_libraries_than_rhel_9_has(self):
+        self.assertIn("-manylinux_2_34_", self.wheel.name)
+        depends = subprocess.check_output(["dpkg-deb", "--field", self.deb, "Depends"], text=True)
+        self.assertIn("libc6 (>= 2.34)", depends)
+        # The npm package has the same program as the wheel.
+        symbols = subprocess.check_output(["objdump", "-T", self.environment() / "bin/firetower"], text=True)
+        for library, maximum in SYMBOL_VERSIONS_MAX.items():
+            needed = re.findall(rf"\b{library}_([\d.]+)\)?\s+(\S+)", symbols)
+            self.assertTrue(needed, library)
+            self.assertEqual([], [symbol for number, symbol in needed if version(number) > maximum], library)
 
     def test_the_wheel_brings_the_command(self):
         self.expect_network(self.environment() / "bin/firetower")
