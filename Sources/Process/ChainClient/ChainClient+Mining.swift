@@ -116,7 +116,7 @@ extension ChainClient {
             guard let url = parent.nodeURL, let address = try? RPCAddress(parsing: url) else {
                 throw .malformed("chain \(chain.chainID) reports no URL of its parent chain")
             }
-            chain = ChainClient([options.authorizeAncestor(address)], chainID: parent.chainID)
+            chain = ChainClient([route(toAncestor: address)], chainID: parent.chainID)
         }
         return chain
     }

@@ -23,8 +23,8 @@ public final class ChainClient: Sendable {
         public var explainStall: (@Sendable () async -> String?)?
         /// Whether the nodes are configured to produce hardly any empty blocks.
         public var hasLongIdlePeriod: @Sendable () -> Bool = { false }
-        /// Adds the `rpcToken` to the address of an ancestor's node, if that belongs to the caller's own network.
-        package var authorizeAncestor: @Sendable (RPCAddress) -> RPCAddress = { $0 }
+        /// How the caller reaches a node of an ancestor in its own network: with the `rpcToken`, or through a relay.
+        package var routeToAncestor: @Sendable (RPCAddress) -> RPCAddress = { $0 }
 
         public init() {}
     }
@@ -69,6 +69,9 @@ public final class ChainClient: Sendable {
             guard error.rejection == .unknownMethod else { throw error }
         }
     }
+
+    /// Where to send the requests for an ancestor's node that a node has reported.
+    package func route(toAncestor reported: RPCAddress) -> RPCAddress { options.routeToAncestor(reported) }
 
     /// The result of a request that may be repeated, as every read may.
     public func request(_ call: RawRequest) async throws(ChainError) -> JSONValue {

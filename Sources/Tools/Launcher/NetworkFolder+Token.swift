@@ -1,4 +1,3 @@
-package import ChainClient
 internal import Configuration
 
 // A chain tree has one `rpcToken`, because a rollback of the root pauses the agents in the nodes of its descendants.
@@ -14,13 +13,6 @@ extension NetworkFolder {
                 "a child chain cannot have an rpcToken of its own", reason: "set it in the root chain's manifest")
         }
         return inherited
-    }
-
-    /// Adds the token if the address is that of an ancestor in this tree. Any other parent may be a third party.
-    package func authorizing(ancestor address: RPCAddress) -> RPCAddress {
-        guard let enclosing, let nodes = try? enclosing.record().nodes else { return address }
-        return nodes.contains { $0.rpc == address.endpoint }
-            ? address.authorized(by: enclosing.rpcToken) : enclosing.authorizing(ancestor: address)
     }
 }
 

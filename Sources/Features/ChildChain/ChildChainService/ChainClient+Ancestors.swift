@@ -35,7 +35,7 @@ extension ChainClient {
                     reason: "its configuration has no \"parentNode\"")
             }
             let others = known.filter { $0.chainID == parent.chainID }.flatMap(\.addresses).filter { $0 != reported }
-            chains.insert(try await .ofNetwork(at: [reported] + others, options), at: 0)
+            chains.insert(try await .ofNetwork(at: [route(toAncestor: reported)] + others, options), at: 0)
         }
         return chains
     }

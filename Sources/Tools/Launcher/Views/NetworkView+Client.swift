@@ -26,11 +26,23 @@ extension NetworkView {
                 Console.complain(line + "\n")
             }
         }
-        options.authorizeAncestor = { local?.folder.authorizing(ancestor: $0) ?? $0 }
+        options.routeToAncestor = { route(toAncestor: $0) }
         options.explainStall = { await stallDiagnosis() }
         // Without a readable configuration, the nodes have not started.
         options.hasLongIdlePeriod = { (try? sealsOnlyTransactions()) == true }
         return ChainClient(nodes.map { address(of: $0) }, chainID: record.chainID, options)
+    }
+
+    /// An address outside this tree may be a third party's, and so gets no token.
+    private func route(toAncestor reported: RPCAddress) -> RPCAddress {
+        let names: [Substring] = location.child?.split(separator: "/") ?? []
+        for depth in names.indices {
+            guard let ancestor = try? chain(at: depth == 0 ? nil : names[..<depth].joined(separator: "/")),
+                let node = ancestor.record.nodes.first(where: { $0.rpc == reported.endpoint })
+            else { continue }
+            return ancestor.address(of: node)
+        }
+        return reported
     }
 
     /// A client that asks only this node.
