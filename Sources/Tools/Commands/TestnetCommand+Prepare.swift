@@ -152,6 +152,11 @@ struct PrepareCommand: ResultCommand {
                 Console.complain("warning: the pods start at the genesis block, without the data in \(folder.path)\n")
             }
         }
-        //TOKEN
+        guard let first = network.record.nodes.first, options.child == nil else { return }
+        let settings: NodeConfiguration = try .init(file: folder.configPath(of: first.name))
+        let isLoopback: Bool = settings.rpc.host.hasPrefix("127.") || ["::1", "localhost"].contains(settings.rpc.host)
+        if settings.rpcToken == nil, isCluster || !isLoopback {
+            say("note: anyone who can reach a node can control the network, unless the manifest sets \"rpcToken\"")
+        }
     }
 }

@@ -91,7 +91,11 @@ struct PodFiles {
             files["\(directory)/\(ServicePorts.fileName)"] = Self.text(ports.json)
             files["\(directory)/config.json"] = try Self.text(of: folder.configPath(of: service.member))
             if service.isDisabled { files["\(directory)/disabled"] = "" }
-            //TOKEN
+            // A client of a service looks for the token in the configurations beside the service's directory.
+            if let token = folder.rpcToken {
+                let access: JSONValue = .object([SettingTable.key(\.rpcToken): JSONValue.string(token)])
+                files[folder.prefix(below: chain.folder) + "access/config.json"] = Self.text(access)
+            }
         }
         return files
     }
