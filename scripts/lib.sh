@@ -130,6 +130,7 @@ install_programs() {
         chromium) [ "$(uname -s)" != Linux ] || has_command google-chrome || has_command chromium || missing+=(chromium) ;;
         ensurepip) python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3-venv) ;;
         ip) has_command ip || missing+=(iproute2) ;;
+        nft) has_command nft || missing+=(nftables) ;;
         postgres) has_command postgres || compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || missing+=(postgresql) ;;
         tsc) has_command tsc || missing+=(node-typescript) ;;
         wasm-ld) has_command wasm-ld || missing+=(lld) ;;

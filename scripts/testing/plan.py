@@ -331,6 +331,14 @@ class Plan:
                 skip_reason=unless_debian(),
             ),
             Part(
+                "dead-links",
+                Lane.TIMED,
+                ["python3", "Tests/Clients/dead_links.py", "--program", self._program],
+                needs=["build-program"],
+                skip_reason=no_images,
+                installs=["ip", "nft"],
+            ),
+            Part(
                 "container-image",
                 Lane.TIMED,
                 [PYTHON, "Tests/Packages/images.py", "--package", self._dist],

@@ -29,6 +29,6 @@ ONLY_WITH_ALL: list[str] = [
     "dashboard-incidents", "web3-clients", "court-tasks", "shard-clients", "access-features",
     # Searches, load and long scenarios. Each of these features has other tests on real processes in CI.
     "gateway-chaos", "random-faults", "soak-step", "child-chain-clients", "economy-clients", "court-dogecoin", "bridge-contracts",
-    "bridge-deployment", "fork-origins", "fork-recordings", "incident-scenarios", "url-walk", "remote-features",
+    "bridge-deployment", "fork-origins", "fork-recordings", "incident-scenarios", "dead-links", "url-walk", "remote-features",
     "transcripts-guides", "transcripts-features", "transcripts-other",
 ]
