@@ -96,11 +96,19 @@ struct ResetCommand: ResultCommand {
                 }
             }
         }
-        let remainder: String? = NetworkLocation(of: options.folder).supervisorCommand("reset")
+        var remainder: String? = NetworkLocation(of: options.folder).supervisorCommand("reset")
         if options.child != nil, !now, try options.folder.holdsNetwork() {
             for hook in Feature.installed.compactMap(\.beforeChildReset).reversed() { try await hook(options.folder) }
         }
         try await options.folder.reset { say($0) }
+        if let above = options.above, NetworkLocation(of: above).supervisor.kind != .launcher {
+            try Deployment(above).update()
+            // The file no longer has the chain's services, so Compose would not find them by name.
+            if NetworkLocation(of: above).supervisor.kind == .compose, let apply = try Deployment(above).applyCommand()
+            {
+                remainder = apply
+            }
+        }
         if let remainder { say("if its containers or volumes still exist, delete them with `\(remainder)`") }
         return ["directory": .string(options.folder.path), "state": "deleted"]
     }

@@ -51,7 +51,7 @@ extension Feature {
                 }
             ])
         feature.beforeCreate = { try await place($0, besides: $1, below: $2) }
-        feature.afterPrepareChild = { try await connectToParent($0, isNew: true) }
+        feature.afterPrepareChild = { try await connectToParent($0, isNew: true, arrival: "Once it runs,") }
         feature.afterUp = { try await connectToParent($0, isNew: $1) }
         feature.beforeChildReset = { try await withdrawFunds(of: $0) }
         feature.membership = .childChains
@@ -95,11 +95,11 @@ private func place(_ wishes: Up.Wishes, besides taken: [UInt64], below view: (an
     return wishes
 }
 
-private func connectToParent(_ network: LocalNetwork, isNew: Bool) async throws {
+private func connectToParent(_ network: LocalNetwork, isNew: Bool, arrival: String = "In a few seconds") async throws {
     do {
         guard try await interruptible({ try await network.settle() }) else { return }
         say(
-            "chain \(network.record.chainID) is registered with its parent chain. In a few seconds each "
+            "chain \(network.record.chainID) is registered with its parent chain. \(arrival) each "
                 + "account will receive a tenth of its balance there")
         if network.record.rangers.isEmpty {
             Console.complain(

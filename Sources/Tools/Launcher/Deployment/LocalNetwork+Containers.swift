@@ -47,7 +47,7 @@ extension LocalNetwork {
             if try !child.isShard() {
                 var wishes: Up.Wishes = .init()
                 if inContainers { wishes.useContainers(in: folder) }
-                if child.hasParent, inContainers || child.record.hosts != nil,
+                if child.hasParent, child.runningNodes.isEmpty,
                     !record.nodes.contains(where: { $0.url == child.parentNode })
                 {
                     wishes.parentNode = record.nodes.first?.url

@@ -129,6 +129,8 @@ public struct Membership: Sendable {
 
     private func publish(to supervisor: Supervisor) throws(TestnetError) {
         guard supervisor.kind != .launcher else { return }
+        // A child chain may have been configured with a node that is gone.
+        try network.updateChildren(inContainers: false)
         let deployment: Deployment = .init(network.folder)
         try deployment.update()
         if let command = try deployment.applyCommand() { report("to apply the change: \(command)") }
