@@ -84,7 +84,7 @@ FEATURES = {
         "ProcessTests.Processes/`The program node`",
         "tour",
     ],
-    "network": ["NetworkTests", "ProcessTests.Processes/`Transfers sent to different nodes`"],
+    "network": ["NetworkTests", "dead-links", "ProcessTests.Processes/`Transfers sent to different nodes`"],
     "plasma": ["PlasmaTests", "plasma-nodes", "plasma-contract", "plasma-demo", "off-chain-recovery"],
     "reserve": ["reserve-clients"],
     "shards": ["ShardTests", "shard-basics", "shard-router", "shard-clients", "shard-demo", "differential"],
