@@ -228,6 +228,15 @@ class Token(Transports):
             self.network.run("fund", STRANGER, 1, "--rpc-url", self.url)
         self.assertEqual(self.network.nodes["cn1"].eth.get_balance(STRANGER), 3 * 10**18)
 
+    def test_an_invalid_token_is_refused_and_not_shown(self):
+        for token in ("too-short", f"{TOKEN} with spaces"):
+            (self.network.directory / "invalid.json").write_text(json.dumps({"rpcToken": token}), "utf-8")
+            process = self.network.start("prepare", "--dir", "invalid", "--manifest", "invalid.json")
+            output = "".join(process.communicate())
+            self.assertNotEqual(process.returncode, 0)
+            self.assertIn("rpcToken", output)
+            self.assertNotIn(token, output)
+
     def test_the_token_stays_secret(self):
         for path in self.network.folder.rglob("*"):
             if path.is_file() and TOKEN.encode() in path.read_bytes():
@@ -311,7 +320,7 @@ class Features(Transports):
         names = [name for name in names if code(authorized(probe(name))) != UNKNOWN_METHOD]
         for transport in (self.http, self.websocket):
             self.assert_refuses(transport(router), names, filter(is_protected, names))
-        for url in (router, Client(network.url)("shard_nodes")[0]["urls"][0]):
+        for url in (router, Client(network.url)("shard_nodes")[0]["nodes"][0]):
             self.assert_guarded(url)
         self.assert_rolls_back(network, router)
 
