@@ -5,12 +5,11 @@ import { RequestError } from "./events.js";
 
 export const unauthorizedCode = 4100;
 
-let token = "";
 /**
- * Requests that are refused at the same time share one dialog.
+ * The user's latest answer. Requests that are refused at the same time share one dialog.
  * @type {Promise<string> | null}
  */
-let question = null;
+let answer = null;
 
 /**
  * The result is empty if the user cancels.
@@ -38,10 +37,14 @@ function askForToken(wasWrong) {
   return new Promise((resolve) => {
     dialog.onclose = () => {
       dialog.remove();
-      question = null;
       resolve(dialog.returnValue);
     };
   });
+}
+
+/** @param {Promise<string>} refused */
+function forget(refused) {
+  if (answer === refused) answer = null;
 }
 
 /**
@@ -50,10 +53,11 @@ function askForToken(wasWrong) {
  */
 export async function withToken(send) {
   for (let wasWrong = false; ; wasWrong = true) {
-    token ||= await (question ??= askForToken(wasWrong));
+    const asked = (answer ??= askForToken(wasWrong));
+    const token = await asked;
+    const response = token && (await send(token));
+    if (token && response?.error?.code !== unauthorizedCode) return response;
+    forget(asked);
     if (!token) throw new RequestError("This action needs the network's rpcToken.");
-    const response = await send(token);
-    if (response?.error?.code !== unauthorizedCode) return response;
-    token = "";
   }
 }
