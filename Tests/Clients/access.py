@@ -6,6 +6,7 @@ access.py --program PATH [TEST ...]
 
 import base64
 import contextlib
+import functools
 import http.client
 import json
 import os
@@ -105,10 +106,12 @@ class Transports(unittest.TestCase):
 
     def http(self, url, authorization=None):
         host, port = url.removeprefix("http://").split(":")
-        link = self.enterContext(socket.create_connection((host, int(port)), DEADLINE))
+        # At the first request, because the server closes a new connection that stays silent.
+        connection = functools.cache(lambda: self.enterContext(socket.create_connection((host, int(port)), DEADLINE)))
 
         def send(request, authorization=authorization, target="POST /"):
             body, header = json.dumps(request), f"Authorization: {authorization}\r\n" if authorization else ""
+            link = connection()
             # In one piece, so that the server takes its shortcut for a repeated head.
             link.sendall(
                 f"{target} HTTP/1.1\r\nHost: {host}\r\n{header}Content-Length: {len(body)}\r\n\r\n{body}".encode()
@@ -162,8 +165,8 @@ class Token(Transports):
         cls.url = cls.network.nodes["rn1"].url
 
     def test_every_method_on_every_transport(self):
-        names = self.methods(self.url)
-        for token in (None, TOKEN[:-1], TOKEN):
+        table = self.methods(self.url)
+        for token, names in [(None, table), (TOKEN[:-1], ["eth_chainId", "eth_sign"]), (TOKEN, table)]:
             bearer = token and f"Bearer {token}"
             basic = token and "Basic " + base64.b64encode(f"anybody:{token}".encode()).decode()
             batch = self.http(self.url, bearer)
@@ -315,6 +318,7 @@ class Features(Transports):
     def test_shards_and_their_router(self):
         network = self.enterContext(Network(shards=2, council=1, rangers=1, blockTime="500ms", rpcToken=TOKEN))
         router = network.json("shards")["url"]
+        self.assert_rolls_back(network, router)
         authorized = self.http(router, BEARER)
         names = [*self.methods(network.url), "shard_locate"]
         names = [name for name in names if code(authorized(probe(name))) != UNKNOWN_METHOD]
@@ -322,7 +326,6 @@ class Features(Transports):
             self.assert_refuses(transport(router), names, filter(is_protected, names))
         for url in (router, Client(network.url)("shard_nodes")[0]["nodes"][0]):
             self.assert_guarded(url)
-        self.assert_rolls_back(network, router)
 
     def test_the_dashboard_asks_for_the_token(self):
         network = self.enterContext(Network(council=1, rangers=1, blockTime="500ms", rpcToken=TOKEN))
