@@ -272,8 +272,7 @@ package struct RunningNode: Sendable {
         configuration.host = settings.rpc.host
         // Whoever finds the node by its name may also ask it there.
         configuration.hostNames = settings.rpcHostNames + (settings.announce.map { [$0.host] } ?? [])
-        configuration.origins = settings.rpcOrigins
-        configuration.policy = settings.accessPolicy(on: chain.rules)
+        (configuration.origins, configuration.policy) = (settings.rpcOrigins, settings.accessPolicy(on: chain.rules))
         if let webSocket = settings.webSocket {
             (configuration.webSocketHost, configuration.webSocketPort) = (webSocket.host, webSocket.port)
         }
