@@ -121,16 +121,22 @@ prepare_python() {
     cp "$wanted" "$installed"
 }
 
-# Installs the missing ones among these programs: chromium, eslint, tsc, ip, postgres, wasm-ld, ensurepip (for venv),
-# or a package's name.
+# Installs the missing ones among these programs: chromium, eslint, tsc, ip, podman, postgres, wasm-ld, ensurepip (for
+# venv), or a package's name.
 install_programs() {
-    local name missing=()
+    local name package missing=()
     for name; do
         case $name in
         chromium) [ "$(uname -s)" != Linux ] || has_command google-chrome || has_command chromium || missing+=(chromium) ;;
         ensurepip) python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3-venv) ;;
         ip) has_command ip || missing+=(iproute2) ;;
         nft) has_command nft || missing+=(nftables) ;;
+        podman)
+            # Debian's podman does not depend on all that Tests/Packages/engine.py uses.
+            for package in podman crun netavark aardvark-dns catatonit iptables nftables; do
+                [ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
+            done
+            ;;
         postgres) has_command postgres || compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || missing+=(postgresql) ;;
         tsc) has_command tsc || missing+=(node-typescript) ;;
         wasm-ld) has_command wasm-ld || missing+=(lld) ;;

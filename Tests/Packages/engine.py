@@ -73,9 +73,10 @@ events_logger = "file"
 pull_policy = "never"
 """,
 }
-# Podman leaves the timers of health checks to systemd. This loop checks each container until it is healthy.
+# Podman leaves the timers of health checks to systemd. This loop runs the checks that Compose may be waiting for.
 HEALTH_CHECKS: str = """
 while sleep 2; do
+    grep -qsx docker-compose /proc/[0-9]*/comm || continue
     for id in $(podman ps --quiet --filter health=starting --filter health=unhealthy); do podman healthcheck run $id; done
 done
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Builds the container image without an engine, by buildah, and runs a council from it. Needs root.
+"""Builds the container image with buildah, and runs docker/compose.yaml and single containers from it. Needs root.
 
     images.py                 installs the package that scripts/package makes here
     images.py --compile       compiles in the container, as `docker build` does
@@ -9,7 +9,6 @@ Base images are made of this machine's packages and toolchain, under the names t
 """
 
 import argparse
-import json
 import os
 import pathlib
 import re
@@ -112,7 +111,7 @@ def main():
     parser.add_argument("--only", metavar="NAME", default="")
     arguments = parser.parse_args()
     if os.getuid() != 0:
-        sys.exit("images: only root can run containers without an engine")
+        sys.exit("images: building and running the image requires root")
     STORE.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="firetower-images-") as folder:
         package = arguments.package
@@ -124,19 +123,16 @@ def main():
 
 
 def try_image(folder, tests):
-    image = json.loads(buildah("inspect", "--type", "image", "firetower"))["Docker"]
     size = next(line for line in buildah("images", "--format", "{{.Name}} {{.Size}}").splitlines() if "/firetower " in line)
-    print(f"the image takes {size.split(maxsplit=1)[1]}; running a council from it", flush=True)
+    print(f"the image takes {size.split(maxsplit=1)[1]}; running networks from it", flush=True)
+    archive = f"{folder}/image.tar"
+    buildah("push", "--quiet", "firetower", f"docker-archive:{archive}:firetower:latest")
     container = buildah("from", "--pull-never", "firetower")
     try:
-        environment = {
-            **os.environ, "FIRETOWER_IMAGE_ROOT": buildah("mount", container), "FIRETOWER_YARD": folder,
-            "FIRETOWER_IMAGE_SETTINGS": json.dumps(image["config"]),
-        }
-        # Alone with its network and processes: all of them end with it.
-        command = ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", sys.executable,
-                   REPOSITORY / "Tests/Packages/council.py", "-k", tests]
-        return subprocess.run(command, env=environment).returncode
+        # The commands outside the containers use the image's program too.
+        program = f"{buildah('mount', container)}/usr/bin/firetower"
+        command = [sys.executable, REPOSITORY / "Tests/Packages/containers.py", "ShippedCompose", "SingleContainer", "-k", tests]
+        return subprocess.run(command, env={**os.environ, "FIRETOWER": program, "FIRETOWER_IMAGE": archive}).returncode
     finally:
         buildah("umount", container)
         buildah("rm", container)

@@ -164,6 +164,11 @@ TRANSCRIPTS: dict[str, list[str]] = {
     "other": ["docs/start", "docs/reference", "docs/internals"],
 }
 
+# The suites of Tests/Packages/containers.py that each part runs.
+CONTAINER_SUITES: dict[str, list[str]] = {
+    "container-compose": ["Compose", "ShippedCompose"], "container-pods": ["Pods"], "container-single": ["SingleContainer"],
+}
+
 # Other names for several parts, with no limit on their time.
 GROUPS = {
     "clients": [
@@ -179,6 +184,7 @@ GROUPS = {
         "examples",
         "manual",
     ],
+    "containers": [*CONTAINER_SUITES, "container-manifests"],
     "demos": ["dashboard-court", "dashboard-demos", "plasma-demo", "shard-demo"],
     "frameworks": ["brownie", "ape", "wake"],
     "upstream-suites": ["ape-foundry", "ape-hardhat", "moccasin", "safe-eth-py"],

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from features import FEATURES, GROUPS, RELEASED_CLIENTS, TRANSCRIPTS
+from features import CONTAINER_SUITES, FEATURES, GROUPS, RELEASED_CLIENTS, TRANSCRIPTS
 from scheduler import Lane, Part
 from tiers import CORE_MODULES, DEFAULT_COSTS, ONLY_WITH_ALL
 
@@ -15,6 +15,7 @@ STEPS = "scripts/testing/steps.sh"
 PYTHON = ".venv/bin/python"
 CLIENT_PACKAGES = "Tests/Clients/requirements.txt"
 CONTAINER_PACKAGES = "Tests/Packages/requirements.txt"
+CONTAINER_ENGINE: list[str] = ["ip", "podman", CONTAINER_PACKAGES]
 WASM_COMPILER: list[str] = ["clang", "wasm-ld"]
 EXAMPLE_TOOLS: list[str] = ["curl", "ip", "jq", *WASM_COMPILER]
 
@@ -344,8 +345,13 @@ class Plan:
                 [PYTHON, "Tests/Packages/images.py", "--package", self._dist],
                 needs=["build-packages"],
                 skip_reason=no_images,
-                installs=["buildah", "debootstrap", "ip", CONTAINER_PACKAGES],
+                installs=["buildah", "debootstrap", *CONTAINER_ENGINE],
             ),
+            *(
+                Part(
+                    name, Lane.TIMED, [PYTHON, "Tests/Packages/containers.py", *suites], needs=["build-program"],
+                    environment={"FIRETOWER": self._program}, installs=CONTAINER_ENGINE, skip_reason=no_images, is_large=True)
+                for name, suites in CONTAINER_SUITES.items()),
             Part(
                 "install",
                 Lane.TIMED,

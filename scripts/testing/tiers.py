@@ -22,7 +22,7 @@ DEFAULT_BUDGET: int = 600
 
 # These parts run with `all`, and when they or their group are named.
 ONLY_WITH_ALL: list[str] = [
-    *GROUPS["packages"], "container-image", "container-manifests", *GROUPS["demos"], *GROUPS["released-clients"],
+    *GROUPS["packages"], "container-image", *GROUPS["containers"], *GROUPS["demos"], *GROUPS["released-clients"],
     # Third-party frameworks and contracts.
     *GROUPS["frameworks"], *GROUPS["upstream-suites"], "klaytn-tools", "channel-contracts", "differential",
     # Long runs with a browser.
