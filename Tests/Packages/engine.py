@@ -13,6 +13,7 @@ import re
 import shutil
 import subprocess
 import sys
+import sysconfig
 import tarfile
 from collections.abc import Callable
 from pathlib import Path
@@ -22,6 +23,8 @@ from steps import awaited
 
 REPOSITORY: Path = Path(__file__).resolve().parents[2]
 PROGRAM: Path = Path(os.environ.get("FIRETOWER", REPOSITORY / ".build/scripts/debug/node")).resolve()
+# From requirements.txt. The launcher that this package puts beside Python exits with 0 even if Compose has failed.
+COMPOSE: Path = Path(sysconfig.get_path("platlib"), "compose/docker-compose")
 IMAGE: str = "firetower"
 # The user and the working directory of docker/Dockerfile.
 USER: int = 999
@@ -167,8 +170,7 @@ def with_engine(body: Callable[[], int]) -> NoReturn:
     if os.environ.pop(ISOLATED, None) and os.getppid() == 1:
         start_engine()
         sys.exit(body())
-    # requirements.txt puts Compose beside this Python.
-    os.environ["PATH"] = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
+    os.environ["PATH"] = f"{COMPOSE.parent}:{os.environ['PATH']}"
     if reason := skip_reason():
         print(reason)
         sys.exit(SKIPPED)

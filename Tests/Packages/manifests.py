@@ -13,6 +13,8 @@ import tempfile
 import kubernetes_validate
 import yaml
 
+from engine import COMPOSE
+
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 # Releases between which nothing that is used has changed.
 KUBERNETES = ["1.27", kubernetes_validate.latest_version()]
@@ -20,8 +22,7 @@ KUBERNETES = ["1.27", kubernetes_validate.latest_version()]
 
 def compose_services():
     """The services as Docker Compose understands them: it refuses what its specification does not know."""
-    compose = pathlib.Path(sys.executable).with_name("docker-compose")
-    command = [compose, "--file", REPOSITORY / "docker/compose.yaml", "config", "--format", "json"]
+    command = [COMPOSE, "--file", REPOSITORY / "docker/compose.yaml", "config", "--format", "json"]
     return json.loads(subprocess.run(command, check=True, stdout=subprocess.PIPE).stdout)["services"]
 
 
