@@ -63,6 +63,18 @@ class OwnFiles(unittest.TestCase):
             Remote(network, network.nodes["rn1"].url).run("recover", "--keep-validators")
             self.assertEqual(serving(network, names), names)
 
+    def test_a_node_runs_commands_only_for_a_client_with_the_token(self):
+        def command(words, **token):
+            request = {"jsonrpc": "2.0", "id": 1, "method": "testnet_command", "params": [words], **token}
+            return requests.post(network.url, json=request, timeout=30).json()
+
+        token = "a-token-for-this-test"
+        with Network(council=1, rangers=1, rpcToken=token) as network, Machines(network):
+            self.assertIn("error", command(["delay", "all", "5ms"]))
+            self.assertEqual(command(["delay", "all", "5ms"], token=token)["result"]["exitCode"], "0x0")
+            self.assertEqual(len(network.nodes["rn1"].ask("council_links")["faults"]), 1)
+            self.assertIn("error", command(["stop", "rn1"], token=token))
+
 
 class Silence(unittest.TestCase):
     def test_a_frozen_node_is_named(self):

@@ -10,6 +10,7 @@ package final class OwnNetwork: Sendable {
     package let folder: NetworkFolder?
     /// Where it reaches itself, even if it listens only on its loopback or its name does not resolve.
     package let endpoint: Endpoint
+    private let token: String?
     private let rosterPath: String
     /// Every cheat code needs the members, and parsing their file takes far longer than reading it.
     private let parsed: Mutex<(file: Bytes, view: any NetworkView)>
@@ -22,7 +23,7 @@ package final class OwnNetwork: Sendable {
         guard folder != nil || System.exists(path) else { return nil }
         let view: any NetworkView = try Self.load(folder, path)
         (name, self.folder, rosterPath) = (settings.name, folder, path)
-        endpoint = settings.rpc
+        (endpoint, token) = (settings.rpc, settings.rpcToken)
         parsed = Mutex(([], view))
     }
 
@@ -57,7 +58,7 @@ package final class OwnNetwork: Sendable {
     package func view() throws(TestnetError) -> any NetworkView {
         if isLaunched { return members }
         let view: any NetworkView = try supervisedView()
-        (view as? RemoteNetwork)?.redirect(name, to: endpoint)
+        (view as? RemoteNetwork)?.act(as: name, at: endpoint, token: token)
         return view
     }
 

@@ -22,8 +22,8 @@ package struct RemoteNetwork: NetworkView {
     /// The views of all chains of a tree share it.
     private final class Latest: Sendable {
         let roster: Mutex<NetworkRoster>
-        /// By the endpoint in the roster, the one to use instead.
-        let redirections: Mutex<[Endpoint: Endpoint]> = .init([:])
+        /// Set inside a node: its endpoint in the roster, the one to use instead, and its `rpcToken`.
+        let own: Mutex<(listed: Endpoint?, actual: Endpoint, token: String?)?> = .init(nil)
 
         init(_ roster: NetworkRoster) { self.roster = Mutex(roster) }
     }
@@ -112,17 +112,17 @@ package struct RemoteNetwork: NetworkView {
 
     package func address(of node: NodeRecord) -> RPCAddress {
         guard case .through(var entry) = route else {
-            return RPCAddress(latest.redirections.withLock { $0[node.rpc] } ?? node.rpc).authorized(
-                by: local?.token(of: node))
+            let token: String? = local?.token(of: node)
+            guard let own = latest.own.withLock({ $0 }) else { return RPCAddress(node.rpc).authorized(by: token) }
+            return RPCAddress(node.rpc == own.listed ? own.actual : node.rpc).authorized(by: token ?? own.token)
         }
         // Even the entry node is named, because a Service may lead to another one at the next connection.
         entry.relayTarget = RelayTarget((location.child.map { "\($0)/" } ?? "") + node.name, at: node.rpc)
         return entry
     }
 
-    func redirect(_ name: String, to endpoint: Endpoint) {
-        guard let node = record.nodes.first(where: { $0.name == name }) else { return }
-        latest.redirections.withLock { $0[node.rpc] = endpoint }
+    func act(as name: String, at endpoint: Endpoint, token: String?) {
+        latest.own.withLock { $0 = (record.nodes.first { $0.name == name }?.rpc, endpoint, token) }
     }
 
     package func refresh() async throws(TestnetError) {
