@@ -274,9 +274,13 @@ class SingleContainer(ContainerCase):
         awaited("the container is healthy again", self.is_healthy)
         self.expect_clean_stop()
 
-    def test_another_container_reaches_it_by_name(self) -> None:
+    def test_another_container_reaches_it_only_by_its_host_name(self) -> None:
         self.start(IMAGE, "up", "--validators=1")
         run("podman", "run", "--network=jobs", "--env=FIRETOWER_RPC_URL=http://chain:8545", IMAGE, "wait")
+        alias = f"--add-host=unlisted:{address('chain')}"
+        refusal = attempt("podman", "run", "--network=jobs", alias, IMAGE, "wait", "--rpc-url=http://unlisted:8545")
+        self.assertEqual(refusal.returncode, 1)
+        self.assertIn("rpcHostNames", refusal.stderr)
 
     def test_the_error_for_a_foreign_volume_names_both_users(self) -> None:
         Path.cwd().chmod(0o755)

@@ -93,7 +93,11 @@ package struct RemoteNetwork: NetworkView {
     private static func roster(at entry: RPCAddress) async throws(TestnetError) -> NetworkRoster {
         do { return try await RPCClient(entry, timeout: rosterTimeout).call(RosterAPI.roster()) } catch {
             guard case .refused(let refusal) = error, refusal.code == RPCRefusal.unknownMethod else {
-                throw .operation("cannot open the network at \(entry)", reason: error.description)
+                var reason: String = error.description
+                if case .httpStatus(let endpoint, code: 403) = error {
+                    reason += "; check that the network's rpcHostNames include \(endpoint.host)"
+                }
+                throw .operation("cannot open the network at \(entry)", reason: reason)
             }
             throw .operation(
                 "\(entry) does not know the members of its network",
