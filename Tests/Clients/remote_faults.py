@@ -96,7 +96,7 @@ class ByURL(unittest.TestCase):
                 (replacing("guilty", lambda _: [honest]), [2, 1, 1]),
                 (replacing("evidence", lambda proof: proof[:-2]), [2, 1, 1]),
                 (lambda value: value | {"signers": [honest]} if "lastGoodHeight" in value else value, [0, 0, 1]),
-                (replacing("alloc", lambda alloc: alloc | {honest: {"balance": "1"}}), [2, 1, 1]),
+                (replacing("genesisHash", lambda _: "0x" + "11" * 32), [2, 1, 1]),
             ]
             commands = [["faults", "--expect", "wrong-state-root"], ["explain"], ["recover", "--dry-run"]]
             for edit, codes in lies:

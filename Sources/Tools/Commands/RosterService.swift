@@ -34,9 +34,6 @@ final class RosterService: Sendable {
     var methods: [RPCMethod] {
         let reading: [RPCMethod] = [
             .asking(RosterAPI.roster) { _ throws(RPCError) in try await Self.served { try await self.roster() } },
-            .asking(RosterAPI.genesis) { _ throws(RPCError) in
-                try await Self.served { try JSONValue(file: self.settings.genesisPath) }
-            },
             .asking(StoredConviction.method) { name throws(RPCError) in
                 let members: any NetworkView = self.network.members
                 return try await Self.served { try members.local?.convictions(inDatabaseOf: members.record.node(name)) }

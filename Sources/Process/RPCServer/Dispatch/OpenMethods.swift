@@ -18,7 +18,7 @@ package enum OpenMethods {
         "anvil": ["getAutomine", "getGenesisTime", "getIntervalMining", "metadata", "nodeInfo"],
         "channel": ["nodes"],
         "council": [
-            "certificate", "children", "contracts", "decision", "genesis", "genesisFile", "health", "history", "links",
+            "certificate", "children", "contracts", "decision", "genesis", "health", "history", "links",
             "members", "nodeHealth", "notices",
             "parent", "position", "proposer", "publicKey", "relay", "roster", "roundSummary", "scores", "sealedBlock",
             "status", "storedFaults",

@@ -104,10 +104,6 @@ package enum RosterAPI {
         "council_roster", "Returns the chains, nodes and services of this network, and which of them run.",
         result: "object", NetworkRoster.format)
 
-    package static let genesis: MethodDeclaration<Void, JSONValue> = .init(
-        "council_genesisFile", "Returns the genesis file of this node's chain, with which fault proofs are verified.",
-        result: "object", .any)
-
     package static let publicKey: MethodDeclaration<Void, Bytes> = .init(
         "council_publicKey", "Returns this node's public key, by which the council votes it in.", result: "data", .data)
 

@@ -149,11 +149,8 @@ package struct RemoteNetwork: NetworkView {
 
     package func loadGenesis() async throws(TestnetError) -> Genesis {
         if let local { return try local.genesis() }
-        let document: JSONValue = try await onChain { () throws(ChainError) in
-            try await chainClient(timeout: Self.genesisTimeout).request(RosterAPI.genesis())
-        }
-        let genesis: Genesis = try configured { () throws(ConfigurationError) in
-            try GenesisFile(document: document, file: "the node's genesis").genesis
+        let genesis: Genesis = try await onChain { () throws(ChainError) in
+            try await chainClient(timeout: Self.genesisTimeout).genesis()
         }
         guard genesis.hash == record.genesisHash else {
             throw .operation("the node has sent a wrong genesis", reason: "its hash is not that of the roster")
