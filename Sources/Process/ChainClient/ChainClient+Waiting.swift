@@ -142,6 +142,8 @@ extension ChainClient {
     /// Why the chain makes no block, according to the caller or else the node. Nil if both consider it live.
     public func stallReason() async -> String? {
         if let explained = await options.explainStall?() { return explained }
+        // The readiness at this address is that of the relaying node.
+        guard nodes.current.address.relayTarget == nil else { return await miningAdvice() }
         do throws(RPCClientError) {
             let reasons = try await nodes.current.hindrances()
             return await reasons.isEmpty ? miningAdvice() : reasons.joined(separator: "; ")
