@@ -182,6 +182,9 @@ struct FaultVerdict {
         missing = wanted.filter { !(mode == .ignore ? standing : flags).contains(where: $0.fits) }.map(\.name)
         var surplus: [String] = []
         for flag in mode == .count ? flags : standing where !wanted.contains(where: { $0.fits(flag) }) {
+            if flags.contains(where: { cause in flag.follows(from: cause) && wanted.contains { $0.fits(cause) } }) {
+                continue
+            }
             let name = "\(flag.fault.kind.name) \(flag.fault.rule) at height \(flag.height)"
             if !surplus.contains(name) { surplus.append(name) }
         }

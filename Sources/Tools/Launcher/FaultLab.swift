@@ -1,3 +1,4 @@
+internal import Chain
 internal import ChainAccess
 internal import ChainClient
 internal import Configuration
@@ -183,6 +184,14 @@ public struct FaultLab: Sendable {
             height == other.height && fault.era == other.fault.era && isDrill == other.isDrill
                 && (fault.kind == other.fault.kind || fault.block == other.fault.block)
                 && Set(fault.guilty).isSuperset(of: other.fault.guilty)
+        }
+
+        /// A round change can name only one of two commits, so after a double commit it also proves amnesia.
+        package func follows(from cause: Flag) -> Bool {
+            fault.rule == Contradiction.amnesia.rawValue && cause.covers(self)
+                && Injection.Fault.doubleCommit.proofs.contains {
+                    $0.fits(kind: cause.fault.kind.name, rule: cause.fault.rule)
+                }
         }
 
         /// For `faults --json`: the ranger's words with its name, counts as plain numbers, and the guilty by name.
