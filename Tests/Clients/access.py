@@ -316,7 +316,7 @@ class Features(Transports):
             self.assert_guarded(url, TOKEN * 2)
 
     def test_shards_and_their_router(self):
-        network = self.enterContext(Network(shards=2, council=1, rangers=1, blockTime="500ms", rpcToken=TOKEN))
+        network = self.enterContext(Network(shards=2, council=1, rangers=1, blockTime="2s", rpcToken=TOKEN))
         router = network.json("shards")["url"]
         self.assert_rolls_back(network, router)
         authorized = self.http(router, BEARER)
