@@ -255,6 +255,8 @@ class Hardened(Transports):
         network = self.enterContext(Network(council=1, rangers=1, unlockAccounts=False))
         url, mint = network.nodes["rn1"].url, call("anvil_setBalance", STRANGER, "0x1")
         self.assertIsNone(code(self.http(url)(mint)))
+        restart_with(network, "rn1", allowFaultInjection=False)
+        self.assertIsNone(code(self.http(url)(mint)))
         restart_with(network, "rn1", remove=["allowFaultInjection"])
         names = [name for name in self.methods(network.url) if is_protected(name)]
         for send in (self.http(url), self.websocket(url, BEARER), self.relay(url, "cn1")):

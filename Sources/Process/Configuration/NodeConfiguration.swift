@@ -62,6 +62,11 @@ public struct NodeConfiguration: Hashable, Sendable {
     /// The secret of the account by which this node carries letters and commitments between the two; nil: others do.
     public var relayKey: Hash32?
     public var clockOffset: Int64 = 0
+    private var omitsFaultInjection: Bool = false
+
+    /// Whether both settings were removed from the file. The launcher writes `false` instead, for a manifest that may
+    /// still ask for cheat codes.
+    package var isHardened: Bool { developmentAccounts == nil && omitsFaultInjection && !self.allowFaultInjection }
 
     public init(
         name: String, role: NodeRole, keyPath: String, genesisPath: String, dataDirectory: String, listen: Endpoint,
@@ -109,7 +114,12 @@ public struct NodeConfiguration: Hashable, Sendable {
     }
 
     /// The document that `init(file:)` reads. Paths are written as they stand.
-    public var json: JSONValue { Self.format.write(self) }
+    public var json: JSONValue {
+        let document: JSONValue = Self.format.write(self)
+        guard isHardened, var fields = document.object else { return document }
+        fields[SettingTable.key(\.allowFaultInjection)] = nil
+        return .object(fields)
+    }
 
     /// The file is for its owner alone: the words of development accounts are the keys to them.
     public func write(to file: String) throws(ConfigurationError) {
@@ -187,6 +197,8 @@ extension NodeConfiguration {
             "Other public keys whose recovery records the node accepts")
         for setting in SettingTable.all where setting.isForNodes { setting.declare(inNode: &fields) }
         fields.check { node, reader throws(JSONMismatch) in
+            let allows: Bool? = try reader.optional(SettingTable.key(\.allowFaultInjection), .bool)
+            node.omitsFaultInjection = allows == nil && node.developmentAccounts == nil
             try node.values.checkIdlePeriod(reader)
             node.idlePeriod = node.values.effectiveIdlePeriod
             if let announced = node.announced, announced.description.utf8.count > announceBytesMax {

@@ -364,8 +364,7 @@ extension NodeConfiguration {
 
     /// On a chain without cheat codes, a hardened node has nothing left to refuse.
     fileprivate func accessPolicy(on rules: ChainRules) -> AccessPolicy {
-        let isHardened: Bool = developmentAccounts == nil && !self.allowFaultInjection
-        return AccessPolicy(token: self.rpcToken, isHardened: isHardened && rules.isForDevelopment)
+        AccessPolicy(token: self.rpcToken, isHardened: isHardened && rules.isForDevelopment)
     }
 
     fileprivate var cheatCodes: CheatCodeSettings {
