@@ -146,6 +146,30 @@ class DeploymentCase(ContainerCase, ABC):
         self.assertEqual(self.network.stop("cn2"), 0)
         await_blocks(self.network.url("rn1"))
 
+    def test_child_chains_and_services_join_a_running_network_with_a_token(self) -> None:
+        self.selection, self.network.forwarded = ["--dir", str(self.network.directory)], ("cn1", "channel-", "plasma-")
+        manifest = {"validators": 1, "rangers": 1, "accounts": 2, "rpcToken": "a-token-for-this-test"}
+        Path("manifest.json").write_text(json.dumps(manifest))
+        self.firetower("prepare --manifest manifest.json")
+        self.network.deploy(validators=1)
+        self.firetower("up --child shop", code=1)
+        for child in ("shop", "shop/till"):
+            self.firetower(f"prepare --child {child} --validators 1 --rangers 1")
+            self.network.deploy(validators=1)
+            self.firetower(f"status --check --child {child}")
+
+        self.firetower("channel up", code=1)
+        self.firetower("plasma up", code=1)
+        self.network.deploy(validators=1)
+        for line in ("channel up", "channel pay alice bob 1", "plasma up", "plasma deposit alice 1"):
+            self.firetower(line)
+        self.network.stop("plasma-alice")
+        health = self.result("status --check", code=1)[0]["health"]
+        self.assertIn("plasma.down", [finding["code"] for finding in health["findings"]])
+        self.network.start("plasma-alice")
+        self.firetower("plasma pay alice bob 1")
+        self.expect_healthy()
+
     def test_dropped_packets_stall_the_chain_until_they_pass_again(self) -> None:
         self.network.deploy(validators=4)
         self.expect_healthy()
@@ -177,6 +201,17 @@ class Compose(DeploymentCase):
     def expect_readiness_after_fault(self, guilty: set[str]) -> None:
         for node in set(self.network.ports) - guilty:
             awaited(f"the halted {node} is unhealthy", lambda: not self.network.is_ready(node))
+
+    def test_a_network_of_the_launcher_keeps_its_child_chain_and_its_coins(self) -> None:
+        small = "--validators 1 --rangers 1"
+        for line in (f"up {small}", f"up {small} --child shop", "plasma up", "plasma deposit alice 1"):
+            self.firetower(line)
+        self.firetower(f"prepare --compose {self.network.file}", code=1)
+        self.firetower("down")
+        self.network.deploy(validators=1)
+        self.firetower("plasma pay alice bob 1")
+        self.firetower("status --check --child shop")
+        self.expect_healthy()
 
     def test_down_and_reset_are_refused_while_containers_run(self) -> None:
         self.network.deploy(validators=1)

@@ -25,6 +25,8 @@ class Deployment(ABC):
         self.folder: Path = folder
         self.directory: Path = folder / "net"
         self.file: Path = folder / "deployment.yaml"
+        # The prefixes of the pods whose own ports are forwarded. Compose publishes all ports.
+        self.forwarded: tuple[str, ...] = ()
 
     @property
     def ports(self) -> dict[str, int]:
@@ -155,6 +157,9 @@ class PodDeployment(Deployment):
             options.append("--security-opt=no-new-privileges")
         if name == "cn1":
             options.append(f"--publish={self.FORWARDED}:{self.ports[name]}")
+        if name.startswith(self.forwarded):
+            port = container["ports"][0]["containerPort"]
+            options.append(f"--publish=127.0.0.1:{port}:{port}")
         options += [f"--name={name}", f"--hostname={name}-0", f"--network={self.NETWORK}"]
         options.append(f"--stop-timeout={pod.get('terminationGracePeriodSeconds', 30)}")
         run("podman", "run", "--detach", "--replace", *options, container["image"], *container["args"])
