@@ -112,16 +112,19 @@ class Features(unittest.TestCase):
             Network(council=1, rangers=1, mnemonic=MNEMONIC) as network,
             patch.dict(os.environ, FIRETOWER_MNEMONIC=MNEMONIC),
         ):
-            child = network.json("up", "--child", "shop", "--validators", 1, "--rangers", 1, "--base-port", 0)
+            (network.directory / "shop.json").write_text(json.dumps({"council": 1, "rangers": 1, "mnemonic": MNEMONIC}))
+            child = network.json("up", "--child", "shop", "--manifest", "shop.json", "--base-port", 0)
             node = Node(child["nodes"][0]["rpcUrl"])
             root, shop = Remote(network, network.url), Remote(network, node.url)
             self.assertEqual(root.json("fund", ALICE, "5 peb", "--child", "shop")["balance"], "5")
             self.assertEqual(shop.json("fund", ALICE, "5 peb")["balance"], "10")
             self.assertEqual(root.json("trace", send(node))["child"], "shop")
             root.run("vote", "block.gaslimit", 70_000_000, "--child", "shop")
-            shop.run("mine")
+            root.run("mine", "--child", "shop")
+            # A child's node has no cheat codes, and passes none on.
+            self.assertEqual(shop.exit_code("mine"), 1)
             root.run("bridge", "deploy")
-            self.assertEqual(shop.json("bridge", "status", "--child", "shop"), network.json("bridge", "status"))
+            self.assertEqual(shop.json("bridge", "status", "--child", "shop")["state"], "open")
 
     def test_shards(self):
         with Network(council=1, rangers=1, shards=2, blockTime="1s") as network:

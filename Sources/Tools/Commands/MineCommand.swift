@@ -14,7 +14,8 @@ struct MineCommand: ResultCommand {
         commandName: "mine", abstract: "Mine blocks now, one second of chain time apart.",
         discussion: """
             With automine or manual mining, challenge periods pass only if blocks are mined. `status` says how many \
-            are needed. A child chain cannot mine on request, so the command mines on its root chain.
+            are needed. A child chain cannot mine on request, so the command mines on its root chain. A URL \
+            must be that of a node of the root chain.
             """)
 
     /// Each call must end within a request's timeout, even if services act after every block.
