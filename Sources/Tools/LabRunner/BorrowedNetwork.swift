@@ -14,8 +14,8 @@ struct BorrowedNetwork: Sendable {
     let network: any NetworkView
     let scenario: Scenario
 
-    /// For new blocks. A round change after a long partition can take this long.
-    private var timeout: Duration { .seconds(60) + scenario.blockTime * Self.settlingBlocks }
+    /// For new blocks. A node that has sent false proofs gets none during the minute for which its peers ban it.
+    private var timeout: Duration { .seconds(120) + scenario.blockTime * Self.settlingBlocks }
     /// A fault that has begun in one block is detected by the next.
     private static let settlingBlocks: Height = 2
 
