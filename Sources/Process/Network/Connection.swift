@@ -37,7 +37,7 @@ final class Connection: ChannelInboundHandler {
     private(set) var lastHeardAt = NIODeadline.now()
     /// When the frame that is arriving began.
     private(set) var frameBeganAt: NIODeadline?
-    private(set) var monitor: LinkMonitor = .init()
+    private(set) var monitor: LinkLiveness = .init()
     private var deadline: Scheduled<Void>?
 
     private let switchboard: Switchboard

@@ -13,7 +13,7 @@ struct Rivalry {
         var isLive: Bool
         var age: TimeAmount
         var silence: TimeAmount
-        /// Whether it has failed its latest checks: see `LinkMonitor`.
+        /// Whether it has failed its latest checks: see `LinkLiveness`.
         var isSuspect: Bool = false
     }
 

@@ -91,7 +91,7 @@ struct AddCommand: ResultCommand {
             return try await membership.join(name)
         }
         let node: NodeRecord = try (network.local?.record ?? network.record).node(name)
-        let change: CouncilChange = .init(network, hooks: hooks) { say($0) }
+        let change: CouncilVoting = .init(network, hooks: hooks) { say($0) }
         if role == .ranger {
             try await change.waitUntilSynced(node, to: 0)
             try await change.equip(node)
@@ -129,7 +129,7 @@ struct RemoveCommand: ResultCommand {
                 throw TestnetError.operation("cannot remove the ranger \(ranger.name) by URL", reason: "use --dir")
             }
             try await interruptible { () throws(TestnetError) in
-                for name in nodes { try await CouncilChange(network, hooks: hooks) { say($0) }.voteOut(name) }
+                for name in nodes { try await CouncilVoting(network, hooks: hooks) { say($0) }.voteOut(name) }
             }
             say("no node was stopped or deleted, because that needs --dir")
             return ["removed": .texts(nodes)]

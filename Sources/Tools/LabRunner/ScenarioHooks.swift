@@ -13,7 +13,7 @@ package struct ScenarioHooks: Sendable {
 
     /// Has the council vote, and returns when the result is in force.
     func decide(_ motion: CouncilMotion, on network: any NetworkView) async throws(TestnetError) {
-        let council: CouncilChange = .init(network, hooks: membership) { _ in }
+        let council: CouncilVoting = .init(network, hooks: membership) { _ in }
         switch motion {
         case .addNew(let name), .add(let name): try await council.voteIn(network.record.node(name))
         case .remove(let name): try await council.voteOut(name)

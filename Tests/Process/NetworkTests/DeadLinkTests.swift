@@ -24,9 +24,9 @@ import Testing
         return client
     }
 
-    @Test(arguments: [LinkMonitor.Mode.legacy, .negotiating, .direct, .proxied])
-    func `only consecutive failed checks make a link dead`(mode: LinkMonitor.Mode) {
-        var monitor: LinkMonitor = .init()
+    @Test(arguments: [LinkLiveness.Mode.legacy, .negotiating, .direct, .proxied])
+    func `only consecutive failed checks make a link dead`(mode: LinkLiveness.Mode) {
+        var monitor: LinkLiveness = .init()
         monitor.mode = mode
         for _ in 0..<2 {
             monitor.hasRead = true
@@ -73,7 +73,7 @@ import Testing
         let (node, again): (TestNode, TestNode) = (try await .init(1), try await .init(2))
         try await with(node, again) {
             let client: RawClient = try await silentPeer(of: node, isDirect: false)
-            try await check(node, times: 2 + LinkMonitor.lateHeartbeatsMax)
+            try await check(node, times: 2 + LinkLiveness.lateHeartbeatsMax)
             _ = try await link(again, node)
             try await wait("the old connection ended") { client.now.isClosed }
             #expect(node.log.now.refused.isEmpty)
@@ -84,7 +84,7 @@ import Testing
         let node: TestNode = try await .init(1)
         try await with(node) {
             _ = try await silentPeer(of: node, isDirect: false)
-            try await check(node, times: 1 + LinkMonitor.missesMax)
+            try await check(node, times: 1 + LinkLiveness.missesMax)
             try await wait("it ended") { node.log.now.disconnected.map(\.reason) == [.deadLink] }
         }
     }

@@ -125,7 +125,7 @@ public struct Membership: Sendable {
         try publish(to: view.supervisor)
     }
 
-    private func council(_ view: any NetworkView) -> CouncilChange { CouncilChange(view, hooks: hooks, report: report) }
+    private func council(_ view: any NetworkView) -> CouncilVoting { CouncilVoting(view, hooks: hooks, report: report) }
 
     private func publish(to supervisor: Supervisor) throws(TestnetError) {
         guard supervisor.kind != .launcher else { return }

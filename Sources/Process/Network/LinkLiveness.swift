@@ -5,7 +5,7 @@ import Primitives
 /// Decides whether a connection still carries packets (peer-links.md).
 ///
 /// It counts checks instead of measuring time, so the time that this process was paused or busy counts only once.
-struct LinkMonitor {
+struct LinkLiveness {
     enum Mode {
         /// The peer runs an earlier release, so only TCP acknowledgments can be observed.
         case legacy
@@ -49,7 +49,7 @@ extension Channel {
         let options: [(ChannelOptions.Types.SocketOption, Int32)] = [
             (.tcpOption(.init(rawValue: TCPState.keepaliveIdleOption)), Self.keepaliveSeconds),
             (.tcpOption(.init(rawValue: TCP_KEEPINTVL)), Self.keepaliveSeconds),
-            (.tcpOption(.init(rawValue: TCP_KEEPCNT)), Int32(LinkMonitor.legacyMissesMax)),
+            (.tcpOption(.init(rawValue: TCP_KEEPCNT)), Int32(LinkLiveness.legacyMissesMax)),
             (.socketOption(.so_keepalive), 1),
         ]
         do {

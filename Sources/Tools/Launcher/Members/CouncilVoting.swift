@@ -8,7 +8,7 @@ internal import JSON
 package import Primitives
 
 /// The on-chain part of adding and removing a node. It changes no file and no process, so it also works by URL.
-package struct CouncilChange: Sendable {
+package struct CouncilVoting: Sendable {
     private let network: any NetworkView
     private let hooks: [MembershipHooks]
     private let report: @Sendable (String) -> Void
