@@ -15,7 +15,7 @@ enum AnswerRules {
         advice: "wait for an event: ChangeSignal, ChainFollower or a barrier",
         allowed: [
             "Bench": 2, "ChainSubscription": 1, "ChangeSignal": 1, "ChannelDemo": 1, "ChannelHost": 1,
-            "ChildProcess": 1, "DiskPatience": 1, "FollowClock": 1, "Gateway+Requests": 3,
+            "ChildProcess": 1, "DiskPatience": 1, "File": 1, "FollowClock": 1, "Gateway+Requests": 3,
             "LabClients": 2, "LabHands+Chain": 1, "LabWatch": 1, "LatencyProbe": 1, "LoadObserver": 2, "LoadSender": 2,
             "NetworkRollbacks": 1, "OriginClient": 1, "Poll": 2, "ShardLoad": 1, "Snapshots": 1, "TaskWorkers": 1,
         ])
