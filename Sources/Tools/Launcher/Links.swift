@@ -226,8 +226,8 @@ private struct StoredLink {
     var fault: Links.Disturbance = .init()
 
     private static let format: JSONFormat<Self> = .object("StoredLink", blank: .init()) { fields in
-        let milliseconds: JSONFormat<Duration> = JSONFormat<Int64>.integer.map(
-            { .milliseconds(max(0, $0)) }, back: { Int64($0.wholeMilliseconds) })
+        let milliseconds: JSONFormat<Duration> = JSONFormat<UInt32>.integer(in: 0...UInt32.max).map(
+            { .milliseconds($0) }, back: { UInt32(clamping: $0.wholeMilliseconds) })
         fields.required("one", \.one, .string)
         fields.required("other", \.other, .string)
         fields.defaulted("cut", \.fault.isCut, .bool)

@@ -1,5 +1,6 @@
 import Configuration
 import Fixtures
+import JSON
 import Platform
 import Testing
 
@@ -39,6 +40,13 @@ struct `A network under a supervisor` {
         try #require(flock(lock, LOCK_UN) == 0)
         try await root.folder.reset()
         #expect(!System.exists(root.folder.path))
+    }
+
+    @Test(arguments: ["delay", "jitter"])
+    func `refuses a link fault whose duration would overflow`(key: String) throws {
+        let link: JSONValue = ["one": "cn1", "other": "cn2"]
+        #expect(try Links.format.read([link.setting([key: 60_000])]).count == 1)
+        #expect(throws: JSONMismatch.self) { try Links.format.read([link.setting([key: 100_000_000_000_000_000])]) }
     }
 
     @Test(arguments: [
