@@ -95,6 +95,7 @@ struct PrepareCommand: ResultCommand {
         (wishes.council, wishes.rangers) = (validators, rangers)
         wishes.shards = shards.map { UInt8($0) }
         wishes.addsNodes = true
+        if let compose { try Deployment.requireReplaceable(composeFile: compose) }
         let folder: NetworkFolder = options.folder
         let before: LocalNetwork? = try folder.holdsNetwork() ? LocalNetwork(folder) : nil
         let inContainers: Bool =

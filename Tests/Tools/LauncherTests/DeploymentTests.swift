@@ -89,6 +89,18 @@ struct `The files for a supervisor` {
     }
 
     @Test
+    func `never replace a Compose file that the user has written`() throws {
+        try prepare { $0.useContainers(in: folder) }
+        let file: String = "\(temporary.path)/compose.yaml"
+        try Deployment(folder).generate(file, for: .compose, image: nil, namespace: nil, isNew: true)
+        try Deployment.requireReplaceable(composeFile: file)
+        try SettingsFile.write(Bytes("services: {}".utf8), to: file)
+        #expect(throws: TestnetError.self) { try Deployment.requireReplaceable(composeFile: file) }
+        try Deployment(folder).update()
+        #expect(try PodFiles.text(of: file) == "services: {}")
+    }
+
+    @Test
     func `need a host for an added node`() throws {
         let hosts: [String: String] = ["cn1": "a.test", "rn1": "b.test"]
         try prepare { $0.hosts = .named(hosts) }

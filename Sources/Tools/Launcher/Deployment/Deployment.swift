@@ -33,11 +33,18 @@ package struct Deployment: Sendable {
         return try configured { () throws(ConfigurationError) in try Recipe.format.load(file: recipePath) }
     }
 
-    /// Nil if no file was generated, if it was deleted, or if this process is in a container that does not have it.
+    /// Nil if no file was generated, if it was deleted or replaced, or if this process is in a container without it.
     private func generated() throws(TestnetError) -> (file: String, recipe: Recipe)? {
         guard let recipe = try recipe() else { return nil }
         let file: String = System.absolute("\(folder.path)/\(recipe.path)")
+        if try folder.record().supervisor?.kind == .compose, try ComposeFile.isHandwritten(file) { return nil }
         return System.exists(file) ? (file, recipe) : nil
+    }
+
+    /// Many projects already have a compose.yaml of their own.
+    package static func requireReplaceable(composeFile file: String) throws(TestnetError) {
+        guard try ComposeFile.isHandwritten(file) else { return }
+        throw .operation("cannot replace \(file)", reason: "`prepare` has not generated it; choose another file name")
     }
 
     /// Records a supervisor whose file the user maintains.
