@@ -4,6 +4,7 @@
     off_chain_recovery.py --program PATH [TEST ...]
 """
 
+import contextlib
 import json
 import unittest
 import urllib.request
@@ -219,6 +220,57 @@ class LowGasLimit(Services):
         self.chain("evm_revert", snapshot)
         wait_until("the roots are submitted again", lambda: self.status("plasma", "operator")["submitted"] == roots)
         wait_until("bob owns the coin", lambda: int(self.status("plasma", "bob")["owned"]) == 2 * KLAY)
+
+
+class Volumes(Services):
+    @contextlib.contextmanager
+    def pod(self, feature, name, volume):
+        """Runs a node with its records in the directory `volume`. Yields the codes of its findings once it has started."""
+        config = self.network.folder / f"{feature}-{name}/config.json"
+        process = self.network.start(feature, "run", "--config", config, "--data-dir", volume, stdout=None)
+        codes = set()
+
+        def has_started():
+            self.assertIsNone(process.poll())
+            try:
+                status = self.ask(feature, name, "status")
+            except OSError:
+                return False
+            codes.clear()
+            codes.update(finding["code"] for finding in status.get("findings", []))
+            return status.get("ready") or "plasma.storeLost" in codes
+
+        try:
+            wait_until(f"{name} has started", has_started)
+            yield codes
+        finally:
+            process.kill()
+            process.wait()
+
+    def ask(self, feature, name, path):
+        port = json.loads((self.network.folder / f"{feature}-{name}/ports.json").read_text("utf-8"))["api"]
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/v1/{path}", timeout=DEADLINE) as response:
+            return json.load(response)
+
+    def test_a_channel_node_notices_the_loss_of_its_volume(self):
+        for line in ("up --empty", "add alice", "add bob", "kill bob"):
+            self.command(f"channel {line}")
+        with self.pod("channel", "bob", "channel-first"):
+            self.command("channel open alice bob 5")
+            wait_until("the channel is usable", lambda: self.channel("alice", "bob")["usable"])
+        # Without a payment, the partner cannot reveal the loss.
+        with self.pod("channel", "bob", "channel-second") as codes:
+            self.assertIn("channel.logLost", codes)
+
+    def test_a_wallet_that_has_only_received_notices_the_loss_of_its_volume(self):
+        for line in ("up", "kill bob", "deposit alice 1", "pay alice bob 1"):
+            self.command(f"plasma {line}")
+        with self.pod("plasma", "bob", "plasma-first") as codes:
+            self.assertEqual(codes, set())
+            wait_until("bob owns the coin", lambda: int(self.ask("plasma", "bob", "status")["owned"]) == KLAY)
+        for volume, is_lost in (("plasma-second", True), ("plasma-second", True), ("plasma-first", False)):
+            with self.pod("plasma", "bob", volume) as codes:
+                self.assertEqual("plasma.storeLost" in codes, is_lost, volume)
 
 
 class Rangers(unittest.TestCase):

@@ -90,14 +90,11 @@ package struct ServiceFolder: Sendable {
         try SettingsFile.write(configuration.json(pretty: true), to: path("config.json"))
     }
 
-    /// Creates the data directory with empty records at the first start. If they are missing later, they count as lost.
-    package func createDataDirectory(records: String) throws {
-        guard let dataDirectory, !FileManager.default.fileExists(atPath: dataDirectory) else { return }
-        let draft: String = URL(filePath: dataDirectory).path + ".draft"
+    /// It creates no records, because only the chain can tell a first start from the loss of the directory.
+    package func createDataDirectory() throws {
+        guard let dataDirectory else { return }
         try FileManager.default.createDirectory(
-            atPath: draft, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-        try RecordFile.create(at: "\(draft)/\(records)")
-        try FileManager.default.moveItem(atPath: draft, toPath: dataDirectory)
+            atPath: dataDirectory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
     }
 
     package func configuration<Value: Sendable>(_ format: JSONFormat<Value>) throws(ConfigurationError) -> Value {

@@ -64,7 +64,7 @@ package struct ServiceLaunch: Sendable {
 
     package static var dataDirectoryHelp: ArgumentHelp {
         ArgumentHelp(
-            "Where to keep its records (default: beside the configuration). It must not exist at the first start.",
+            "Where to keep its records (default: beside the configuration).",
             valueName: "directory")
     }
 

@@ -36,7 +36,8 @@ package actor ChannelHost {
 
     private init(_ runtime: ServiceRuntime, _ settings: ChannelSettings, allowsFaults: Bool) throws {
         let folder: ServiceFolder = runtime.folder
-        try folder.createDataDirectory(records: ServiceFolder.channelRecords)
+        // A missing log affects only the channels that the chain already has, so it does not harm a new node.
+        try folder.createDataDirectory()
         let path = folder.dataPath(ServiceFolder.channelRecords)
         do { records = try RecordFile(path: path, lossRecord: ChannelNode.lostLogRecord) } catch {
             throw ChainError.failed(

@@ -4,6 +4,7 @@ import OffChain
 import Primitives
 
 enum WalletPurpose: Hashable, Sendable {
+    case register
     case deposit(CoinID), start(CoinID), prove(CoinID), challenge(CoinID), finish(CoinID)
 }
 

@@ -10,6 +10,8 @@ enum PlasmaTable: UInt8 {
     case coin, deposit, entry, delivered
     /// Marks the records of a node on a shard once `forgetVoidTransfers` has run.
     case hasNoVoidTransfers
+    /// Only for a wallet with a `WalletRegistration`: whether the chain has shown that this is its first store.
+    case isFirstStore
 
     func key(_ number: UInt64) -> Bytes { [rawValue] + number.keyBytes }
 }

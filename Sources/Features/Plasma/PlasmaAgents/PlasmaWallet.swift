@@ -16,8 +16,9 @@ package struct PlasmaWallet: Sendable {
     /// The entries that it has fetched since it started.
     package private(set) var downloadedBytes = 0
     /// Whether its store was deleted once, and with it the histories of its coins.
-    package let hasLostStore: Bool
+    package private(set) var hasLostStore: Bool
 
+    private var registration: WalletRegistration?
     private let key: AccountKey
     private var cursor: ChainCursor = .init()
     private var scheduler: CallScheduler<WalletPurpose>
@@ -37,7 +38,11 @@ package struct PlasmaWallet: Sendable {
         (self.key, book) = (key, try CoinBook(account: key.address, contract: contract, records: records))
         scheduler = CallScheduler(key: key, proxy: contract.proxy)
         hasLostStore = try records.value(at: plasmaLossRecord.key) ?? false
+        registration = try WalletRegistration(of: key.address, contract, records: records)
     }
+
+    /// It takes no coins meanwhile, because it would not notice their loss.
+    package var awaitsRegistration: Bool { registration?.isOnChain == false }
 
     package var hasReadChain: Bool { book.ledger.head != nil }
 
@@ -77,6 +82,7 @@ package struct PlasmaWallet: Sendable {
         }
         guard count <= PlasmaLimits.coinsMax - book.liveCount else { throw WalletRefusal.walletFull }
         guard !hasLostStore else { throw WalletRefusal.storeLost }
+        guard !awaitsRegistration else { throw WalletRefusal.chainUnavailable }
         let available: UInt256 = book.ledger.balance - min(book.ledger.balance, book.pendingDeposits)
         // What is left must cover the gas, and the bond of an exit or a challenge.
         guard total < available, available - total >= 2 * PlasmaContract.bond else {
@@ -185,7 +191,7 @@ package struct PlasmaWallet: Sendable {
         // The old file may be put back, which would lose the coin.
         guard !hasLostStore else { return .storeLost }
         guard try !book.hasAccepted(offer) else { return nil }
-        guard offer.recipient.block <= book.ledger.blockCount else { return .rootMissing }
+        guard !awaitsRegistration, offer.recipient.block <= book.ledger.blockCount else { return .rootMissing }
         let objection = try book.receive(offer, await book.ledger.state(of: offer.coin, book.contract, on: chain))
         switch objection {
         case .otherOwner, .invalidProof:
@@ -202,6 +208,9 @@ package struct PlasmaWallet: Sendable {
         steps += 1
         try await scheduler.update(on: chain)
         let isNew: Bool = try await follow(chain)
+        if try await registration?.detectLoss(on: chain, records: book.records) == true {
+            (hasLostStore, registration) = (true, nil)
+        }
         if let head = book.ledger.head { book.ledger.balance = try await scheduler.readBalance(after: head, on: chain) }
         let isRetry: Bool = isRetryDue || steps.isMultiple(of: Self.retryPeriod)
         guard isNew || isRetry else { return [] }
@@ -217,7 +226,10 @@ package struct PlasmaWallet: Sendable {
             try book.updateHistory(of: coin.id)
             try review(coin)
         }
-        let calls = try book.dueCalls()
+        var calls = try book.dueCalls()
+        if let registration, !registration.isOnChain, book.ledger.isDeployed {
+            calls.append(ScheduledCall(purpose: .register, call: registration.call))
+        }
         try book.records.commit([])
         return try await warnings + scheduler.submit(calls, asOf: book.ledger.now.block, on: chain).map(\.reason)
     }
@@ -230,6 +242,7 @@ package struct PlasmaWallet: Sendable {
         cursor.advance(by: update)
         if update.isFromStart {
             scheduler.noteRollback()
+            registration?.noteRollback()
             book.forgetHistories()
             isRetryDue = true
         }

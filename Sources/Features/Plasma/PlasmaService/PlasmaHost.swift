@@ -54,9 +54,10 @@ package func runPlasmaNode(
 ) async throws {
     let (configuration, key) = (try PlasmaNodeConfiguration(of: folder), try folder.key())
     let contract = try configuration.contract(chainID: contractChainID)
-    try folder.createDataDirectory(records: PlasmaNodeConfiguration.recordsFile)
+    try folder.createDataDirectory()
     let records = try RecordFile(
-        path: folder.dataPath(PlasmaNodeConfiguration.recordsFile), lossRecord: plasmaLossRecord)
+        path: folder.dataPath(PlasmaNodeConfiguration.recordsFile),
+        lossRecord: folder.dataDirectory == nil ? plasmaLossRecord : WalletRegistration.undecidedRecord)
     if contractChainID != chain.chainID { try records.forgetVoidTransfers(of: key.address) }
     let identity: ServiceIdentity = .init(name: folder.name, role: configuration.role, account: key.address)
     let runtime: ServiceRuntime = .init(folder, on: chain, tickInterval: tickInterval, log: log)

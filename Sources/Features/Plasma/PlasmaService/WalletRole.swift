@@ -36,7 +36,7 @@ struct WalletRole: PlasmaRole {
         link = OperatorClient(client: ServiceClient(operatorFolder, timeout: Self.requestTimeout))
     }
 
-    var isReady: Bool { wallet.hasReadChain && !wallet.hasLostStore }
+    var isReady: Bool { wallet.hasReadChain && !wallet.hasLostStore && !wallet.awaitsRegistration }
     var work: PlasmaWork { (wallet.isSending, wallet.awaitsPeers, wallet.blocksAllowed) }
     var details: WalletStatus { reports.status(of: wallet) }
     var findings: [ServiceFinding] {
@@ -51,6 +51,8 @@ struct WalletRole: PlasmaRole {
         }
         steps += 1
         defer { publishEvents() }
+        // A node that is behind may lack the registration of an earlier store.
+        if wallet.awaitsRegistration { await chain.catchUp() }
         warnings += try await wallet.step(on: chain, operator: link)
         try exchangeOffers()
         return warnings
