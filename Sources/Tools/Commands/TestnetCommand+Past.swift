@@ -33,6 +33,7 @@ struct RecoverCommand: ResultCommand {
             say("nothing to recover from: no node has halted because of a fault")
             return ["recovered": false, "height": .null, "removed": .array([])]
         }
+        if !keep { try await way.requireProof(of: fault) }
         let names = fault.signers.map(\.name).joined(separator: ", ")
         say("\(fault.reason)\(names.isEmpty ? "" : "; signed by \(names)")")
         guard keep || !fault.areAllMembers else {

@@ -245,7 +245,7 @@ public struct FaultLab: Sendable {
         return own + others.filter { other in !own.contains { $0.covers(other) } }
     }
 
-    func flags(of node: NodeRecord) async throws(TestnetError) -> [Flag] {
+    private func flags(of node: NodeRecord) async throws(TestnetError) -> [Flag] {
         let reports: [FaultReport] = try await ask(node) { client throws(RPCClientError) in
             try await client.provenFaults()
         }

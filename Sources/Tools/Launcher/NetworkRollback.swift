@@ -43,6 +43,7 @@ public struct NetworkRollback: Sendable {
 
     /// Nodes have so long to make the next block.
     private static let deadline = Duration.seconds(30)
+    private static let proofDeadline: Duration = .seconds(5)
     /// Transactions of left blocks that are looked after.
     private static let transactionsMax = 4_096
 
@@ -59,7 +60,6 @@ public struct NetworkRollback: Sendable {
             try requireWitness(among: statuses)
             return nil
         }
-        if network.launched == nil { try await requireProof(of: stop, at: node) }
         let chain: ChainClient = network.chainClient(of: node)
         return try await onChain { () throws(ChainError) in
             Fault(
@@ -72,14 +72,20 @@ public struct NetworkRollback: Sendable {
     }
 
     /// Nobody loses a seat on the word of the node that passes the report on.
-    private func requireProof(of stop: StopReport, at node: NodeRecord) async throws(TestnetError) {
-        let proven: [Address] = try await FaultLab(network).flags(of: node).filter { $0.height == stop.height }
-            .flatMap(\.fault.guilty)
-        let unproven: [String] = stop.signers.filter { !proven.contains($0) }.map { network.record.name(of: $0.hex) }
-        guard !unproven.isEmpty else { return }
-        throw .operation(
-            "cannot confirm why \(node.name) has halted",
-            reason: "its report accuses \(unproven.enumeration) without a proof. Ask through another node")
+    package func requireProof(of fault: Fault) async throws(TestnetError) {
+        guard network.launched == nil else { return }
+        let lab: FaultLab = .init(network)
+        var unproven: [NodeRecord] = fault.signers
+        // A node halts before it has built its proof.
+        try await network.wait(
+            within: Self.proofDeadline, orSay: "no proof convicts \(unproven.map(\.name).enumeration)",
+            "ask through another node, or run \(network.command("recover --keep-validators"))"
+        ) { () throws(TestnetError) in
+            let proven: [Address] = try await lab.flags()
+                .filter { $0.height > fault.lastGood && $0.fault.isSealed != false && !$0.isDiscarded }.flatMap(\.fault.guilty)
+            unproven.removeAll { proven.contains($0.address) }
+            return unproven.isEmpty
+        }
     }
 
     /// Validators that have sealed an invalid block report nothing, so only a ranger can answer for a silent node.
