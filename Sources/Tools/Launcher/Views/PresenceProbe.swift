@@ -27,6 +27,10 @@ enum PresenceProbe: Sendable {
         for (index, tasks) in asked.enumerated() {
             var probes: [PresenceProbe] = []
             for task in tasks { probes.append(await task.value) }
+            // Without a forwarded port, a refused connection says nothing about a pod.
+            if index == 0, roster.supervisor.kind == .kubernetes, roster.ownChain == nil, !probes.contains(where: \.hasResponded) {
+                return roster
+            }
             roster.chains[index].links = probes.compactMap(\.links).max { $0.version < $1.version }
             for (node, probe) in zip(roster.chains[index].record.nodes, probes) {
                 roster.chains[index].presence[node.name] = probe.presence(of: node.address, among: probes)
