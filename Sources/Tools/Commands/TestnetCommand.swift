@@ -88,7 +88,7 @@ struct ResetCommand: ResultCommand {
         // A damaged network can be deleted too.
         if let network = try? options.network() {
             try network.folder.requireNoUnmanaged(to: doing, instead: "reset")
-            if !now, try await network.isSupervised() {
+            if !now, await network.isSupervised() {
                 // Pods and other machines have copies of the files, and would keep running.
                 let view: any NetworkView = try await network.observed()
                 guard !view.record.nodes.contains(where: view.isRunning) else {

@@ -111,10 +111,11 @@ package struct NetworkChecks {
 
 extension LocalNetwork {
     /// Whether it was prepared for a supervisor, or its nodes run although no launcher has started them.
-    package func isSupervised() async throws(TestnetError) -> Bool {
+    package func isSupervised() async -> Bool {
         guard preparedSupervisor == nil else { return true }
         guard runningNodes.isEmpty else { return false }
-        guard try folder.unmanaged(among: record.nodes.map(\.name)).isEmpty else { return true }
+        // The locks of another user's nodes cannot be read, but those nodes can be asked.
+        if (try? folder.unmanaged(among: record.nodes.map(\.name)))?.isEmpty == false { return true }
         // Nodes that run on copies of their files hold no lock here.
         for node in record.nodes {
             // A copy of this directory has the same genesis and ports, but a launcher has started its nodes.

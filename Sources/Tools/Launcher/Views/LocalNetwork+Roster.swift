@@ -66,7 +66,7 @@ extension LocalNetwork {
 
     /// This network as it runs: under the launcher, or under a supervisor, whose nodes have to be asked.
     package func observed() async throws(TestnetError) -> any NetworkView {
-        guard try await isSupervised() else { return self }
+        guard await isSupervised() else { return self }
         let direct: RemoteNetwork = try .init(local: self) { () throws(TestnetError) in try roster() }
         try await direct.refresh()
         let reached: [NodeRecord] = record.nodes.filter(direct.isRunning)
