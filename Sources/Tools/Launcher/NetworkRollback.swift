@@ -82,7 +82,8 @@ public struct NetworkRollback: Sendable {
             "ask through another node, or run \(network.command("recover --keep-validators"))"
         ) { () throws(TestnetError) in
             let proven: [Address] = try await lab.flags()
-                .filter { $0.height > fault.lastGood && $0.fault.isSealed != false && !$0.isDiscarded }.flatMap(\.fault.guilty)
+                .filter { $0.height > fault.lastGood && $0.fault.isSealed != false && !$0.isDiscarded }.flatMap(
+                    \.fault.guilty)
             unproven.removeAll { proven.contains($0.address) }
             return unproven.isEmpty
         }

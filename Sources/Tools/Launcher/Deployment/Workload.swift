@@ -54,7 +54,7 @@ extension NetworkFolder {
         guard name.first?.isLetter == true, name.last != "-", name.count <= Self.workloadNameMax else {
             throw .operation(
                 complaint,
-                reason: "a host name begins with a letter, ends with a letter or a digit, and has at most "
+                reason: "a host name begins with a-z, ends with a-z or 0-9, and has at most "
                     + "\(Self.workloadNameMax) characters")
         }
         guard !taken.contains(name) else { throw .operation(complaint, reason: "another one has that name") }

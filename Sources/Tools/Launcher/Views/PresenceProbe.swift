@@ -28,7 +28,9 @@ enum PresenceProbe: Sendable {
             var probes: [PresenceProbe] = []
             for task in tasks { probes.append(await task.value) }
             // Without a forwarded port, a refused connection says nothing about a pod.
-            if index == 0, roster.supervisor.kind == .kubernetes, roster.ownChain == nil, !probes.contains(where: \.hasResponded) {
+            if index == 0, roster.supervisor.kind == .kubernetes, roster.ownChain == nil,
+                !probes.contains(where: \.hasResponded)
+            {
                 return roster
             }
             roster.chains[index].links = probes.compactMap(\.links).max { $0.version < $1.version }
