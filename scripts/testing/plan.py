@@ -25,15 +25,12 @@ PROCESS_MODULES = ["ProcessTests"]
 # Process tests start one network at a time. The full run gives each of these groups a process, and the rest another.
 PROCESS_SHARDS = [
     [
-        "ProcessTests.Processes/`A chain below another one`",
-        "ProcessTests.Processes/`A network with an economy`",
+        "ProcessTests.Processes/`A chain below another one`", "ProcessTests.Processes/`A network with an economy`",
         "ProcessTests.Processes/`A network that goes back`",
     ],
     [
-        "ProcessTests.Processes/`A stored network`",
-        "ProcessTests.Processes/`An answer for a test`",
-        "ProcessTests.Processes/`A council that votes`",
-        "ProcessTests.Processes/`A chain tree`",
+        "ProcessTests.Processes/`A stored network`", "ProcessTests.Processes/`An answer for a test`",
+        "ProcessTests.Processes/`A council that votes`", "ProcessTests.Processes/`A chain tree`",
     ],
 ]
 # With more tests in flight, each waits so long for a thread that its peers time out.
@@ -132,9 +129,7 @@ class Plan:
         targets = [] if builds_all else sorted({name for part in tests for name in part.targets})
         parts = [part for part in self._builds(targets) if part.name in needed] + tests
         installs = sorted({name for part in parts if not part.skip_reason for name in part.installs})
-        parts = [
-            replace(part, needs=[*part.needs, *(installation(name).name for name in part.installs)]) for part in parts
-        ]
+        parts = [replace(part, needs=[*part.needs, *(installation(name).name for name in part.installs)]) for part in parts]
         return [*map(installation, installs), *parts]
 
     def _builds(self, targets: Sequence[str]) -> list[Part]:
@@ -144,12 +139,8 @@ class Plan:
             Part("build-tests", Lane.SETUP, [STEPS, "build_tests", *targets]),
             Part("build-program", Lane.SETUP, [STEPS, provide, self._program]),
             Part(
-                "build-packages",
-                Lane.SETUP,
-                ["scripts/package", "--output", self._dist],
-                installs=["packaging/requirements.txt"],
-                skip_reason=unless_debian(),
-            ),
+                "build-packages", Lane.SETUP, ["scripts/package", "--output", self._dist],
+                installs=["packaging/requirements.txt"], skip_reason=unless_debian()),
             Part("build-conformance", Lane.SETUP, [STEPS, "build_product", "conformance"]),
             Part("build-wasm-trial", Lane.SETUP, [STEPS, "build_product", "wasm-trial"]),
         ]
@@ -163,13 +154,8 @@ class Plan:
 
     def _swift_sockets(self, selection: list[str]) -> Part:
         return Part(
-            "swift-sockets",
-            Lane.TIMED,
-            [STEPS, "swift_tests", *selection],
-            needs=["build-tests"],
-            installs=["lsof"],
-            environment={"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(SOCKET_TESTS_AT_ONCE_MAX)},
-        )
+            "swift-sockets", Lane.TIMED, [STEPS, "swift_tests", *selection], needs=["build-tests"], installs=["lsof"],
+            environment={"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(SOCKET_TESTS_AT_ONCE_MAX)})
 
     def _swift_processes(self, name: str, selection: list[str]) -> Part:
         command = [STEPS, "swift_tests", *selection]
@@ -177,31 +163,19 @@ class Plan:
 
     def _scripts(self) -> list[Part]:
         return [
-            *self._client_scripts(),
-            *self._upstream_suites(),
-            *self._package_scripts(),
-            *self._other_scripts(),
-            *self._released_clients(),
-        ]
+            *self._client_scripts(), *self._upstream_suites(), *self._package_scripts(), *self._other_scripts(),
+            *self._released_clients()]
 
     def _released_clients(self) -> list[Part]:
         script = "Tests/Compatibility/released_clients.py"
         return [
             replace(part, name=f"released-{part.name}", command=[PYTHON, script, part.name])
-            for part in self._client_scripts()
-            if part.name in RELEASED_CLIENTS
-        ]
+            for part in self._client_scripts() if part.name in RELEASED_CLIENTS]
 
     def _client_scripts(self) -> list[Part]:
         def client(name: str, *command: str, installs: Sequence[str] = (), is_large: bool = False) -> Part:
             return Part(
-                name,
-                Lane.TIMED,
-                command,
-                needs=["build-program"],
-                installs=[CLIENT_PACKAGES, *installs],
-                is_large=is_large,
-            )
+                name, Lane.TIMED, command, needs=["build-program"], installs=[CLIENT_PACKAGES, *installs], is_large=is_large)
 
         def with_program(script: str, *arguments: str) -> list[str]:
             return [PYTHON, script, "--program", self._program, *arguments]
@@ -265,8 +239,7 @@ class Plan:
             client("tour", PYTHON, "Tests/Scripts/tour.py", installs=["curl"]),
             *(
                 client(f"transcripts-{name}", PYTHON, "Tests/Scripts/transcripts.py", *pages, installs=EXAMPLE_TOOLS)
-                for name, pages in TRANSCRIPTS.items()
-            ),
+                for name, pages in TRANSCRIPTS.items()),
             client("court-files", PYTHON, "Tests/Clients/court_files.py", installs=WASM_COMPILER),
             client("klaytn-signing", PYTHON, "Tests/Clients/klaytn_signing.py"),
             client("anvil", *with_program("Tests/Clients/anvil.py")),
@@ -301,13 +274,8 @@ class Plan:
         servers = {"safe-eth-py": ["postgres"]}
         return [
             Part(
-                suite,
-                Lane.TIMED,
-                [*command, suite],
-                needs=["build-program"],
-                installs=[CLIENT_PACKAGES, "ip", *servers.get(suite, [])],
-                skip_reason=unless_debian(),
-            )
+                suite, Lane.TIMED, [*command, suite], needs=["build-program"],
+                installs=[CLIENT_PACKAGES, "ip", *servers.get(suite, [])], skip_reason=unless_debian())
             for suite in GROUPS["upstream-suites"]
         ]
 
@@ -316,63 +284,32 @@ class Plan:
         no_images = unless_debian() or (None if os.geteuid() == 0 else "requires root")
         return [
             Part(
-                "wheel-and-deb",
-                Lane.TIMED,
-                [*packages, "Packages"],
-                needs=["build-packages"],
-                environment={"FIRETOWER_PACKAGES": self._dist},
-                skip_reason=unless_debian(),
-            ),
+                "wheel-and-deb", Lane.TIMED, [*packages, "Packages"], needs=["build-packages"],
+                environment={"FIRETOWER_PACKAGES": self._dist}, skip_reason=unless_debian()),
             Part(
-                "npm-package",
-                Lane.TIMED,
-                ["python3", "Tests/Packages/npm.py", "--package", self._dist],
-                needs=["build-packages"],
-                installs=["npm", "tsc"],
-                skip_reason=unless_debian(),
-            ),
+                "npm-package", Lane.TIMED, ["python3", "Tests/Packages/npm.py", "--package", self._dist],
+                needs=["build-packages"], installs=["npm", "tsc"], skip_reason=unless_debian()),
             Part(
-                "dead-links",
-                Lane.TIMED,
-                ["python3", "Tests/Clients/dead_links.py", "--program", self._program],
-                needs=["build-program"],
-                skip_reason=no_images,
-                installs=["ip", "nft"],
-            ),
+                "dead-links", Lane.TIMED, ["python3", "Tests/Clients/dead_links.py", "--program", self._program],
+                needs=["build-program"], skip_reason=no_images, installs=["ip", "nft"]),
             Part(
-                "container-image",
-                Lane.TIMED,
-                [PYTHON, "Tests/Packages/images.py", "--package", self._dist],
-                needs=["build-packages"],
-                skip_reason=no_images,
-                installs=["buildah", "debootstrap", *CONTAINER_ENGINE],
-            ),
+                "container-image", Lane.TIMED, [PYTHON, "Tests/Packages/images.py", "--package", self._dist],
+                needs=["build-packages"], skip_reason=no_images,
+                installs=["buildah", "debootstrap", *CONTAINER_ENGINE]),
             *(
                 Part(
                     name, Lane.TIMED, [PYTHON, "Tests/Packages/containers.py", *suites], needs=["build-program"],
                     environment={"FIRETOWER": self._program}, installs=CONTAINER_ENGINE, skip_reason=no_images, is_large=True)
                 for name, suites in CONTAINER_SUITES.items()),
             Part(
-                "install",
-                Lane.TIMED,
-                [*packages, "Installation"],
-                needs=["build-packages"],
-                uses_swiftpm=True,
-                skip_reason=unless_debian(),
-            ),
+                "install", Lane.TIMED, [*packages, "Installation"], needs=["build-packages"], uses_swiftpm=True,
+                skip_reason=unless_debian()),
             Part(
-                "container-manifests",
-                Lane.CPU,
-                [PYTHON, "Tests/Packages/manifests.py", self._program],
-                needs=["build-program"],
-                installs=[CONTAINER_PACKAGES],
-            ),
+                "container-manifests", Lane.CPU, [PYTHON, "Tests/Packages/manifests.py", self._program],
+                needs=["build-program"], installs=[CONTAINER_PACKAGES]),
             Part(
-                "tutorial",
-                Lane.TIMED,
-                ["python3", "Tests/Packages/tutorial.py", "--program", self._program],
-                needs=["build-program"],
-            ),
+                "tutorial", Lane.TIMED, ["python3", "Tests/Packages/tutorial.py", "--program", self._program],
+                needs=["build-program"]),
         ]
 
     def _other_scripts(self) -> list[Part]:
@@ -383,33 +320,11 @@ class Plan:
         wasm_programs = WASM_PROGRAMS_FULL if self._is_full else WASM_PROGRAMS_SAMPLE
         wasmtime = [PYTHON, "Tests/Programs/WasmTrial/compare.py", "--ours", f"{tools}/wasm-trial", str(wasm_programs)]
         soak_step = [
-            "scripts/soak",
-            "--combined",
-            "--node",
-            self._program,
-            "--seed",
-            "1",
-            "--features",
-            "economy,child,klaytn",
-            "--only",
-            "revert",
-            "--steps",
-            "1",
-            "--block-time",
-            "250ms",
-        ]
+            "scripts/soak", "--combined", "--node", self._program, "--seed", "1", "--features", "economy,child,klaytn",
+            "--only", "revert", "--steps", "1", "--block-time", "250ms"]
         settings_walk = [
-            "scripts/soak",
-            "--combined",
-            "--node",
-            self._program,
-            "--seed",
-            "1",
-            "--steps",
-            "20",
-            "--settings",
-            "hardhat,automine,cancun,council-1,pruning,fork,court,klaytn",
-        ]
+            "scripts/soak", "--combined", "--node", self._program, "--seed", "1", "--steps", "20", "--settings",
+            "hardhat,automine,cancun,council-1,pruning,fork,court,klaytn"]
         url_walk = ["scripts/soak", "--combined", "--node", self._program, "--seed", "1", "--steps", "60", "--by-url"]
         url_walk += ["--settings", "automine,child,court,klaytn,reserve"]
         surfaces = sorted(map(str, Path(__file__).resolve().parents[2].glob("Tests/Stores/*/surface.json")))
@@ -421,60 +336,29 @@ class Plan:
             Part("lint-checks", Lane.CPU, ["python3", "Tests/Scripts/linters.py"], installs=linters),
             Part("mutant-list", Lane.CPU, ["python3", "Tests/Programs/Mutants/mutants.py", "--check"]),
             Part("soak-checks", Lane.CPU, [PYTHON, "Tests/Programs/Soak/test_verdict.py"], installs=[CLIENT_PACKAGES]),
-            Part(
-                "soak-invariants",
-                Lane.CPU,
-                [PYTHON, "Tests/Programs/Soak/test_invariants.py"],
-                installs=[CLIENT_PACKAGES],
-            ),
+            Part("soak-invariants", Lane.CPU, [PYTHON, "Tests/Programs/Soak/test_invariants.py"], installs=[CLIENT_PACKAGES]),
             Part("soak-step", Lane.TIMED, soak_step, needs=program, installs=[CLIENT_PACKAGES]),
             Part("url-walk", Lane.TIMED, url_walk, needs=program, installs=[CLIENT_PACKAGES]),
             Part("settings-walk", Lane.TIMED, settings_walk, needs=program, installs=[CLIENT_PACKAGES]),
-            Part(
-                "toolchain",
-                Lane.TIMED,
-                ["python3", "Tests/Scripts/toolchain.py"],
-                installs=["curl", "gpg", "gpg-agent"],
-            ),
+            Part("toolchain", Lane.TIMED, ["python3", "Tests/Scripts/toolchain.py"], installs=["curl", "gpg", "gpg-agent"]),
             Part("build-scripts", Lane.CPU, ["python3", "Tests/Scripts/builds.py"]),
             Part("test-runner", Lane.TIMED, ["python3", "Tests/Scripts/runner.py"]),
             Part("manual", Lane.TIMED, ["python3", "Tests/Scripts/manual.py"], needs=program),
             Part("wording", Lane.TIMED, ["python3", "Tests/Scripts/wording.py"], needs=program),
+            Part("surface", Lane.TIMED, ["python3", "Tests/Compatibility/surface.py", self._program, *surfaces], needs=program),
             Part(
-                "surface",
-                Lane.TIMED,
-                ["python3", "Tests/Compatibility/surface.py", self._program, *surfaces],
-                needs=program,
-            ),
-            Part(
-                "rpc-conversations",
-                Lane.TIMED,
-                [".build/scripts/debug/conversations", "--node", self._program],
-                needs=["build-tests", *program],
-                targets=["conversations"],
-            ),
+                "rpc-conversations", Lane.TIMED, [".build/scripts/debug/conversations", "--node", self._program],
+                needs=["build-tests", *program], targets=["conversations"]),
             # It has a time limit for each case.
             Part(
-                "evm-conformance",
-                Lane.TIMED,
-                [f"{tools}/conformance"],
-                needs=self._build_of("conformance"),
-                targets=["conformance"],
-            ),
+                "evm-conformance", Lane.TIMED, [f"{tools}/conformance"], needs=self._build_of("conformance"),
+                targets=["conformance"]),
             Part(
-                "wasmtime",
-                Lane.CPU,
-                wasmtime,
-                needs=self._build_of("wasm-trial"),
-                targets=["wasm-trial"],
-                installs=["Tests/Programs/WasmTrial/requirements.txt"],
-            ),
+                "wasmtime", Lane.CPU, wasmtime, needs=self._build_of("wasm-trial"), targets=["wasm-trial"],
+                installs=["Tests/Programs/WasmTrial/requirements.txt"]),
             Part(
-                "simulated-networks",
-                Lane.CPU,
-                [STEPS, "run_simulations", self._program, str(simulations)],
-                needs=program,
-            ),
+                "simulated-networks", Lane.CPU, [STEPS, "run_simulations", self._program, str(simulations)],
+                needs=program),
         ]
 
 
