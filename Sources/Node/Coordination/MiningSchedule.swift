@@ -28,7 +28,7 @@ package struct MiningSchedule: Sendable {
         if let first = first.take() {
             // What may follow depends on the pending transactions that the first block includes.
             if remaining > Self.sealedBlocksMax || serviceLimit != nil { count = 1 }
-            return first + [.mine(step: nil, run: 0)] + repeatElement(one, count: Int(count) - 1)
+            return first + [.mine(step: nil, run: 0)] + Array(repeating: one, count: Int(count) - 1)
         }
         guard count > Self.sealedBlocksMax else { return Array(repeating: one, count: Int(count)) }
         return [.mine(step: step ?? runStep, run: count - 2), one]
