@@ -152,7 +152,7 @@ struct `The answer to a fault` {
         let notices = [(by: "rn1", after: 5, guilty: "cn1"), (by: "rn1", after: 6, guilty: "cn2")]
         var seen = Observations(nodes: [])
         #expect(!answer(noticed: notices) { seen = $0 }.isNoticed)
-        await seen.readRecordsOfAccused(among: [accused])
+        await seen.readRecordsOfAccused(among: [accused], of: server.network(of: "cn2", .council))
         #expect(answer(noticed: notices) { $0 = seen }.isNoticed == isNoticed)
         try await server.stop()
     }
