@@ -66,7 +66,7 @@ struct RecoverCommand: ResultCommand {
                 ? "block \(outcome.height + 1) reached \(outcome.nodes) after \(outcome.duration.seconds(digits: 2)) s"
                 : outcome.rollbackText)
         outcome.tellOfTransactions()
-        for node in guilty {
+        for node in guilty where network.record.nodes.contains(node) {
             say("to add \(node.name) to the council again: \(network.command("add validator \(node.name)"))")
         }
         return .object(outcome.fields.merging(["recovered": true, "removed": removed]) { $1 })

@@ -64,7 +64,7 @@ public struct NetworkRollback: Sendable {
         return try await onChain { () throws(ChainError) in
             Fault(
                 reason: stop.reason, lastGood: stop.lastGoodHeight,
-                signers: network.record.nodes.filter { stop.signers.contains($0.address) },
+                signers: network.record.validators(stop.signers),
                 areAllMembers: try await chain.council(sealing: .pending).members.allSatisfy {
                     stop.signers.contains($0.address)
                 })
@@ -201,5 +201,16 @@ extension NetworkRollback.Fault {
         guard !signers.isEmpty else { return "\(start), run \(command("recover"))." }
         return "\(start) and remove \(signers.map(\.name).enumeration) from the council, run \(command("recover")).\n"
             + "To roll back and keep all validators, run \(keep)."
+    }
+}
+
+extension NetworkRecord {
+    /// A validator that an outdated roster lacks goes by its address, so that it is removed with the others.
+    fileprivate func validators(_ addresses: [Address]) -> [NodeRecord] {
+        let known: [NodeRecord] = nodes.filter { addresses.contains($0.address) }
+        return known
+            + addresses.filter { !known.map(\.address).contains($0) }.map {
+                NodeRecord(name: $0.hex, role: .council, address: $0, rpc: .placeholder, listen: .placeholder)
+            }
     }
 }
