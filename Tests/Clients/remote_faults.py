@@ -4,6 +4,7 @@
 import http.server
 import json
 import shutil
+import signal
 import subprocess
 import threading
 import unittest
@@ -140,6 +141,13 @@ class ByURL(unittest.TestCase):
             self.assertEqual(remote.json("heal")["absent"], [])
             self.assertEqual(remote.json("rollback", 1)["absent"], [])
             self.assertEqual(network.everywhere("eth_blockNumber"), {'"0x1"'})
+            try:
+                for process in machines.processes.values():
+                    process.send_signal(signal.SIGSTOP)
+                self.assertEqual([network.exit_code(command) for command in ("down", "reset")], [1, 1])
+            finally:
+                for process in machines.processes.values():
+                    process.send_signal(signal.SIGCONT)
 
 
 if __name__ == "__main__":

@@ -91,7 +91,7 @@ struct ResetCommand: ResultCommand {
             if !now, await network.isSupervised() {
                 // Pods and other machines have copies of the files, and would keep running.
                 let view: any NetworkView = try await network.observed()
-                guard !view.record.nodes.contains(where: view.isRunning) else {
+                guard !view.record.nodes.contains(where: view.isRunning), await !network.runsOnCopies() else {
                     throw view.location.refusal(to: doing, instead: "reset")
                 }
             }

@@ -55,6 +55,11 @@ struct PortHolder: Equatable {
     /// Set where it is a node that a launcher started.
     let node: LaunchedNode?
 
+    /// Whether it is a node, whoever has started it.
+    var runsNode: Bool {
+        (try? ThisMachine.processes.summary(of: process))?.commandLine.contains(" run --config") == true
+    }
+
     /// The process behind the first of `sockets` that has one, whoever listens before whoever is connected.
     init?(_ sockets: [ListedSocket]) {
         func summary(of process: Int32) -> ProcessSummary? { try? ThisMachine.processes.summary(of: process) }

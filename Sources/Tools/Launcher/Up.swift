@@ -122,6 +122,10 @@ public struct Up: Sendable {
             try network.requireOwnProcesses(to: "start the nodes")
         }
         try folder.requireNoUnmanaged(among: record.nodes.map(\.name), to: "start the nodes", instead: "up")
+        // On other ports, a copy of a network may run beside the original.
+        if wishes.manifest == nil, wishes.basePort == nil, network.runningNodes.isEmpty, await network.runsOnCopies() {
+            throw try await network.observed().location.refusal(to: "start the nodes", instead: "up")
+        }
         try await folder.endStrays(report)
         guard record.hosts == nil, let supervisor = record.supervisor else { return }
         report("this starts the nodes on this machine, independently of any that \(supervisor.kind) runs")
