@@ -157,7 +157,9 @@ struct PrepareCommand: ResultCommand {
         let settings: NodeConfiguration = try .init(file: folder.configPath(of: first.name))
         let isLoopback: Bool = settings.rpc.host.hasPrefix("127.") || ["::1", "localhost"].contains(settings.rpc.host)
         if settings.rpcToken == nil, isCluster || !isLoopback {
-            say("note: anyone who can reach a node can control the network, unless the manifest sets \"rpcToken\"")
+            say(
+                "note: anyone who can reach a node can control the network, unless the manifest sets \"rpcToken\" and \"mnemonic\""
+            )
         }
     }
 }

@@ -140,6 +140,7 @@ struct UpCommand: ResultCommand {
             if options.child != nil, wishes.manifest?.isChosen(\.basePort) != true {
                 wishes.basePort = wishes.basePort ?? 0
             }
+            if let above = options.above { try await wishes.inheritMnemonic(from: LocalNetwork(above)) }
             for hook in Feature.installed.compactMap(\.beforeCreate) { wishes = try await hook(wishes, taken, nil) }
             return wishes
         }
