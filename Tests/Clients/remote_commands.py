@@ -112,7 +112,7 @@ class Features(unittest.TestCase):
             Network(council=1, rangers=1, mnemonic=MNEMONIC) as network,
             patch.dict(os.environ, FIRETOWER_MNEMONIC=MNEMONIC),
         ):
-            (network.directory / "shop.json").write_text(json.dumps({"council": 1, "rangers": 1, "mnemonic": MNEMONIC}))
+            (network.directory / "shop.json").write_text(json.dumps({"council": 1, "rangers": 1}))
             child = network.json("up", "--child", "shop", "--manifest", "shop.json", "--base-port", 0)
             node = Node(child["nodes"][0]["rpcUrl"])
             root, shop = Remote(network, network.url), Remote(network, node.url)
