@@ -63,7 +63,7 @@ public struct ChainSurroundings: Sendable {
     /// Seconds since 1970.
     var now: UInt64
     /// Nil to write commands as "firetower heal", without paths.
-    var location: NetworkLocation? = .init()
+    var location: NetworkLocation? = .init(directory: Invocation.usualDirectory)
 
     /// For a health report, which must read the same in every process, and which nodes send to any client.
     package var withoutPaths: ChainSurroundings {

@@ -18,7 +18,7 @@ struct `The files for a supervisor` {
     @discardableResult
     private func prepare(child: String? = nil, _ change: (inout Up.Wishes) -> Void = { _ in }) throws -> LocalNetwork {
         var wishes: Up.Wishes = .init()
-        (wishes.council, wishes.rangers, wishes.accounts, wishes.addsNodes) = (1, 1, 0, true)
+        (wishes.council, wishes.rangers, wishes.accounts, wishes.addsNodes) = (1, 1, 1, true)
         change(&wishes)
         return try Up(child.map(folder.child) ?? folder, executable: "/bin/false").prepare(wishes) { _ in }
     }
