@@ -105,7 +105,7 @@ class ByURL(unittest.TestCase):
                     self.assertEqual([Remote(network, url).exit_code(*words) for words in commands], codes)
             with liar(network.url, replacing("nodes", lambda nodes: nodes[1:])) as url:
                 removed = Remote(network, url).json("recover", "--dry-run")["removed"]
-                self.assertEqual(sorted(network.names.get(name, name) for name in removed), guilty)
+                self.assertEqual(sorted(network.names.get(name.lower(), name) for name in removed), guilty)
             self.assertEqual(remote.json("recover")["removed"], guilty)
             self.assertEqual(*(sorted({fault["id"] for fault in way.json("faults")}) for way in (remote, network)))
             remote.run("faults", "save", remote.json("faults")[0]["id"], "proof", "--bundle")
