@@ -60,7 +60,7 @@ extension ChainView {
     package func firstBlock(
         through height: Height, where condition: (BlockID) async throws(ChainError) -> Bool
     ) async throws(ChainError) -> Height {
-        func isTrue(at height: Height) async throws(ChainError) -> Bool {
+        nonisolated(nonsending) func isTrue(at height: Height) async throws(ChainError) -> Bool {
             do { return try await condition(.height(height)) } catch {
                 guard error.rejection == .pruned else { throw error }
                 return false

@@ -55,7 +55,7 @@ struct GatewayCall: Sendable {
 
     /// - Precondition: The call has all parameters before this one.
     func replacing(_ index: Int, with value: JSONValue) -> GatewayCall {
-        let replaced: [JSONValue] = parameters.prefix(index) + [value] + parameters.dropFirst(index + 1)
+        let replaced: [JSONValue] = Array(parameters.prefix(index)) + [value] + Array(parameters.dropFirst(index + 1))
         return GatewayCall(json.setting(["params": .array(replaced)]))
     }
 
