@@ -29,6 +29,8 @@ final class Switchboard {
     /// The endpoints whose names are being looked up. A lookup can outlast its attempt to connect.
     private var lookups: [PeerID: Endpoint] = [:]
     private var hasLostProxiedLink: Bool = false
+    /// Until then, peers may be redialing a broken link, and their attempts may cross ours.
+    private var redialsEnd: NIODeadline = .distantPast
     private var whenDrained: EventLoopPromise<Void>?
 
     /// How many connections the system completes for us before we take them.
@@ -430,6 +432,9 @@ final class Switchboard {
 
     /// Ends `connection`, whatever its phase, and reports it once.
     func end(_ connection: Connection, because reason: DisconnectReason) {
+        if connection.phase == .live, connection.monitor.isSuspect || connection.monitor.mode == .proxied {
+            redialsEnd = .now() + TimeAmount(limits.quietAfter + limits.handshakeTimeout)
+        }
         let wasLive = connection.phase == .live
         guard connection.close(flushing: reason.leavesSocketUsable) else { return }
         roster.remove(connection)
@@ -438,7 +443,9 @@ final class Switchboard {
             events.append(.disconnected(connection.id, reason))
         } else if connection.isInbound {
             counters.inboundRefused += 1
-            events.append(.refused(connection.remote, connection.key, reason))
+            // Without its key, a duplicate is not reported as a second process. A real one keeps connecting.
+            let isRedial: Bool = if case .duplicate = reason { .now() < redialsEnd } else { false }
+            events.append(.refused(connection.remote, isRedial ? nil : connection.key, reason))
         } else {
             fail(connection.remote, because: reason)
         }

@@ -37,6 +37,17 @@ import Testing
         #expect(monitor.isDead)
     }
 
+    @Test func `a duplicate just after a broken link accuses no key`() async throws {
+        let node: TestNode = try await .init(1)
+        try await with(node) {
+            _ = try await silentPeer(of: node, isDirect: false)
+            try await check(node, times: LinkLiveness.missesMax + 1)
+            for _ in 0..<2 { _ = try await RawClient(to: node.endpoint, key: nodeKey(2)) }
+            try await wait("one was refused") { !node.log.now.refused.isEmpty }
+            #expect(node.log.now.refused.map(\.key) == [nil])
+        }
+    }
+
     @Test func `a paused peer keeps a direct connection`() async throws {
         let node: TestNode = try await .init(1)
         try await with(node) {
