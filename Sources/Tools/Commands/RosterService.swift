@@ -68,6 +68,7 @@ final class RosterService: Sendable {
     /// until one has responded, and after that only while links are disturbed.
     func followLinkFaults(_ apply: ([LinkOrder]) async -> Void, onError report: (String) -> Void) async {
         var isCurrent: Bool = false
+        // It polls, because no event tells a node about a change that it has missed.
         repeat {
             guard !network.isLaunched else { return }
             guard !isCurrent || links.withLock({ !$0.faults.isEmpty }) else { continue }

@@ -19,7 +19,7 @@ package struct ServiceOptions: ParsableArguments {
         if json { sayJSON(document) } else { say(text()) }
     }
 
-    /// The services of the selected network, whoever runs them.
+    /// The services of the selected network, under any supervisor.
     package func open<Fleet: ServiceFleet>() async throws -> Fleet {
         let network: LocalNetwork = try folder.network()
         let view: any NetworkView = try await network.observed()

@@ -55,7 +55,7 @@ struct PortHolder: Equatable {
     /// Set where it is a node that a launcher started.
     let node: LaunchedNode?
 
-    /// Whether it is a node, whoever has started it.
+    /// Whether it is a node, even one that the launcher did not start.
     var runsNode: Bool {
         (try? ThisMachine.processes.summary(of: process))?.commandLine.contains(" run --config") == true
     }

@@ -203,7 +203,7 @@ struct Kubernetes {
             "args": .texts(arguments),
             "ports": .array(
                 workload.ports.map { ["name": .string($0.name), "containerPort": .integer(Int64($0.port))] }),
-            // Executing blocks again after a crash may take long, and ending the node would begin it anew.
+            // Executing blocks again after a crash may take long, and a restart would repeat that work.
             "startupProbe": probe("/health", every: 2, failures: 1_800),
             "livenessProbe": probe("/health", every: 10, failures: 6),
             "readinessProbe": probe("/serving", every: 5, failures: 2),
