@@ -26,6 +26,8 @@ public struct ToolProfile: Sendable {
     /// When a node refuses a transaction that geth would keep for a later block.
     public enum Refusal: Sendable { case never, withAutomine, always }
 
+    /// Nil for geth.
+    public var tool: EmulatedTool?
     /// The start of `web3_clientVersion`, by which test frameworks choose their methods.
     public var clientVersionPrefix: String = ""
 
@@ -110,7 +112,7 @@ public struct ToolProfile: Sendable {
         (tool.refusesLowFeeCap, tool.defaultGas) = (.always, .estimateOrBlockLimit)
         (tool.skipsCallChecks, tool.signsToBytes, tool.tracesUnknownHashes) = (true, true, true)
         (tool.confirmsGanacheNames, tool.intervalUnit, tool.hasLongMetadata) = (false, 1_000, true)
-        tool.takesOriginChainID = true
+        (tool.tool, tool.takesOriginChainID) = (.anvil, true)
         return tool
     }()
 
@@ -120,7 +122,7 @@ public struct ToolProfile: Sendable {
         (tool.refusesLowFeeCap, tool.refusesNonceGap, tool.defaultGas) = (.withAutomine, .withAutomine, .blockLimit)
         (tool.callsFromFirstAccount, tool.throwsOnFailure, tool.hasBareTraces) = (true, true, true)
         (tool.confirmsWithTrue, tool.returnsDecimalStrings, tool.servesAnyPath) = (true, true, true)
-        (tool.intervalKeepsAutomine, tool.miningStep) = (true, 1)
+        (tool.tool, tool.intervalKeepsAutomine, tool.miningStep) = (.hardhat, true, 1)
         return tool
     }()
 }
