@@ -33,7 +33,7 @@ extension Gateway {
         return reply
     }
 
-    private func reply(to request: GatewayRequest, after failure: RPCError) -> GatewayReply {
+    func reply(to request: GatewayRequest, after failure: RPCError) -> GatewayReply {
         var reply: GatewayReply = request.reply(
             failure, status: [RPCError.responseTooLarge.code: 200, RPCError.busy.code: 429][failure.code] ?? 502)
         if reply.status == 429, upstreams.restTime > .zero { reply.retryAfter = upstreams.restTime }
@@ -104,70 +104,5 @@ extension Gateway {
 
     private static func changesResults(_ fault: GatewayFault) -> Bool {
         [.lag, .nullReceipt, .missingLogs, .logRange, .logCount, .reorderBatch, .lostTransaction].contains(fault)
-    }
-
-    // MARK: The good provider
-
-    /// Serves reads that need nothing but a node's response. It starts a task only if the node fails.
-    ///
-    /// - Returns: False if `respond` has to serve the request.
-    func passThrough(_ request: GatewayRequest, completion: @escaping @Sendable (GatewayReply) -> Void) -> Bool {
-        func isPlainRead(_ call: GatewayCall) -> Bool {
-            call.isRepeatable && !call.sendsTransaction && !(upstreams.hasSeveral && call.showsHeight)
-                && !GatewayFeed.serves(call, in: request) && !LaggingView.asksForFinality(call)
-        }
-        func finish(_ reply: GatewayReply) {
-            chain.requestCount -= 1
-            completion(reply)
-        }
-        guard schedule.rules.isEmpty, !chain.isReorganizing, request.calls.allSatisfy(isPlainRead) else { return false }
-        chain.requestCount += 1
-        let hasBegun: Bool = upstreams.begin(request.body) { [self] attempt in
-            if let reply = upstreams.reply(of: attempt) { return finish(reply) }
-            Task {
-                do throws(RPCError) {
-                    finish(try await upstreams.post(request.body, isRepeatable: true, after: attempt).reply)
-                } catch {
-                    finish(self.reply(to: request, after: error))
-                }
-            }
-        }
-        if !hasBegun { chain.requestCount -= 1 }
-        return hasBegun
-    }
-
-    /// Passes a request on unchanged, and makes sure that no single node's death loses its transactions.
-    func forward(_ request: GatewayRequest) async throws(RPCError) -> GatewayReply {
-        let isRepeatable: Bool = request.calls.allSatisfy(\.isRepeatable)
-        var (reply, isRepeated) = try await upstreams.post(request.body, isRepeatable: isRepeatable)
-        guard upstreams.hasSeveral || isRepeated, request.calls.contains(where: \.mustSurviveFailover) else {
-            return reply
-        }
-        var (responses, accepted): ([JSONValue], [JSONValue]) = (reply.responses, [])
-        for (position, call) in request.calls.enumerated() {
-            // Nodes keep the order of a batch, but other providers need not.
-            let isInOrder: Bool = position < responses.count && responses[position]["id"] == call.id
-            guard let index = isInOrder ? position : responses.firstIndex(where: { $0["id"] == call.id }) else {
-                continue
-            }
-            let result: JSONValue? = responses[index]["result"]
-            if let result { upstreams.observe(result, of: call, in: reply) }
-            guard call.sendsTransaction else { continue }
-            if let result {
-                let isSigned: Bool = call.name == "eth_sendRawTransaction"
-                // A provider without this method cannot be replicated, and the transaction was accepted all the same.
-                let raw: JSONValue? =
-                    isSigned ? call[0] : try? await upstreams.call(RawRequest("eth_getRawTransactionByHash", result))
-                if let raw, !raw.isNull { accepted.append(raw) }
-            } else if isRepeated, let hash = call.transactionHash,
-                try await !upstreams.call(EthAPI.transaction(hash).raw).isNull
-            {
-                // The node that has failed had passed it on, so this one calls it known.
-                responses[index] = call.response(.success(.string(hash.hex)))
-                reply.body = request.reply(responses).body
-            }
-        }
-        if !accepted.isEmpty { await upstreams.replicate(accepted) }
-        return reply
     }
 }
