@@ -16,7 +16,8 @@ package func forkExtension(in node: NodeContext) -> NodeExtension {
     var result: NodeExtension = NodeExtension()
     result.methodAdapter = { table, context in
         let table: [RPCMethod] = table.map { ForkReset(node: node, origin: origin).adapting($0) }
-        return origin.map { passingOnHistory(table, context, $0) } ?? table
+        guard let origin else { return table }
+        return passingOnHistory(table, context) { origin }
     }
     guard let origin else { return result }
     result.methods = { _ in

@@ -61,38 +61,50 @@ private let subjects: [(methods: [String], subject: Subject)] = [
     ),
 ]
 
-/// The table, with rows that pass questions about the past on to the origin.
-func passingOnHistory(_ table: [RPCMethod], _ context: RPCContext, _ origin: NodeOrigin) -> [RPCMethod] {
-    table.map { method in
+/// The table, with rows that pass questions about earlier blocks on to the history that `source` returns at the time.
+func passingOnHistory(_ table: [RPCMethod], _ context: RPCContext, from source: @escaping HistoryLookup.Source)
+    -> [RPCMethod]
+{
+    context.history.use(source)
+    return table.map { method in
         // Klaytn's and Erigon's names get the origin's answer in Ethereum's form.
         let family: Substring = method.name.prefix { $0 != "_" }
         let name: String =
             ["klay", "kaia", "erigon"].contains(family) ? "eth" + method.name.dropFirst(family.count) : method.name
         guard let subject = subjects.first(where: { $0.methods.contains(name) })?.subject else { return method }
-        let route: HistoryRoute = HistoryRoute(method: name, subject: subject, context: context, origin: origin)
+        @Sendable func route() throws(RPCError) -> HistoryRoute? {
+            try source().map { HistoryRoute(method: name, subject: subject, context: context, history: $0) }
+        }
         switch (method.body, subject) {
         case (.reading(let own), .transaction):
             return method.replacing(
                 .asking { arguments, writer throws(RPCError) in
-                    guard let result = try await route.result(arguments) else { return try own(arguments, &writer) }
+                    guard let result = try await route()?.result(arguments) else { return try own(arguments, &writer) }
                     try writer.large(result, in: context)
                 })
         case (.reading(let own), _):
             return method.replacing(
                 .reading { arguments, writer throws(RPCError) in
-                    guard let result = try route.blockResult(arguments) else { return try own(arguments, &writer) }
+                    guard let result = try route()?.blockResult(arguments) else { return try own(arguments, &writer) }
                     try writer.large(result, in: context)
                 })
         case (.asking(let own), _):
             return method.replacing(
                 .asking { arguments, writer throws(RPCError) in
-                    guard let result = try await route.result(arguments) else {
+                    guard let result = try await route()?.result(arguments) else {
                         return try await own(arguments, &writer)
                     }
                     try writer.large(result, in: context)
                 })
         default: return method
         }
+    }
+}
+
+extension ChainHistory {
+    /// The block in JSON, or null.
+    func block(withHash hash: Hash32, isWhole: Bool = false) throws(RPCError) -> JSONValue {
+        try result(of: EthAPI.blockByHash(hash, isWhole).raw, about: .blockHash(hash))
     }
 }
 
@@ -108,16 +120,16 @@ private struct HistoryRoute: Sendable {
     let method: String
     let subject: Subject
     let context: RPCContext
-    let origin: NodeOrigin
+    let history: any ChainHistory
 
-    private var pin: Origin.Pin { origin.pinned.pin }
+    private var pin: Origin.Pin { history.lastBlock }
 
     func result(_ arguments: Arguments) async throws(RPCError) -> JSONValue? {
         guard case .transaction = subject else { return try blockResult(arguments) }
         guard let hash = try? arguments.hash(0), try await context.envelope(of: hash) == nil,
-            try origin.hasTransaction(hash)
+            try history.hasTransaction(hash)
         else { return nil }
-        return try origin.history(method, [.string(hash.hex)] + arguments.values.dropFirst())
+        return try ask([.string(hash.hex)] + arguments.values.dropFirst(), about: .transaction(hash))
     }
 
     func blockResult(_ arguments: Arguments) throws(RPCError) -> JSONValue? {
@@ -132,7 +144,7 @@ private struct HistoryRoute: Sendable {
             guard let hash = arguments[0]?["blockHash"]?.word?.hash, try height(of: .hash(hash)) != nil else {
                 return nil
             }
-            return try origin.history(method, arguments.values, isNamedByHash: true)
+            return try ask(arguments.values, about: .blockHash(hash))
         case .fees: return try feeHistory(arguments)
         case .ownFormat:
             guard let reference = try? arguments.looseBlock(0), let height = try height(of: reference) else {
@@ -153,11 +165,11 @@ private struct HistoryRoute: Sendable {
         let next: JSONValue = .string(try context.nextBaseFee(after: header).quantity)
         if let percentiles = arguments[2], percentiles.array?.isEmpty == false {
             let parameters: [JSONValue] = [try arguments.required(0), .string(pin.number.quantity), percentiles]
-            let history: JSONValue = try origin.history(method, parameters)
+            let history: JSONValue = try ask(parameters, about: .height(pin.number))
             guard let fees = history["baseFeePerGas"] else { return .object(history.object ?? JSONObject()) }
             return history.setting(["baseFeePerGas": .array((fees.array ?? []).dropLast() + [next])])
         }
-        let block: JSONValue = try origin.block(withHash: pin.hash)
+        let block: JSONValue = try history.block(withHash: pin.hash)
         let (used, limit): (UInt64?, UInt64?) = (block["gasUsed"]?.word?.asUInt64, block["gasLimit"]?.word?.asUInt64)
         return [
             "oldestBlock": .string(pin.number.quantity), "baseFeePerGas": [block["baseFeePerGas"] ?? "0x0", next],
@@ -171,9 +183,9 @@ private struct HistoryRoute: Sendable {
             includingPin || height < pin.number
         else { return nil }
         func block(isWhole: Bool) throws(RPCError) -> JSONValue {
-            if case .hash(let hash) = reference { return try origin.block(withHash: hash, isWhole: isWhole) }
-            if height == pin.number { return try origin.block(withHash: pin.hash, isWhole: isWhole) }
-            return try origin.history(EthAPI.blockByNumber(.height(height), isWhole).raw)
+            if case .hash(let hash) = reference { return try history.block(withHash: hash, isWhole: isWhole) }
+            if height == pin.number { return try history.block(withHash: pin.hash, isWhole: isWhole) }
+            return try history.result(of: EthAPI.blockByNumber(.height(height), isWhole).raw, about: .height(height))
         }
         if method.hasPrefix("eth_getBlockBy") { return try block(isWhole: arguments.flag(1) ?? false) }
         // These follow from the block, and many providers lack them.
@@ -184,11 +196,15 @@ private struct HistoryRoute: Sendable {
         if method.hasPrefix("eth_getBlockTransactionCountBy") {
             return try block(isWhole: false)["transactions"]?.array.map { .string(UInt64($0.count).quantity) } ?? .null
         }
-        if case .hash = reference { return try origin.history(method, arguments.values, isNamedByHash: true) }
+        if case .hash(let hash) = reference { return try ask(arguments.values, about: .blockHash(hash)) }
         var values: [JSONValue] = arguments.values
         values += [JSONValue](repeating: .null, count: max(0, index + 1 - values.count))
         values[index] = .string(height.quantity)
-        return try origin.history(method, values)
+        return try ask(values, about: .height(height))
+    }
+
+    private func ask(_ parameters: [JSONValue], about subject: HistorySubject) throws(RPCError) -> JSONValue {
+        try history.result(of: RawRequest(method, parameters: parameters), about: subject)
     }
 
     /// Nil unless it is the pinned block or an earlier one.
@@ -199,7 +215,7 @@ private struct HistoryRoute: Sendable {
         case .height(let height): return height <= pin.number ? height : nil
         case .hash(let hash):
             if let own = try context.height(of: reference), own > pin.number { return nil }
-            return try origin.height(ofBlock: hash)
+            return try history.height(ofBlock: hash)
         }
     }
 }

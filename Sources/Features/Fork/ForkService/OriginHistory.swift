@@ -11,19 +11,12 @@ import ToolProfiles
 import Validation
 
 // The origin answers for the blocks up to the pinned one. Its results are passed on as they are, and cached.
-extension NodeOrigin {
-    /// - Parameter isNamedByHash: Whether a reorganization of the origin cannot change the answer.
-    func history(_ method: String, _ parameters: [JSONValue], isNamedByHash: Bool = false) throws(RPCError) -> JSONValue
-    {
-        try history(RawRequest(method, parameters: parameters), isNamedByHash: isNamedByHash)
-    }
+extension NodeOrigin: ChainHistory {
+    var lastBlock: Origin.Pin { pinned.pin }
 
-    /// The block as the origin gives it, or null.
-    func block(withHash hash: Hash32, isWhole: Bool = false) throws(RPCError) -> JSONValue {
-        try history(EthAPI.blockByHash(hash, isWhole).raw, isNamedByHash: true)
-    }
-
-    func history(_ request: RawRequest, isNamedByHash: Bool = false) throws(RPCError) -> JSONValue {
+    func result(of request: RawRequest, about subject: HistorySubject) throws(RPCError) -> JSONValue {
+        // A reorganization of the origin cannot change what a block hash means.
+        let isNamedByHash: Bool = if case .blockHash = subject { true } else { false }
         let (name, fetcher): (String, OriginFetcher) = (OriginHistory.name(of: request), fetcher)
         let outcome: OriginClient.Outcome
         do throws(OriginUnavailable) {
@@ -52,7 +45,8 @@ extension NodeOrigin {
         }
         let topics: [JSONValue] = filter.topics.map { $0.isEmpty ? .null : .array($0.map { .string($0.hex) }) }
         if !topics.isEmpty { fields.append(.init("topics", .array(topics))) }
-        let result: JSONValue = try history(EthAPI.logs.name, [.object(JSONObject(fields))])
+        let result: JSONValue = try result(
+            of: RawRequest(EthAPI.logs.name, .object(JSONObject(fields))), about: .height(heights.upperBound))
         guard let logs = result.array else { throw .server("the origin returned \(result.kind) instead of logs") }
         return logs
     }
@@ -65,7 +59,7 @@ extension NodeOrigin {
 
     /// Whether a block up to the pinned one has this transaction.
     func hasTransaction(_ hash: Hash32) throws(RPCError) -> Bool {
-        let found: JSONValue = try history(EthAPI.transaction(hash).raw)
+        let found: JSONValue = try result(of: EthAPI.transaction(hash).raw, about: .transaction(hash))
         return found["blockNumber"]?.word.map { $0 <= UInt256(pinned.pin.number) } ?? false
     }
 }

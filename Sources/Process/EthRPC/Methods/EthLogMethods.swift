@@ -34,10 +34,11 @@ extension RPCContext {
         let isOneBlock = heights.count == 1
         if isOneBlock { writer.mayGrow(largeAnswers, "filter by address or topic") }
         writer.beginArray()
-        if let origin, heights.lowerBound <= firstHeight {
-            for log in try origin.logs(of: filter, in: heights.clamped(to: 0...firstHeight)) { writer.value(log) }
-            guard heights.upperBound > firstHeight else { return writer.endArray() }
-            heights = firstHeight + 1...heights.upperBound
+        if let earlier = try history.current(), heights.lowerBound <= earlier.lastBlock.number {
+            let last: Height = earlier.lastBlock.number
+            for log in try earlier.logs(of: filter, in: heights.clamped(to: 0...last)) { writer.value(log) }
+            guard heights.upperBound > last else { return writer.endArray() }
+            heights = last + 1...heights.upperBound
         }
         let first = heights.lowerBound
         var count = 0

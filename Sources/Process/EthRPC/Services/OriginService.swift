@@ -1,8 +1,7 @@
 import Calls
 package import Chain
 import EthereumChain
-package import JSON
-package import Primitives
+import Primitives
 package import RPCServer
 package import Validation
 
@@ -15,8 +14,6 @@ package protocol OriginService: Sendable {
     var fetchCount: UInt64 { get }
     /// Fetches those that are not cached, at the same time.
     func fetch(_ keys: [OriginKey]) throws(OriginUnavailable)
-    /// The logs of blocks up to the pinned one.
-    func logs(of filter: LogFilter, in heights: ClosedRange<Height>) throws(RPCError) -> [JSONValue]
 }
 
 // What a block will read is fetched before it is asked for. So the caller waits and gets the error, not the council.
