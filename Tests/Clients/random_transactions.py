@@ -15,12 +15,12 @@ PRECOMPILES = [number.to_bytes(20) for number in (1, 2, 3, 4, 6, 9, 0x0B, 0x100)
 WORDS = [0, 1, 2, 8, 255, 256, 1 << 64, (1 << 255) - 1, 1 << 255, (1 << 256) - 1]
 ARITHMETIC = [*range(0x01, 0x0C), *range(0x10, 0x1E)]
 CONTEXT = bytes.fromhex("30 32 33 34 36 38 3a 3d 41 42 43 44 45 46 47 48 59 5a")
-# TLOAD, TSTORE, MCOPY, BLOBHASH, BLOBBASEFEE and CLZ are invalid before their hardforks.
-RECENT_OPCODES = [bytes.fromhex(text) for text in ("5f5c", "345f5d5f5c", "60205f60085e59", "5f49", "4a", "341e")]
+# PUSH0, TLOAD, TSTORE, MCOPY, BLOBHASH, BLOBBASEFEE and CLZ are invalid before their hardforks.
+RECENT_OPCODES = [bytes.fromhex(text) for text in ("5f", "5f5c", "345f5d5f5c", "60205f60085e59", "5f49", "4a", "341e")]
 # Logs the top of the stack, so that the receipts root depends on it.
-EMIT = bytes.fromhex("5f5fa1")
+EMIT = bytes.fromhex("600080a1")
 # Runs its calldata as initcode with CREATE2.
-FACTORY = bytes.fromhex("365f5f37 5f365f34f5") + EMIT
+FACTORY = bytes.fromhex("363d3d37 3d363d34f5") + EMIT
 # Adds 1 to the slot that the call's value names. With calldata, it destroys itself instead.
 COUNTER = bytes.fromhex("36601057 6003341680546001019055 00 5b33ff")
 
@@ -31,8 +31,8 @@ def pushed(*values):
 
 
 def initcode(runtime, constructor=b""):
-    size, start = len(runtime).to_bytes(2), (len(constructor) + 11).to_bytes(2)
-    return constructor + b"\x61" + size + b"\x80\x61" + start + b"\x5f\x39\x5f\xf3" + runtime
+    size, start = len(runtime).to_bytes(2), (len(constructor) + 13).to_bytes(2)
+    return constructor + b"\x61" + size + b"\x80\x61" + start + b"\x60\x00\x39\x60\x00\xf3" + runtime
 
 
 class RandomTransactions:
@@ -75,7 +75,7 @@ class RandomTransactions:
         opcode = choice(b"\xf1\xf1\xf2\xf4\xfa")
         value = [choice([0, 0, 1, 2])] * (opcode <= 0xF2)
         call = pushed(32, 0, choice([0, 0, 1, 64]), 0, *value, self.address(), choice([0, 5_000, 90_000])) + bytes([opcode])
-        return call + EMIT + b"\x5f\x51" + EMIT
+        return call + EMIT + b"\x60\x00\x51" + EMIT
 
     def statements(self, most):
         return b"".join(self.statement() for _ in range(self.dice.randint(0, most)))

@@ -61,16 +61,20 @@ class ReferenceChain:
             "coinbase": Bytes20(raw(block["miner"])), "prev_randao": Bytes32(raw(block["mixHash"])),
             "time": U256(int(block["timestamp"], 16)), "excess_blob_gas": U64(0), "parent_beacon_block_root": Bytes32(bytes(32))}
         for ours, theirs in ("number", "number"), ("gasLimit", "block_gas_limit"), ("baseFeePerGas", "base_fee_per_gas"):
-            values[theirs] = Uint(int(block[ours], 16))
+            values[theirs] = Uint(int(block.get(ours, "0x0"), 16))
+        values["difficulty"] = Uint(int(block["mixHash"], 16))
         names = [field.name for field in dataclasses.fields(self.vm.BlockEnvironment)]
         self.block, self.output = self.vm.BlockEnvironment(**{name: values[name] for name in names}), self.vm.BlockOutput()
         self.hashes.append(Bytes32(raw(block["hash"])))
 
     def decoded(self, envelope):
         is_legacy = envelope[0] >= 0xC0
-        return rlp.decode_to(self.transactions.LegacyTransaction, envelope) if is_legacy else self.transactions.decode_transaction(envelope)
+        legacy = getattr(self.transactions, "LegacyTransaction", self.transactions.Transaction)
+        return rlp.decode_to(legacy, envelope) if is_legacy else self.transactions.decode_transaction(envelope)
 
     def is_valid(self, envelope):
+        if envelope[0] < 0xC0 and not hasattr(self.transactions, "decode_transaction"):
+            return False
         try:
             self.transactions.validate_transaction(transaction := self.decoded(envelope))
             self.rules.check_transaction(self.block, self.output, transaction)

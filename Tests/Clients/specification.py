@@ -18,7 +18,7 @@ from nodes import expect
 from random_transactions import FACTORY, SENDERS, SLOTS, RandomTransactions, initcode
 from reference_chain import ReferenceChain, raw
 
-HARDFORKS = ["shanghai", "cancun", "prague", "osaka"]
+HARDFORKS = ["istanbul", "berlin", "london", "paris", "shanghai", "cancun", "prague", "osaka"]
 PRICE = 10**10
 # How often a run reverts and restarts, whatever its length.
 DISRUPTIONS = 4
@@ -110,7 +110,7 @@ def main():
             comparison = Comparison(network, hardfork, options.seed)
             comparison.run(options.count)
         print(f"{hardfork}: " + ", ".join(f"{count:,} {name}" for name, count in comparison.counts.items()), flush=True)
-        expect(hardfork != "shanghai" or comparison.counts["destroyed"], "no contract was destroyed")
+        expect(hardfork in ("cancun", "prague", "osaka") or comparison.counts["destroyed"], "no contract was destroyed")
 
 
 if __name__ == "__main__":

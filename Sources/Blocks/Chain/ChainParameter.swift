@@ -210,6 +210,7 @@ extension ChainParameter {
         switch self {
         case .blockReward where rules.parent != nil:
             "a child chain cannot mint KLAY, because its parent holds none for that"
+        case .baseFeeMin where rules.hardfork < .london: "a chain before London has no base fee"
         case .baseFeeMin where rules.shard != nil: "a shard has no fees, and its rangers could not pay them"
         default: nil
         }

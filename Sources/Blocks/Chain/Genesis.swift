@@ -141,7 +141,8 @@ public final class Genesis: Sendable {
         // What stands at its address says who is in the council: nobody else may.
         let implied = Genesis.accounts(impliedBy: rules, council)
         let names = Set(implied.map(\.address))
-        var canonical = try Genesis.canonical(accounts.filter { !names.contains($0.address) } + implied)
+        var canonical = try Genesis.canonical(
+            accounts.filter { !names.contains($0.address) } + implied, under: rules.hardfork)
         if rules.economy != nil { try SupplySlots.note(&canonical) }
         self.accounts = canonical
         let leaves = self.accounts.map { (key: keccak256($0.address).bytes, value: $0.leaf.rlp) }
@@ -212,9 +213,11 @@ public final class Genesis: Sendable {
         }
     }
 
-    private static func canonical(_ accounts: [GenesisAccount]) throws(GenesisError) -> [GenesisAccount] {
+    private static func canonical(_ accounts: [GenesisAccount], under hardfork: Hardfork) throws(GenesisError)
+        -> [GenesisAccount]
+    {
         let given = Set(accounts.map(\.address))
-        let added = Predeploys.accounts.filter { !given.contains($0.address) }
+        let added = Predeploys.accounts(under: hardfork).filter { !given.contains($0.address) }
         var sorted = (accounts + added).sorted { $0.address < $1.address }
         for index in sorted.indices {
             let account = sorted[index]

@@ -1,8 +1,24 @@
 /// The version of Ethereum's rules that a chain's transactions run under.
-///
-/// Shanghai is the earliest, because the history contract, which serves BLOCKHASH, uses PUSH0.
-public enum Hardfork: String, CaseIterable, Sendable {
-    case shanghai, cancun, prague, osaka
+public enum Hardfork: String, CaseIterable, Comparable, Sendable {
+    case istanbul, berlin, london, paris, shanghai, cancun, prague, osaka
+
+    public static func < (left: Hardfork, right: Hardfork) -> Bool { left.order < right.order }
+
+    private var order: Int {
+        switch self {
+        case .istanbul: 0
+        case .berlin: 1
+        case .london: 2
+        case .paris: 3
+        case .shanghai: 4
+        case .cancun: 5
+        case .prague: 6
+        case .osaka: 7
+        }
+    }
+
+    /// The type of a transaction whose sender has no preference.
+    package var defaultTransactionKind: Transaction.Kind { self < .london ? .legacy : .dynamicFee }
 
     /// Its entry in `ChainRules.features`. A chain without one runs Osaka.
     package var entry: FeatureEntry? { self == .osaka ? nil : FeatureEntry(name: rawValue) }
@@ -20,6 +36,10 @@ extension ChainRules {
             if entry.name == "shanghai" { return .shanghai }
             if entry.name == "cancun" { return .cancun }
             if entry.name == "prague" { return .prague }
+            if entry.name == "paris" { return .paris }
+            if entry.name == "london" { return .london }
+            if entry.name == "berlin" { return .berlin }
+            if entry.name == "istanbul" { return .istanbul }
         }
         return .osaka
     }
@@ -32,7 +52,8 @@ extension ChainRules {
     package var hardforkProblem: String? {
         if features.count(where: { Hardfork(rawValue: $0.name) != nil }) > 1 { return "a chain has only one hardfork" }
         if parent != nil || shards != nil { return "child chains and shards need Osaka" }
+        if hardfork < .london, !hasFixedBaseFee { return "a chain before London has no base fee" }
         // The witness of a block cannot bound the storage that SELFDESTRUCT deletes.
-        return hardfork == .shanghai && economy != nil ? "an economy needs Cancun or later" : nil
+        return hardfork < .cancun && economy != nil ? "an economy needs Cancun or later" : nil
     }
 }

@@ -11,6 +11,20 @@ public enum Predeploys {
             GenesisAccount(address: SystemAddress.beaconRoots, nonce: 1, code: beaconRootsCode),
         ]).sorted { $0.address < $1.address }
 
+    /// The same for a chain with this hardfork.
+    ///
+    /// Every chain calls these contracts, but PUSH0 exists only from Shanghai on. RETURNDATASIZE has its length and its
+    /// cost, and is zero in code that calls nothing. No operand in their code has the byte of PUSH0.
+    package static func accounts(under hardfork: Hardfork) -> [GenesisAccount] {
+        guard hardfork < .shanghai else { return accounts }
+        let (pushZero, returnDataSize): (UInt8, UInt8) = (0x5f, 0x3d)
+        return accounts.map { account in
+            var account: GenesisAccount = account
+            account.code = account.code.map { $0 == pushZero ? returnDataSize : $0 }
+            return account
+        }
+    }
+
     /// How many blocks the history contract knows (EIP-2935, HISTORY_SERVE_WINDOW).
     public static let historyBlocksMax: Height = 8_191
 

@@ -4,7 +4,7 @@ import Trie
 
 /// A block of an Ethereum chain: [header, transactions, ommers], and from Shanghai on withdrawals too.
 public struct EthereumBlock: Sendable {
-    public let header: EthereumHeader
+    public private(set) var header: EthereumHeader
     public let transactions: [Transaction]
     /// Headers of blocks beside the chain, which the merge put an end to (EIP-3675).
     public let ommers: [EthereumHeader]
@@ -46,6 +46,13 @@ public struct EthereumBlock: Sendable {
     public func named(_ hash: Hash32) -> EthereumBlock {
         var block = self
         block.hash = hash
+        return block
+    }
+
+    /// The same block of a council, as a chain with this hardfork shows it.
+    package func shown(under hardfork: Hardfork) -> EthereumBlock {
+        var block: EthereumBlock = self
+        block.header.isBeforeLondon = hardfork < .london
         return block
     }
 

@@ -20,7 +20,7 @@ public final class MidBlockState<Base: LedgerReader, List: AccessListReader>: St
     ///   - index: The transaction's own in the list; what is below it has happened.
     ///   - header: The block's.
     public init(at index: BlockAccessIndex, in header: Header, on chain: ChainSpec, after base: Base, _ list: List) {
-        deletesStorage = chain.rules.hardfork == .shanghai
+        deletesStorage = chain.rules.hardfork < .cancun
         self.base = BlockState(before: header.number, parentHash: header.parentHash, on: base, of: chain.fork)
         self.list = list
         self.index = index

@@ -86,6 +86,10 @@ extension ChainRules {
     /// The EVM's name of `hardfork`.
     public var fork: Fork {
         switch hardfork {
+        case .istanbul: .istanbul
+        case .berlin: .berlin
+        case .london: .london
+        case .paris: .paris
         case .shanghai: .shanghai
         case .cancun: .cancun
         case .prague: .prague

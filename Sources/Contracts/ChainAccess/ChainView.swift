@@ -143,6 +143,8 @@ public struct FeeLevel: Hashable, Sendable {
     public let baseFee: UInt256
     /// The base fee plus the tip that other transactions pay.
     public let suggestedPrice: UInt256
+    /// Whether the chain is before London, and so refuses EIP-1559 transactions.
+    public var isLegacy: Bool = false
 
     public init(baseFee: UInt256, suggestedPrice: UInt256) {
         (self.baseFee, self.suggestedPrice) = (baseFee, suggestedPrice)

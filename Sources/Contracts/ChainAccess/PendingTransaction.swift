@@ -23,7 +23,10 @@ public struct PendingTransaction: Sendable {
     public internal(set) var waitReason = WaitReason.inPool
 
     public var nonce: UInt64 { transaction.nonce }
-    var fees: FeeOffer { FeeOffer(tip: transaction.maxPriorityFeePerGas, cap: transaction.maxFeePerGas) }
+    var fees: FeeOffer {
+        FeeOffer(
+            tip: transaction.maxPriorityFeePerGas, cap: transaction.maxFeePerGas, isLegacy: transaction.kind == .legacy)
+    }
 
     init(id: ID, call: ContractCall, transaction: Transaction, era: UInt64) {
         (self.id, self.call, self.transaction, self.era) = (id, call, transaction, era)

@@ -254,7 +254,8 @@ public struct TransactionSender: Sendable {
             let offer: FeeOffer =
                 cancellation.flatMap { $0.nonce == progress.nonce ? $0.fees : nil }
                 ?? policy.offer(at: level, balance: .max)
-            let fees = offer.cap.isZero ? offer : FeeOffer(tip: offer.tip * 2, cap: offer.cap * 2)
+            let fees =
+                offer.cap.isZero ? offer : FeeOffer(tip: offer.tip * 2, cap: offer.cap * 2, isLegacy: level.isLegacy)
             let empty = ContractCall(to: account)
             blocked = (progress.nonce, progress.head)
             do throws(ChainError) {

@@ -94,7 +94,9 @@ extension ChainClient: ChainView {
     public func fees() async throws(ChainError) -> FeeLevel {
         let (baseFees, price) = try await request(EthAPI.feeHistory(1, .latest, []), EthAPI.gasPrice())
         guard let baseFee = baseFees.last else { throw .malformed("the fee history has no base fee") }
-        return FeeLevel(baseFee: baseFee, suggestedPrice: max(baseFee, price))
+        var level: FeeLevel = .init(baseFee: baseFee, suggestedPrice: max(baseFee, price))
+        if baseFee.isZero { level.isLegacy = try await isBeforeLondon() }
+        return level
     }
 
     public func estimateGas(of call: ContractCall, from sender: Address) async throws(ChainError) -> Gas {

@@ -13,6 +13,7 @@ public final class ChainClient: Sendable {
     let nodes: NodeSelector
     /// The outer nil until it was asked.
     private let pinned: Mutex<Height??> = Mutex(nil)
+    private let lacksBaseFee: Mutex<Bool?> = Mutex(nil)
 
     public struct Options: Sendable {
         /// For one request to one node.
@@ -58,6 +59,20 @@ public final class ChainClient: Sendable {
         }
         pinned.withLock { $0 = .some(height) }
         return height
+    }
+
+    /// Whether the chain's blocks have no base fee.
+    func isBeforeLondon() async throws(ChainError) -> Bool {
+        if let known = lacksBaseFee.withLock({ $0 }) { return known }
+        let baseFee: JSONFormat<UInt256?> = .object("BaseFee", blank: nil) { fields in
+            fields.optional("baseFeePerGas", \.self, .quantity)
+        }
+        var fee: UInt256? = try await request(EthAPI.block(.latest).reading(baseFee))
+        // That can be the pinned block of a fork with earlier rules. The pending block is expensive, so it comes second.
+        if fee ?? 0 > 0 { fee = try await request(EthAPI.block(.pending).reading(baseFee)) }
+        let result: Bool = fee == nil
+        lacksBaseFee.withLock { $0 = result }
+        return result
     }
 
     /// Adds the other nodes of the network, if it was started by the launcher.

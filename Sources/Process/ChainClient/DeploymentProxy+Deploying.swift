@@ -62,8 +62,9 @@ extension DeploymentProxy {
 extension ChainRules {
     /// Throws unless the chain can run the contracts that ship with the program.
     package func requireShippedContracts() throws(ChainError) {
-        guard hardfork == .shanghai else { return }
+        guard hardfork < .cancun else { return }
         throw .failed(
-            "this feature's contracts need Cancun or later", reason: "the chain was created with the hardfork Shanghai")
+            "this feature's contracts need Cancun or later",
+            reason: "the chain was created with the hardfork \(hardfork)")
     }
 }

@@ -40,6 +40,10 @@ struct StoredChain: FiledChain {
     }
 
     func block(at height: Height) throws(ChainReadError) -> EthereumBlock? {
+        try storedBlock(at: height)?.shown(under: chain.rules.hardfork)
+    }
+
+    private func storedBlock(at height: Height) throws(ChainReadError) -> EthereumBlock? {
         if let known = atHand.first(where: { $0.block.number == height }) { return EthereumBlock(known.block) }
         return try read { (view) throws(StorageError) -> EthereumBlock? in
             if let block = try view.block(at: height) {

@@ -52,7 +52,7 @@ extension ChainStore {
         )
         let tables = Tables(database)
         let (head, stateHeight, stateRoot) = try readEnds(tables)
-        if genesis.rules.hardfork == .shanghai {
+        if genesis.rules.hardfork < .cancun {
             try StaleSlots(in: database, tables, height: stateHeight, root: stateRoot).delete(report: progress)
         }
         let opened = OpenedChain(

@@ -221,7 +221,7 @@ public struct Provision: Sendable {
         isWithoutFees ? manifest.limits.merging([.poolTipMin: 0]) { named, _ in named } : manifest.limits
     }
 
-    private var isWithoutFees: Bool { manifest.baseFeePerGas == 0 }
+    private var isWithoutFees: Bool { manifest.baseFeePerGas == 0 || manifest.hardfork < .london }
 
     private func genesis(
         _ wallet: HDWallet, _ keys: [NodeKey], _ accounts: [AccountRecord], _ timestampMilliseconds: UInt64
@@ -270,7 +270,8 @@ public struct Provision: Sendable {
             let features = InstalledFeatures.all
             let genesis = try Genesis(
                 rules: rules, council: try Council(members), timestampMilliseconds: timestampMilliseconds,
-                gasLimit: manifest.gasLimit, baseFeePerGas: manifest.baseFeePerGas ?? TestnetManifest.defaultBaseFee,
+                gasLimit: manifest.gasLimit,
+                baseFeePerGas: isWithoutFees ? 0 : manifest.baseFeePerGas ?? TestnetManifest.defaultBaseFee,
                 accounts: funded + proxy + challengers + (try features.genesisAccounts(under: rules)))
             // The nodes make this check when they start, which would be after the files are written.
             _ = try features.enabled(in: genesis)

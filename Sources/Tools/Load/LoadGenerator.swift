@@ -49,9 +49,11 @@ public struct LoadGenerator: Sendable {
         }
         let receivers = token == nil ? senders.map(\.key.address) : senders.map(\.receiver)
         report("signing \((each * senderCount).counted("transfer"))")
+        let level: FeeLevel = try await onChain { () throws(ChainError) in try await chain.fees() }
         let plan = LoadPlan(
             chainID: network.record.chainID, token: token, call: options.call, feePayers: payers, receivers: receivers,
-            each: each, feeCap: feeCap, gas: gas, strangers: options.strangers)
+            each: each, feeCap: feeCap, gas: gas, strangers: options.strangers,
+            kind: level.isLegacy ? .legacy : .dynamicFee)
         let lists = try await signed(senders, plan)
         let head = try await onChain { () throws(ChainError) in try await chain.height() }
         // A node that lacks the funding would reject the senders.

@@ -20,6 +20,7 @@ struct LoadPlan: Sendable {
     let feeCap: UInt256
     let gas: Gas
     var strangers: Range<Int>?
+    var kind: Transaction.Kind = .dynamicFee
 
     /// - Parameters:
     ///   - index: The place of `sender` among the senders.
@@ -43,6 +44,7 @@ struct LoadPlan: Sendable {
         }
         let call = call ?? token.map { LoadOptions.Call($0.address, LoadToken.transfer(to: receiver)) }
         let content = Transaction.Content(
+            kind: kind,
             chainID: chainID, nonce: nonce, maxPriorityFeePerGas: min(FeePolicy.tip, feeCap), maxFeePerGas: feeCap,
             gasLimit: gas, to: call?.contract ?? receiver, value: call == nil ? 1 : 0, data: call?.data ?? [])
         return .signed(content, by: sender)

@@ -31,6 +31,10 @@ extension World {
         var transaction = SimulatedNetwork.transfer(from: wallet, nonce: nonces[wallet])
         if rules.hasKlaytnTransactions, wallet == SimulatedNetwork.walletCount - 1 {
             transaction = SimulatedNetwork.sponsored(transaction.content, by: SimulatedNetwork.wallet(wallet))
+        } else if rules.hardfork < .london {
+            var content: Transaction.Content = transaction.content
+            content.kind = .legacy
+            transaction = .signed(content, by: SimulatedNetwork.wallet(wallet))
         }
         let envelope = transaction.envelope
         if recovered[envelope] == nil, scenario.frames == .values {

@@ -31,6 +31,7 @@ extension LabRun {
         rules.rewardSplit = settings.rewardSplit ?? rules.rewardSplit
         rules.codeBytesMax = settings.codeBytesMax ?? rules.codeBytesMax
         if let entry = settings.hardfork?.entry { rules.features.append(entry) }
+        if rules.hardfork < .london { rules.hasFixedBaseFee = true }
         let members: [CouncilMember] = names.indices.filter { !scenario.newcomers.contains(names[$0]) }.map {
             CouncilMember(publicKey: SimulatedNetwork.nodeKey($0), rewardAddress: voter(of: $0).address)
         }
@@ -41,7 +42,8 @@ extension LabRun {
         do {
             let genesis: Genesis = try .init(
                 rules: rules, council: Council(members), timestampMilliseconds: World.epoch - 1_000,
-                gasLimit: settings.gasLimit ?? 60_000_000, accounts: accounts)
+                gasLimit: settings.gasLimit ?? 60_000_000, baseFeePerGas: rules.hardfork < .london ? 0 : 1_000_000_000,
+                accounts: accounts)
             return SimulatedNetwork.Origin(genesis, hasElectedCouncil: true)
         } catch {
             throw .genesis("\(error)")

@@ -28,7 +28,7 @@ public final class ForkedState: Sendable {
     /// Nil unless the chain is a fork.
     init?(_ genesis: Genesis) {
         guard let origin = genesis.origin else { return nil }
-        (self.origin, source, deletesStorage) = (origin, nil, genesis.rules.hardfork == .shanghai)
+        (self.origin, source, deletesStorage) = (origin, nil, genesis.rules.hardfork < .cancun)
         replaced = Set(genesis.accounts.filter { !$0.code.isEmpty || !$0.storage.isEmpty }.map(\.address))
     }
 

@@ -11,6 +11,10 @@ extension PinnedBlock {
         17_000: [1_696_000_704, 1_707_305_664, 1_740_434_112, 1_759_308_480],
         560_048: [0, 0, 1_742_999_832, 1_761_677_592],
     ]
+    /// The heights at which Istanbul, Berlin, London and Paris began. The younger chains had them all from the start.
+    private static let earlyHeights: [UInt64: [Height]] = [
+        1: [9_069_000, 12_244_000, 12_965_000, 15_537_394], 11_155_111: [0, 0, 0, 1_450_409],
+    ]
     private static let slotSeconds: UInt64 = 12
     private static let kaiaChains: Set<UInt64> = [8_217, 1_001]
     private static let arbitrumChains: Set<UInt64> = [42_161, 42_170, 421_614]
@@ -22,14 +26,20 @@ extension PinnedBlock {
     static let optimismContract: Address = Address([0x42] + Bytes(repeating: 0, count: 18) + [0x15])
 
     /// How many of our hardforks have begun by the next block. Nil if the chain's schedule is not known.
-    private var hardforksBegun: Int? { Self.schedules[chainID]?.count { $0 <= timestamp + Self.slotSeconds } }
+    private var hardforksBegun: Int? {
+        guard let byTime = Self.schedules[chainID]?.count(where: { $0 <= timestamp + Self.slotSeconds }) else {
+            return nil
+        }
+        let heights: [Height] = Self.earlyHeights[chainID] ?? [0, 0, 0, 0]
+        return byTime > 0 ? heights.count + byTime : heights.count { $0 <= pin.number + 1 }
+    }
 
     /// That of the origin's next block, or the nearest that we have. Nil if it is not known.
     var hardfork: Hardfork? { hardforksBegun.map { Hardfork.allCases[max($0, 1) - 1] } }
 
     var ruleWarnings: [String] {
         if hardforksBegun == 0 {
-            return ["block \(pin.number) is before Shanghai, the earliest rules that a fork can run"]
+            return ["block \(pin.number) is before Istanbul, the earliest rules that a fork can run"]
         }
         // EIP-7928 and EIP-7843
         guard ["blockAccessListHash", "slotNumber"].contains(where: { fields[$0]?.isNull == false }) else { return [] }

@@ -84,7 +84,8 @@ struct TransactionEdit: Hashable, Sendable {
             let key: AccountKey = try context.key(accounts["from"] ?? Self.sponsor)
             var content: Transaction.Content = try template(nonce: nonce(key.address), in: context)
             (content.kind, content.to, content.gasLimit) = (
-                kind, creates ? nil : content.to, creates ? 100_000 : content.gasLimit
+                kind == .dynamicFee ? context.rules.hardfork.defaultTransactionKind : kind, creates ? nil : content.to,
+                creates ? 100_000 : content.gasLimit
             )
             let sent: SentTransaction = SentTransaction(.signed(try edited(content), by: key), from: key.address)
             return hasHighS ? sent.withOtherSignature : sent

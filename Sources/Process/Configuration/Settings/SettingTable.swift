@@ -77,7 +77,7 @@ public final class SettingTable: Sendable {
         "baseFeePerGas", .optional(.amount), default: nil, shownAs: #"`"1000000000"`"#,
         "Base fee of the first block, in peb. With 0, the base fee stays 0 and nodes require no tip",
         fixed: {
-            let fee: UInt256 = $0.baseFeePerGas ?? TestnetManifest.defaultBaseFee
+            let fee: UInt256 = $1.rules.hardfork < .london ? 0 : $0.baseFeePerGas ?? TestnetManifest.defaultBaseFee
             return (fee == $1.genesis.baseFeePerGas, "an initial base fee of \($1.genesis.baseFeePerGas.grouped) peb")
         })
 

@@ -166,7 +166,7 @@ extension JSONWriter {
 
     /// What forks have added: a header without a field has no such member.
     private mutating func forkMembers(of header: EthereumHeader) {
-        if let baseFee = header.baseFeePerGas {
+        if let baseFee = header.shownBaseFee {
             name("baseFeePerGas")
             quantity(baseFee)
         }

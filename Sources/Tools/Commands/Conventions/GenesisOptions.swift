@@ -7,7 +7,7 @@ import Launcher
 struct GenesisOptions: ParsableArguments {
     @OptionGroup var settings: GenesisSettingOptions
     /// It is not in the table, because the warning about a substitute needs the name as it was typed.
-    @Option(help: ArgumentHelp("Ethereum's rules: shanghai, cancun, prague or osaka (the default).", valueName: "name"))
+    @Option(help: ArgumentHelp("Ethereum's rules: a name from istanbul to osaka (the default).", valueName: "name"))
     var hardfork: HardforkArgument?
 
     func values() throws(ValidationError) -> SettingValues {
@@ -34,8 +34,11 @@ struct HardforkArgument: ExpressibleByArgument {
 
     private static let earlier: [String] = [
         "frontier", "homestead", "dao", "tangerine", "tangerinewhistle", "spurious", "spuriousdragon", "byzantium",
-        "constantinople", "petersburg", "istanbul", "muirglacier", "berlin", "london", "arrowglacier", "grayglacier",
-        "paris", "merge",
+        "constantinople", "petersburg",
+    ]
+    /// The glaciers changed only the difficulty.
+    private static let aliases: [String: Hardfork] = [
+        "muirglacier": .istanbul, "arrowglacier": .london, "grayglacier": .london, "merge": .paris,
     ]
     /// These differ from Osaka only in blobs.
     private static let likeOsaka: [String] = ["latest", "bpo1", "bpo2", "bpo3", "bpo4", "bpo5"]
@@ -43,7 +46,8 @@ struct HardforkArgument: ExpressibleByArgument {
     init?(argument: String) {
         name = String(argument.lowercased().trimmingPrefix("ethereum:").trimmingPrefix("eth:"))
         isSubstitute = Self.earlier.contains(name)
-        guard let fork = isSubstitute ? .shanghai : Self.likeOsaka.contains(name) ? .osaka : Hardfork(rawValue: name)
+        let exact: Hardfork? = Self.aliases[name] ?? Hardfork(rawValue: name)
+        guard let fork = isSubstitute ? .shanghai : Self.likeOsaka.contains(name) ? .osaka : exact
         else { return nil }
         self.fork = fork
     }

@@ -116,6 +116,7 @@ extension SimulatedNetwork {
     {
         let (tip, cap) = rules.hasFixedBaseFee ? (0, 0) : (tip, gasPriceMax)
         return Transaction.Content(
+            kind: rules.hardfork.defaultTransactionKind,
             chainID: rules.chainID, nonce: nonce, maxPriorityFeePerGas: tip, maxFeePerGas: cap, gasLimit: gas,
             to: call.to, value: call.value, data: call.data)
     }
