@@ -120,6 +120,7 @@ public final class Genesis: Sendable {
 
     /// Nil unless the chain is a fork.
     public let origin: Origin?
+    public let start: ChainStart
 
     private let header: Header
     /// The hash of block 0, by which nodes know that they are on one chain. Every vote is signed for it.
@@ -133,20 +134,24 @@ public final class Genesis: Sendable {
     ) throws(GenesisError) {
         try Genesis.check(rules, gasLimit: gasLimit)
         self.rules = rules
-        origin = rules.origin
+        (origin, start) = (rules.origin, rules.start ?? ChainStart())
         self.council = council
         self.timestampMilliseconds = timestampMilliseconds
         self.gasLimit = gasLimit
         self.baseFeePerGas = baseFeePerGas
         // What stands at its address says who is in the council: nobody else may.
-        let implied = Genesis.accounts(impliedBy: rules, council)
+        var implied = Genesis.accounts(impliedBy: rules, council)
+        // Klaytn's account keys belong to users, so a state file brings them.
+        if start.stateFile != nil, let index = implied.firstIndex(where: { $0.address == SystemAddress.accountKeys }) {
+            implied[index].storage = accounts.first { $0.address == SystemAddress.accountKeys }?.storage ?? []
+        }
         let names = Set(implied.map(\.address))
         var canonical = try Genesis.canonical(
             accounts.filter { !names.contains($0.address) } + implied, under: rules.hardfork)
         if rules.economy != nil { try SupplySlots.note(&canonical) }
         self.accounts = canonical
         let leaves = self.accounts.map { (key: keccak256($0.address).bytes, value: $0.leaf.rlp) }
-        let blockExtension = Genesis.blockExtension(council, timestampMilliseconds, origin)
+        let blockExtension = Genesis.blockExtension(council, timestampMilliseconds, start.lastBlock ?? origin?.pin)
         header = Header(
             stateRoot: MerkleTrie.root(of: leaves), number: 0, gasLimit: gasLimit,
             timestamp: timestampMilliseconds / 1_000, extraData: blockExtension.hash.bytes,
@@ -161,16 +166,16 @@ public final class Genesis: Sendable {
     public func block() -> Block {
         Block(
             header: header, transactions: [],
-            extension: Genesis.blockExtension(council, timestampMilliseconds, origin))
+            extension: Genesis.blockExtension(council, timestampMilliseconds, pin))
     }
 
-    private static func blockExtension(_ council: Council, _ timestampMilliseconds: UInt64, _ origin: Origin?)
+    private static func blockExtension(_ council: Council, _ timestampMilliseconds: UInt64, _ pin: Origin.Pin?)
         -> BlockExtension
     {
         var blockExtension: BlockExtension = BlockExtension(
             nextCouncilHash: council.hash, accessListRoot: BlockAccessList.empty.root,
             timestampMilliseconds: timestampMilliseconds)
-        if let origin { (blockExtension.version, blockExtension.pin) = (BlockExtension.forkVersion, origin.pin) }
+        if let pin { (blockExtension.version, blockExtension.pin) = (BlockExtension.forkVersion, pin) }
         return blockExtension
     }
 

@@ -82,11 +82,3 @@ extension ChainRules {
         return canHaveChildren ? "a fork cannot have child chains" : nil
     }
 }
-
-extension Genesis {
-    /// The height that the first sealed block follows.
-    public var height: Height { origin?.pin.number ?? 0 }
-
-    /// The hash that the first sealed block names as its parent.
-    public var lastHash: Hash32 { origin?.pin.hash ?? hash }
-}

@@ -18,8 +18,12 @@ public struct Transaction: Sendable {
 
         private static let keptBytesMax: Int = 1_024
 
-        init(_ content: Content, _ signature: AccountSignature, _ envelope: Bytes, _ klaytn: KlaytnPart?) {
-            (self.content, self.signature, self.klaytn, hash) = (content, signature, klaytn, keccak256(envelope))
+        init(
+            _ content: Content, _ signature: AccountSignature, _ envelope: Bytes, _ klaytn: KlaytnPart?,
+            hash: Hash32? = nil
+        ) {
+            (self.content, self.signature, self.klaytn) = (content, signature, klaytn)
+            self.hash = hash ?? keccak256(envelope)
             self.envelope = klaytn != nil || envelope.count <= Self.keptBytesMax ? envelope : nil
         }
     }
@@ -78,6 +82,12 @@ public struct Transaction: Sendable {
     /// For the decoder, which has the envelope at hand. `content` is normalized.
     init(decoded content: Content, signature: AccountSignature, envelope: Bytes, klaytn: KlaytnPart? = nil) {
         parts = Parts(content, signature, envelope, klaytn)
+    }
+
+    /// A transaction of a state file, under the hash that the file gives it. anvil hashes impersonated ones in its own way.
+    /// It is only for display, and must not enter a pool or a block.
+    package init(_ other: Transaction, named hash: Hash32) {
+        parts = Parts(other.content, other.signature, other.envelope, other.klaytn, hash: hash)
     }
 
     /// Signs `content` with the key of the account that sends it. The preconditions of `init` hold.

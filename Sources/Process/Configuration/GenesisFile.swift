@@ -20,13 +20,16 @@ internal import Primitives
 public struct GenesisFile: Sendable {
     public let genesis: Genesis
 
+    /// A genesis can hold all accounts of a state file.
+    private static let bytesMax: Int = 4 << 30
+
     public init(_ genesis: Genesis) {
         self.genesis = genesis
     }
 
     /// Reads the genesis in `file`.
     public init(file: String) throws(ConfigurationError) {
-        self = try JSONValue.reading(file) { (document) throws(ConfigurationError) in
+        self = try JSONValue.reading(file, bytesMax: Self.bytesMax) { (document) throws(ConfigurationError) in
             try Self(document: document, file: file)
         }
     }
@@ -67,7 +70,9 @@ extension Genesis {
     /// Those that do not follow from the rules.
     fileprivate var writtenAccounts: [GenesisAccount] {
         let implied = Set(Genesis.accounts(impliedBy: rules, council).map(\.address))
-        return accounts.filter { !implied.contains($0.address) }
+        return accounts.filter {
+            !implied.contains($0.address) || ($0.address == SystemAddress.accountKeys && !$0.storage.isEmpty)
+        }
     }
 }
 

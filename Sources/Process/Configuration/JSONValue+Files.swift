@@ -23,9 +23,9 @@ extension JSONValue {
 
     /// Reads the file of settings at `path` and makes a value of it. An error about a key says where that stands.
     package static func reading<Value>(
-        _ path: String, _ make: (JSONValue) throws(ConfigurationError) -> Value
+        _ path: String, bytesMax: Int = SettingsFile.bytesMax, _ make: (JSONValue) throws(ConfigurationError) -> Value
     ) throws(ConfigurationError) -> Value {
-        let bytes = try SettingsFile.read(path)
+        let bytes = try SettingsFile.read(path, bytesMax: bytesMax)
         let document = try Self(settings: bytes, file: path)
         do throws(ConfigurationError) {
             return try make(document)

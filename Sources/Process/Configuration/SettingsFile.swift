@@ -6,6 +6,9 @@ public enum SettingsFile {
     /// No file of settings is larger; a genesis with ten thousand accounts fits.
     public static let bytesMax = 64 << 20
 
+    /// `write` appends this and its process id to the name of a file that is not complete yet.
+    package static let draftInfix: String = ".draft-"
+
     /// The whole content of the file at `path`.
     public static func read(
         _ path: String, bytesMax: Int = SettingsFile.bytesMax
@@ -13,8 +16,13 @@ public enum SettingsFile {
         let file = unsafe open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { throw refusal(path) }
         defer { close(file) }
-        if let bytes = Syscall.readAll(file, bytesMax: bytesMax) { return bytes }
-        guard errno == EFBIG else { throw refusal(path) }
+        var status: stat = .init()
+        guard unsafe fstat(file, &status) == 0 else { throw refusal(path) }
+        // A pipe has no size, so reading checks the limit too.
+        if status.st_mode & S_IFMT != S_IFREG || status.st_size <= bytesMax {
+            if let bytes = Syscall.readAll(file, bytesMax: bytesMax) { return bytes }
+            guard errno == EFBIG else { throw refusal(path) }
+        }
         throw .inaccessible(file: path, reason: "larger than \(bytesMax.grouped) bytes")
     }
 
@@ -23,7 +31,7 @@ public enum SettingsFile {
     ///
     /// - Parameter mode: Permission bits; 0o600 for secrets.
     public static func write(_ bytes: Bytes, to path: String, mode: UInt16 = 0o644) throws(ConfigurationError) {
-        let draft = "\(path).draft-\(getpid())"
+        let draft = "\(path)\(draftInfix)\(getpid())"
         _ = unsafe unlink(draft)
         let file = unsafe open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode_t(mode))
         guard file >= 0 else { throw refusal(path) }
@@ -51,7 +59,7 @@ public enum SettingsFile {
     }
 
     /// The permission bits of the file at `path`, or nil if there is none.
-    static func mode(_ path: String) -> UInt16? {
+    package static func mode(_ path: String) -> UInt16? {
         var status = stat()
         guard unsafe stat(path, &status) == 0 else { return nil }
         return UInt16(status.st_mode & 0o777)

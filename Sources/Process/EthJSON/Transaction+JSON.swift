@@ -9,7 +9,16 @@ extension Transaction {
     /// Nodes differ in what they tell: old ones have no `type`, and the signature is in `v`, in `yParity` or in both.
     /// The hash decides: it must be the one that the answer names.
     public init(json: JSONValue) throws(JSONMismatch) {
-        let reader = try JSONReader(json)
+        let reader: JSONReader = try .init(json)
+        try self.init(fields: reader)
+        let named: Hash32 = try reader.required("hash")
+        guard hash == named else {
+            throw JSONMismatch(.wrong(expected: "\(hash) (computed from the fields)", found: "\(named)"), at: "hash")
+        }
+    }
+
+    /// The same without checking the hash.
+    package init(fields reader: JSONReader) throws(JSONMismatch) {
         let kind = try Kind(reader)
         var content = Content(
             kind: kind, chainID: kind == .legacy ? nil : try reader.required("chainId") as UInt64,
@@ -33,10 +42,6 @@ extension Transaction {
             try self.init(checking: content, signature: signature)
         } catch {
             throw JSONMismatch(.wrong(expected: "an Ethereum transaction", found: error.description))
-        }
-        let named: Hash32 = try reader.required("hash")
-        guard hash == named else {
-            throw JSONMismatch(.wrong(expected: "\(hash) (computed from the fields)", found: "\(named)"), at: "hash")
         }
     }
 }

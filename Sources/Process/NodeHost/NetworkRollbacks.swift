@@ -87,7 +87,9 @@ struct NetworkRollbacks: RollbackService {
     /// A run of derived blocks is sealed as a whole, so the chain cannot end inside it.
     private func requireEndOfRun(at height: Height) throws(RPCError) {
         guard let run = try read({ view throws(StorageError) in try view.run(containing: height + 1) }) else { return }
-        guard run.extension.pin == nil else { throw .server("a fork cannot roll back past block \(run.height)") }
+        guard run.extension.pin == nil else {
+            throw .server("a fork or a loaded state cannot roll back past block \(run.height)")
+        }
         throw .server(
             "blocks \(run.header.number) to \(run.height) were mined as one run, which cannot be split: roll back to "
                 + "block \(run.header.number - 1) or block \(run.height)")

@@ -31,6 +31,8 @@ package struct ProposedRollback: Sendable {
 package struct NodeExtension: Sendable {
     /// Nil if the feature has no methods.
     package var methods: (@Sendable (RPCContext) -> [RPCMethod])?
+    /// Replaces the chain that JSON-RPC reads.
+    package var chainAdapter: (@Sendable (any ChainReader) -> any ChainReader)?
     /// Replaces rows of the whole method table.
     package var methodAdapter: (@Sendable ([RPCMethod], RPCContext) -> [RPCMethod])?
     /// Each runs in a task of its own once JSON-RPC is served. It must return soon after that task is cancelled.

@@ -19,7 +19,7 @@ extension LocalNetwork {
         // Earlier versions let everybody read the mnemonic in them. Who is not the owner has no say in this.
         for node in record.nodes { try? SettingsFile.makePrivate(folder.configPath(of: node.name)) }
         let network = try adopting(genesis, report)
-        let demand = Demand(try inheritingToken(wishes), after: folder.lastManifest, isFork: genesis.origin != nil)
+        let demand = Demand(try inheritingToken(wishes), after: folder.lastManifest, isFork: genesis.pin != nil)
         // The nodes of a running launcher are added by `add`, which also starts them.
         let canGrow: Bool = wishes.addsNodes && runningNodes.isEmpty
         if let difference = demand.difference(from: network.record, genesis, canGrow: canGrow) {
