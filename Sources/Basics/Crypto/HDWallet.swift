@@ -1,27 +1,28 @@
 import Primitives
 
-/// The accounts of a mnemonic: BIP-39 for the seed, BIP-32 for the tree, path m/44'/60'/0'/0/i.
+/// The accounts of a mnemonic: BIP-39 for the seed, BIP-32 for the tree, by default at the path m/44'/60'/0'/0/i.
 ///
 /// Meant for the development accounts that tools know by heart. Words are taken as they are: no word list is
 /// checked, and text outside ASCII must already be in Unicode form NFKD.
 public struct HDWallet: Sendable {
-    /// The key at m/44'/60'/0'/0, with its public key. Nil if BIP-32 defines none.
+    /// The key at the derivation path, with its public key. Nil if BIP-32 defines none.
     private let parent: (key: ExtendedKey, point: Bytes)?
 
+    /// - Parameter mnemonic: The words, which a `DerivationPath` may follow.
     public init(mnemonic: String, passphrase: String = "") {
+        let (words, path): (String, DerivationPath) = DerivationPath.split(mnemonic)
         let seed = pbkdf2SHA512(
-            password: Bytes(mnemonic.utf8), salt: Bytes("mnemonic".utf8) + Bytes(passphrase.utf8), rounds: 2048)
+            password: Bytes(words.utf8), salt: Bytes("mnemonic".utf8) + Bytes(passphrase.utf8), rounds: 2048)
         var key: ExtendedKey? = ExtendedKey(hmacSHA512(key: Bytes("Bitcoin seed".utf8), seed))
-        for step: UInt32 in [44, 60, 0] { key = key?.hardenedChild(step) }
-        key = key.flatMap { key in key.point.flatMap { key.child(0, from: $0) } }
+        for step in path.steps { key = key?.child(step) }
         parent = key.flatMap { key in key.point.map { (key, $0) } }
     }
 
-    /// The key at m/44'/60'/0'/0/`index`.
+    /// The key with the number `index` below the derivation path.
     ///
     /// - Throws: `.noKeyAtIndex` if `index` is 2^31 or more, or where BIP-32 defines no key.
     public func account(_ index: UInt32) throws(KeyError) -> AccountKey {
-        guard index < ExtendedKey.hardened, let parent, let key = parent.key.child(index, from: parent.point) else {
+        guard index < DerivationPath.hardened, let parent, let key = parent.key.child(index, from: parent.point) else {
             throw .noKeyAtIndex(index)
         }
         return try AccountKey(Hash32(key.secret))
@@ -32,9 +33,6 @@ public struct HDWallet: Sendable {
 private struct ExtendedKey: Sendable {
     let secret: Bytes
     let chainCode: Bytes
-
-    /// Steps from here up derive from the secret alone, so that a leaked child does not lead to its siblings.
-    static let hardened: UInt32 = 1 << 31
 
     init(_ bytes: Bytes) {
         secret = Bytes(bytes[..<32])
@@ -49,7 +47,9 @@ private struct ExtendedKey: Sendable {
     /// The compressed public key. Nil if the secret is out of range.
     var point: Bytes? { Secp256k1.publicKey(of: secret).map(Secp256k1.serializeCompressed) }
 
-    func hardenedChild(_ step: UInt32) -> ExtendedKey? { child(step | Self.hardened, from: [0] + secret) }
+    func child(_ step: UInt32) -> ExtendedKey? {
+        (step < DerivationPath.hardened ? point : [0] + secret).flatMap { child(step, from: $0) }
+    }
 
     /// - Parameter origin: `point`, unless the step is hardened.
     func child(_ step: UInt32, from origin: Bytes) -> ExtendedKey? {

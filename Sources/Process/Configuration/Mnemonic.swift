@@ -3,7 +3,8 @@ internal import Primitives
 
 /// Words from which wallets derive accounts (BIP-39), checked: one wrong word would silently give other accounts.
 public struct Mnemonic: Hashable, Sendable {
-    /// In lower case, with one space between two words: the text that wallets derive from.
+    /// In lower case, with one space between two words: the text that wallets derive from. A derivation path follows
+    /// them unless it is the default.
     public let text: String
 
     /// How many words there may be.
@@ -11,7 +12,9 @@ public struct Mnemonic: Hashable, Sendable {
 
     /// Reads the words of the English list, whatever white space and letter case they were written with.
     public init(_ text: String) throws(MnemonicError) {
-        let words = text.lowercased().split(whereSeparator: \.isWhitespace)
+        let (phrase, path): (String, DerivationPath) = DerivationPath.split(
+            text.lowercased().split(whereSeparator: \.isWhitespace).joined(separator: " "))
+        let words = phrase.split(separator: " ")
         var numbers: [Int] = []
         for (position, word) in words.enumerated() {
             guard let number = MnemonicWords.numbers[word] else {
@@ -21,7 +24,7 @@ public struct Mnemonic: Hashable, Sendable {
         }
         guard Self.lengths.contains(words.count) else { throw .length(words.count) }
         guard Self.isWhole(numbers) else { throw .checksum }
-        self.text = words.joined(separator: " ")
+        self.text = path.wallet(of: phrase)
     }
 
     /// New random words.
@@ -29,11 +32,17 @@ public struct Mnemonic: Hashable, Sendable {
     /// - Precondition: `lengths` has `count`.
     public init(randomWords count: Int) {
         precondition(Self.lengths.contains(count), "BIP-39 has no mnemonic of this length")
-        var numbers: [Int] = []
-        // At least one draw in 256 has the right checksum.
-        repeat {
-            numbers = (0..<count).map { _ in Int.random(in: MnemonicWords.all.indices) }
-        } while !Self.isWhole(numbers)
+        self.init(entropy: (0..<count / 3 * 4).map { _ in UInt8.random(in: .min ... .max) })
+    }
+
+    /// - Parameter entropy: Four bytes for every three words.
+    init(entropy: Bytes) {
+        let bits: [Int] = (entropy + [sha256(entropy).bytes[0]]).flatMap { byte in
+            (0..<8).map { Int(byte >> (7 - $0) & 1) }
+        }
+        let numbers: [Int] = (0..<entropy.count / 4 * 3).map {
+            bits[(11 * $0)...].prefix(11).reduce(0) { $0 << 1 | $1 }
+        }
         text = numbers.map { MnemonicWords.all[$0] }.joined(separator: " ")
     }
 
