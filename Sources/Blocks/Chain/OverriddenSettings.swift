@@ -7,6 +7,7 @@ public struct OverriddenSettings: Hashable, Sendable {
     public private(set) var baseFee: UInt256?
     public private(set) var gasLimit: Gas?
     public private(set) var prevRandao: Hash32?
+    public private(set) var beaconRoot: Hash32?
 
     public init(_ overrides: [Override] = []) {
         for entry in overrides { add(entry.change) }
@@ -19,6 +20,7 @@ public struct OverriddenSettings: Hashable, Sendable {
         case .baseFee(let fee): baseFee = fee
         case .gasLimit(let gas): gasLimit = gas
         case .prevRandao(let value): prevRandao = value
+        case .beaconRoot(let root): beaconRoot = root
         default: break
         }
     }

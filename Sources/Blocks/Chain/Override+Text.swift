@@ -19,6 +19,7 @@ extension Override.Change {
         case .gasLimit(let gas): ("gasLimit", nil, nil, gas.quantity)
         case .coinbase(let address): ("coinbase", nil, nil, address.hex)
         case .prevRandao(let value): ("prevRandao", nil, nil, value.hex)
+        case .beaconRoot(let root): ("beaconRoot", nil, nil, root.hex)
         case .mine(_, let run): ("mine", nil, nil, (run + 1).quantity)
         }
     }

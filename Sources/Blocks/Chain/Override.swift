@@ -27,6 +27,8 @@ public struct Override: Hashable, Sendable {
         case coinbase(Address)
         /// The prevRandao of the block.
         case prevRandao(Hash32)
+        /// The parent beacon block root of the block, on a chain with `ChainRules.hasExtendedOverrides`.
+        case beaconRoot(Hash32)
         /// Makes the block due, and is its last override.
         ///
         /// - Parameters:
@@ -63,7 +65,7 @@ public struct Override: Hashable, Sendable {
     /// Whether it has an effect beyond the block that carries it.
     public var isLasting: Bool {
         switch change {
-        case .timestamp, .baseFee, .prevRandao, .mine: false
+        case .timestamp, .baseFee, .prevRandao, .beaconRoot, .mine: false
         default: true
         }
     }
@@ -132,6 +134,7 @@ extension Override.Change: RLPEncodable, RLPDecodable {
         case .coinbase(let address): write(12, address)
         case .prevRandao(let value): write(13, value)
         case .mine(let step, let run): write(14, OptionalItem(step), run)
+        case .beaconRoot(let root): write(15, root)
         }
     }
 
@@ -155,6 +158,7 @@ extension Override.Change: RLPEncodable, RLPDecodable {
         case 12: self = try .coinbase(list.address())
         case 13: self = try .prevRandao(list.hash())
         case 14: self = try .mine(step: OptionalItem<UInt64>(from: &list).value, run: list.uint64())
+        case 15: self = try .beaconRoot(list.hash())
         default: throw .invalidValue(at: start, "an override of an unknown kind")
         }
         try list.finish()

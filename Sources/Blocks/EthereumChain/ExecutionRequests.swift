@@ -1,9 +1,9 @@
-import Chain
+package import Chain
 import Crypto
-import Primitives
+package import Primitives
 
 /// What a block asks of the beacon chain (EIP-7685): the kinds of requests and their data, in ascending order.
-enum ExecutionRequests {
+package enum ExecutionRequests {
     static let depositType: UInt8 = 0
     static let withdrawalType: UInt8 = 1
     static let consolidationType: UInt8 = 2
@@ -16,7 +16,7 @@ enum ExecutionRequests {
     // MARK: Deposits (EIP-6110)
 
     /// Deposits on Ethereum's main network.
-    static let depositContract = Address(
+    package static let depositContract = Address(
         word0: 0x0000_0000_219a_b540, word1: 0x356c_bb83_9cbe_0530, word2: 0x3d77_05fa)
     /// keccak of DepositEvent(bytes,bytes,bytes,bytes,bytes).
     private static let depositEvent = Hash32(
@@ -27,7 +27,7 @@ enum ExecutionRequests {
     private static let depositFields = [(160, 48), (256, 32), (320, 8), (384, 96), (512, 8)]
 
     /// The data of all deposits to `depositContract` that `receipts` tell of, one after the other.
-    static func deposits(in receipts: [Receipt], to depositContract: Address) throws(EthereumFault) -> Bytes {
+    package static func deposits(in receipts: [Receipt], to depositContract: Address) throws(EthereumFault) -> Bytes {
         var data: Bytes = []
         for (index, receipt) in receipts.enumerated() {
             for log in receipt.logs where log.address == depositContract && log.topics.first == depositEvent {

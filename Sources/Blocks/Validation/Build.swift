@@ -109,7 +109,8 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
             timestamp: request.timestampMilliseconds / 1_000, extraData: [],
             prevRandao: overridden.prevRandao
                 ?? prevRandao(parentHash: request.ancestry.parentHash, number: request.ancestry.height),
-            baseFeePerGas: overridden.baseFee ?? chain.baseFee(after: parent))
+            baseFeePerGas: overridden.baseFee ?? chain.baseFee(after: parent),
+            parentBeaconBlockRoot: overridden.beaconRoot ?? .zero)
         execution = try BlockExecution(header, cheats, on: chain, reading: ledger)
         execution.reserve(transactions: request.candidates.count)
         encodedBytes = cheats.overrides.reduce(Self.frameBytesMax) { $0 + $1.weight }

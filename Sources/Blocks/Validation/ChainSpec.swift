@@ -8,9 +8,8 @@ public import Primitives
 /// Whoever checks, builds or runs blocks takes this value and knows no contract by name. That of this project's chain
 /// is `Genesis.spec`, which SystemContracts puts together above all that its contracts may ask.
 public struct ChainSpec: Sendable {
-    /// Calls that a block makes by itself, in their order: each with gas of its own, which nobody pays.
-    public typealias Calls = @Sendable (BlockEnvironment, _ parentHash: Hash32) -> [CallMessage]
-    /// Those at its end, which may ask what its transactions have destroyed, in peb.
+    /// Calls that a block makes at its end, each with gas of its own, which nobody pays. They may ask what its
+    /// transactions have destroyed, in peb.
     public typealias ClosingCalls = @Sendable (BlockEnvironment, _ destroyed: UInt256) -> [CallMessage]
 
     public let genesis: Genesis
@@ -20,9 +19,7 @@ public struct ChainSpec: Sendable {
     public private(set) var gas = GasTerms()
     /// What the EVM finds at their addresses.
     public var natives: NativeContracts
-    /// Before the first transaction.
-    public var opening: Calls
-    /// Also before the first transaction, in the first block of an era.
+    /// Before the first transaction, in the first block of an era.
     public var eraOpening: @Sendable (RecoveryRecord) -> [CallMessage] = { _ in [] }
     /// Behind the last one.
     public var closing: ClosingCalls
@@ -95,13 +92,12 @@ public struct ChainSpec: Sendable {
     }
 
     public init(
-        _ genesis: Genesis, natives: NativeContracts, opening: @escaping Calls = ChainSpec.osakaOpening,
-        succession: Succession? = nil, closing: @escaping ClosingCalls
+        _ genesis: Genesis, natives: NativeContracts, succession: Succession? = nil, closing: @escaping ClosingCalls
     ) {
         self.genesis = genesis
         rules = genesis.rules
         self.natives = natives
-        self.opening = opening
+        self.natives.impersonatesSignatures = genesis.rules.hasExtendedOverrides
         self.closing = closing
         self.succession = succession
         eras = Eras(genesis.identity)
@@ -110,7 +106,7 @@ public struct ChainSpec: Sendable {
 
     /// The calls before the first transaction of the block with `header`.
     func openingCalls(_ block: BlockEnvironment, _ header: Header) -> [CallMessage] {
-        let calls = opening(block, header.parentHash)
+        let calls = opening(block, header.parentHash, beaconRoot: header.parentBeaconBlockRoot)
         guard let recovery = eras.recovery(beginningAt: header.number) else { return calls }
         let replacement = succession.map { [$0.replacement(recovery, eras.identity(at: header.number))] } ?? []
         return calls + replacement + eraOpening(recovery)
@@ -160,12 +156,12 @@ public struct ChainSpec: Sendable {
                 : Validation.baseFee(after: fee, gasUsed: gasUsed, gasLimit: gasLimit, under: rules))
     }
 
-    /// Tells the contract of beacon roots that there is none (EIP-4788), and the history contract the parent's hash
-    /// (EIP-2935).
-    @Sendable
-    public static func osakaOpening(_ block: BlockEnvironment, parentHash: Hash32) -> [CallMessage] {
+    /// The calls that begin every block. They store the beacon root (EIP-4788) and the parent's hash (EIP-2935).
+    ///
+    /// - Parameter beaconRoot: It counts only on a chain whose overrides can set one.
+    public func opening(_ block: BlockEnvironment, _ parentHash: Hash32, beaconRoot: Hash32 = .zero) -> [CallMessage] {
         [
-            .bySystem(to: SystemAddress.beaconRoots, Hash32.zero.bytes),
+            .bySystem(to: SystemAddress.beaconRoots, (rules.hasExtendedOverrides ? beaconRoot : .zero).bytes),
             .bySystem(to: SystemAddress.history, parentHash.bytes),
         ]
     }

@@ -98,7 +98,7 @@ private func checkGasLimit(_ header: Header, after parent: Header, under rules: 
         expected: "a gas limit that differs from \(parent.gasLimit.grouped) by less than \(bound.grouped)",
         found: header.gasLimit.grouped)
     try require(
-        .gasLimit, header.gasLimit >= rules.gasLimitMin, expected: "at least \(rules.gasLimitMin.grouped)",
+        .gasLimit, header.gasLimit >= rules.lowestGasLimit, expected: "at least \(rules.lowestGasLimit.grouped)",
         found: header.gasLimit.grouped)
 }
 
@@ -112,7 +112,8 @@ private func checkFixedFields(_ header: Header, _ blockExtension: BlockExtension
     try demand("withdrawalsRoot", header.withdrawalsRoot, Header.emptyTrieRoot)
     try demand("blobGasUsed", header.blobGasUsed, 0)
     try demand("excessBlobGas", header.excessBlobGas, 0)
-    try demand("parentBeaconBlockRoot", header.parentBeaconBlockRoot, .zero)
+    try demand(
+        "parentBeaconBlockRoot", header.parentBeaconBlockRoot, blockExtension.cheats.settings.beaconRoot ?? .zero)
     try demand("requestsHash", header.requestsHash, Header.emptyRequestsHash)
     try demand(
         "prevRandao", header.prevRandao,

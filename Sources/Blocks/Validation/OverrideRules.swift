@@ -21,13 +21,18 @@ extension ChainRules {
             return "on a chain with an economy, the coinbase is the reward address of the proposer"
         case .gasLimit where hasBoundedBlocks:
             return "on a chain with an economy or a parent, only a vote of the council changes the gas limit"
-        case .gasLimit(let gas) where gas < gasLimitMin || gas > Self.overriddenGasLimitMax:
-            return "the gas limit must be from \(gasLimitMin.grouped) to \(Self.overriddenGasLimitMax.grouped)"
+        case .gasLimit(let gas) where gas < lowestGasLimit || gas > Self.overriddenGasLimitMax:
+            return "the gas limit must be from \(lowestGasLimit.grouped) to \(Self.overriddenGasLimitMax.grouped)"
+        case .beaconRoot where !hasExtendedOverrides:
+            return "this chain cannot set a beacon root; create a new network with --like anvil"
         case .mine(_, let run) where run > 0 && !allowsEmptyRuns:
             return "a chain with an economy or a parent has no runs of empty blocks"
         default: return change.problem
         }
     }
+
+    /// The lowest gas limit of a block. Below the divisor, Ethereum's rules would allow no next block.
+    var lowestGasLimit: Gas { hasExtendedOverrides ? min(gasLimitMin, gasLimitBoundDivisor) : gasLimitMin }
 
     /// The highest gas limit that JSON numbers represent exactly.
     private static let overriddenGasLimitMax: Gas = 1 << 53

@@ -213,11 +213,21 @@ private struct TransactionRun {
         }
     }
 
+    /// The signer, or else the account to which a cheat code has assigned the invalid signature.
+    private func authority<State: StateReader>(
+        of authorization: Authorization, on journal: inout Journal<State>
+    ) throws(State.Failure) -> Address? {
+        if let signer = authorization.recoverAuthority() { return signer }
+        guard context.natives.impersonatesSignatures, authorization.yParity <= 1 else { return nil }
+        return try journal.impersonatedSigner(
+            of: authorization.r.bigEndianBytes + authorization.s.bigEndianBytes + [27 + authorization.yParity])
+    }
+
     /// Makes the accounts that wish so run other code (EIP-7702). Wishes that do not hold are passed over.
     private func delegate<State: StateReader>(on journal: inout Journal<State>) throws(State.Failure) {
         for authorization in transaction.authorizations {
             guard authorization.chainID.isZero || authorization.chainID == UInt256(context.block.chainID),
-                authorization.nonce < .max, let authority = authorization.recoverAuthority()
+                authorization.nonce < .max, let authority = try authority(of: authorization, on: &journal)
             else { continue }
             journal.warm(authority)
             let account = try journal.account(authority)

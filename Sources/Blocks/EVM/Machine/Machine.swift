@@ -146,7 +146,10 @@ extension Journal {
     private mutating func answer(
         _ callee: Callee, in environment: Environment, _ stack: inout CallStack, _ tracer: inout some Tracer
     ) throws(State.Failure) -> Step {
-        guard let address = callee.codeAddress, let contract = environment.natives[address] else {
+        guard let address = callee.codeAddress,
+            let contract = address == ImpersonatedSignatures.address
+                ? ImpersonatedSignatures() : environment.natives[address]
+        else {
             preconditionFailure("the machine found a native contract here")
         }
         let input = unsafe stack.bytes(of: callee.input)

@@ -83,9 +83,11 @@ public struct NativeContracts: Sendable {
     private let contracts: [Address: any NativeContract]
     /// From the lowest address to the highest.
     private let range: ClosedRange<Address>?
+    /// Whether the chain honors `ImpersonatedSignatures`.
+    public var impersonatesSignatures: Bool
 
-    public init(_ contracts: [Address: any NativeContract]) {
-        self.contracts = contracts
+    public init(_ contracts: [Address: any NativeContract], impersonatesSignatures: Bool = false) {
+        (self.contracts, self.impersonatesSignatures) = (contracts, impersonatesSignatures)
         let addresses = contracts.keys.sorted()
         range = addresses.first.flatMap { first in addresses.last.map { first...$0 } }
     }
@@ -98,14 +100,14 @@ public struct NativeContracts: Sendable {
     public func without(_ address: Address) -> NativeContracts {
         var others = contracts
         others[address] = nil
-        return NativeContracts(others)
+        return NativeContracts(others, impersonatesSignatures: impersonatesSignatures)
     }
 
     /// The same with `contract` at `address`.
     public func with(_ contract: any NativeContract, at address: Address) -> NativeContracts {
         var more = contracts
         more[address] = contract
-        return NativeContracts(more)
+        return NativeContracts(more, impersonatesSignatures: impersonatesSignatures)
     }
 
     /// In ascending order.

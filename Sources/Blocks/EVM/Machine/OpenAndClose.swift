@@ -27,6 +27,13 @@ extension CallStack {
         }
         if let address = callee.codeAddress {
             if let precompile = environment.precompile(at: address) {
+                if precompile == .ecrecover, environment.natives.impersonatesSignatures,
+                    address == ImpersonatedSignatures.address, callee.address == address,
+                    overlay.accounts[callee.account].current?.nonce ?? 0 > 0
+                {
+                    nativeCheckpoint = checkpoint
+                    return .native(callee)
+                }
                 return run(precompile, callee, checkpoint, &overlay, in: environment, &tracer)
             }
             if environment.natives[address] != nil {
