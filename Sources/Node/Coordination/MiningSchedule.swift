@@ -7,6 +7,8 @@ package struct MiningSchedule: Sendable {
 
     package private(set) var remaining: UInt64
     private let step: UInt64?
+    /// How many blocks at the end are not part of a run, so that a rollback can end at any of them.
+    package var sealedTail: UInt64 = 0
     /// What applies to the first block. Nil once that is requested.
     private var first: [Override.Change]?
 
@@ -29,6 +31,9 @@ package struct MiningSchedule: Sendable {
             // What may follow depends on the pending transactions that the first block includes.
             if remaining > Self.sealedBlocksMax || serviceLimit != nil { count = 1 }
             return first + [.mine(step: nil, run: 0)] + Array(repeating: one, count: Int(count) - 1)
+        }
+        if count > Self.sealedBlocksMax, remaining - count < sealedTail {
+            count = max(remaining - min(remaining, sealedTail), Self.sealedBlocksMax)
         }
         guard count > Self.sealedBlocksMax else { return Array(repeating: one, count: Int(count)) }
         return [.mine(step: step ?? runStep, run: count - 2), one]

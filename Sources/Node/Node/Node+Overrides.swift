@@ -8,6 +8,9 @@ extension Node {
     /// In the order in which blocks will apply them.
     public var pendingOverrides: [Override] { overrides.all }
 
+    /// The real time at which this node got its head, in Unix milliseconds.
+    public var headArrival: UInt64 { time.headArrival }
+
     /// Grows with every override that is added.
     public var overrideSerial: UInt64 { overrides.serial }
 

@@ -18,6 +18,9 @@ struct NodeTime: Sendable {
     var unixMilliseconds: UInt64 { UInt64(max(0, epoch + now.milliseconds)) }
     var millisecondsSinceHead: UInt64 { UInt64(max(0, (now - pace.headSince).milliseconds)) }
 
+    /// Unix milliseconds when the head was proposed or arrived, or when the node started or rolled back.
+    var headArrival: UInt64 { UInt64(max(0, epoch + pace.headSince.milliseconds)) }
+
     /// Converts a wall clock time to time since the start; negative for an earlier one.
     func sinceStart(unixMilliseconds: UInt64) -> Duration {
         .milliseconds(Int64(clamping: unixMilliseconds) - epoch)

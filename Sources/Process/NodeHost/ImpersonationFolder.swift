@@ -10,8 +10,12 @@ struct ImpersonationFolder: ImpersonationStore {
 
     private var files: FileManager { .default }
 
-    var count: Int {
-        get throws(RPCError) { try accessing { try files.contentsOfDirectory(atPath: path).count } }
+    var accounts: [Address] {
+        get throws(RPCError) {
+            try accessing {
+                try files.contentsOfDirectory(atPath: path).filter { $0.hasPrefix("0x") }.map { try Address(hex: $0) }
+            }
+        }
     }
 
     func value(for account: Address?) -> Bool? {

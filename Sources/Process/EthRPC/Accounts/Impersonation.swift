@@ -1,13 +1,15 @@
 package import Primitives
 package import RPCServer
 import Synchronization
+import ToolProfiles
 
 /// Keeps the impersonated accounts where all nodes of a network find them. A nil account stands for all accounts.
 package protocol ImpersonationStore: Sendable {
     /// Nil unless it has been set.
     func value(for account: Address?) -> Bool?
     func set(_ value: Bool?, for account: Address?) throws(RPCError)
-    var count: Int { get throws(RPCError) }
+    /// The accounts that have a value, in any order.
+    var accounts: [Address] { get throws(RPCError) }
 }
 
 /// The accounts that clients may send from without a key.
@@ -21,7 +23,7 @@ package struct Impersonation: Sendable {
     }
 
     package func begin(_ address: Address) throws(RPCError) {
-        guard try store.count < Self.accountsMax else {
+        guard try store.accounts.count < Self.accountsMax else {
             throw .server("too many impersonated accounts: the limit is \(Self.accountsMax.grouped)")
         }
         try store.set(true, for: address)
@@ -34,6 +36,9 @@ package struct Impersonation: Sendable {
         return true
     }
 
+    /// The accounts that are impersonated by name, in ascending order.
+    package func accounts() throws(RPCError) -> [Address] { try store.accounts.sorted() }
+
     package func setAll(_ areAll: Bool) throws(RPCError) { try store.set(areAll, for: nil) }
 
     package func holds(_ address: Address) -> Bool { store.value(for: address) ?? store.value(for: nil) ?? isAutomatic }
@@ -42,7 +47,20 @@ package struct Impersonation: Sendable {
 private final class OwnImpersonations: ImpersonationStore {
     private let values: Mutex<[Address?: Bool]> = Mutex([:])
 
-    var count: Int { values.withLock { $0.count } }
+    var accounts: [Address] { values.withLock { $0.keys.compactMap(\.self) } }
     func value(for account: Address?) -> Bool? { values.withLock { $0[account] } }
     func set(_ value: Bool?, for account: Address?) { values.withLock { $0[account] = value } }
+}
+
+extension ToolProfile {
+    /// Whether `eth_accounts` includes the impersonated accounts. ethers gives no signer for an account that it lacks.
+    var listsImpersonatedAccounts: Bool { tool == .anvil }
+}
+
+extension RPCContext {
+    /// The accounts that `eth_accounts` lists after the development accounts.
+    func listedImpersonations(_ arguments: Arguments) throws(RPCError) -> [Address] {
+        guard tool(arguments).listsImpersonatedAccounts else { return [] }
+        return Set(try impersonation.accounts()).subtracting(accounts.addresses).sorted()
+    }
 }
