@@ -12,9 +12,11 @@ public struct GasEstimate {
     let run: CallRun
     /// No try has more.
     let gasMax: Gas
+    /// Whether it finds the very least limit, and respects a named limit that is too low for any transaction.
+    let isExact: Bool
 
-    public init(_ run: CallRun, gasMax: Gas) {
-        (self.run, self.gasMax) = (run, gasMax)
+    public init(_ run: CallRun, gasMax: Gas, isExact: Bool = false) {
+        (self.run, self.gasMax, self.isExact) = (run, gasMax, isExact)
     }
 
     /// What a call that moves value gives its callee (Yellow Paper, G_callstipend).
@@ -40,11 +42,16 @@ public struct GasEstimate {
             if let failure = try run.failure(of: result, gas: highest) { throw .failed(failure) }
         }
         var lowest = result.outcome.gasUsed - 1
+        // Most calls need exactly what they use before refunds, which two more runs confirm.
+        for gas in isExact ? [result.outcome.peakGasUsed, result.outcome.peakGasUsed - 1] : []
+        where lowest < gas && gas < highest {
+            if try succeeds(gas) { highest = gas } else { lowest = gas }
+        }
         let likely = (result.outcome.peakGasUsed + Self.callStipend) * 64 / 63
         if likely < highest {
             if try succeeds(likely) { highest = likely } else { lowest = likely }
         }
-        while lowest + 1 < highest, (highest - lowest) * 1_000 >= highest * Self.tolerance {
+        while lowest + 1 < highest, isExact || (highest - lowest) * 1_000 >= highest * Self.tolerance {
             // Most calls need little more than they use, so the search starts from below.
             let middle = min((highest + lowest) / 2, lowest * 2)
             if try succeeds(middle) { highest = middle } else { lowest = middle }
@@ -55,12 +62,9 @@ public struct GasEstimate {
     /// The most gas to try: what the caller names, what fits a block and a transaction, what the sender can pay.
     private func ceiling() throws(CallError) -> Gas {
         let named = run.request.gas ?? 0
-        var highest = min(named >= GasSchedule.transaction ? named : run.header.gasLimit, gasMax)
-        let (price, value) = (run.request.content.maxFeePerGas, run.request.content.value)
-        let balance = try run.balance()
-        guard value <= balance else { throw .valueAboveBalance }
-        if !price.isZero { highest = min(highest, ((balance - value) / price).asUInt64 ?? .max) }
-        return highest
+        let isNamed: Bool = named >= (isExact ? 1 : GasSchedule.transaction)
+        guard let affordable = try run.affordableGas() else { throw .valueAboveBalance }
+        return min(isNamed ? named : run.header.gasLimit, gasMax, affordable)
     }
 
     /// What comes of the call with `gas`; nil where that is too little to begin.
@@ -78,6 +82,14 @@ public struct GasEstimate {
 }
 
 extension CallRun {
+    /// The gas that the sender can pay for. Nil if the value alone exceeds the balance.
+    public func affordableGas() throws(CallError) -> Gas? {
+        let (price, value): (UInt256, UInt256) = (content.maxFeePerGas, content.value)
+        let balance: UInt256 = try balance()
+        guard value <= balance else { return nil }
+        return price.isZero ? .max : ((balance - value) / price).asUInt64 ?? .max
+    }
+
     /// Why `result`, which came of a run with `gas`, is no success; nil where it is one. Where it takes the opcode to
     /// say it, the call runs again.
     func failure(of result: CallResult, gas: Gas) throws(CallError) -> CallFailure? {
