@@ -52,6 +52,9 @@ public enum Event: Sendable {
     case foundBehind
     /// A cheat code removes these transactions from the pool.
     case dropped([Hash32])
+    /// While true, automine starts no block for the pool, and peers are not told of new transactions. Transactions that
+    /// are sent at the same time then share a block.
+    case coalescing(Bool)
     /// Overrides from a client or from the disk. All peers are asked to confirm, even if there are none.
     case overridden([Override])
     /// The computer's clock was set: it is so many Unix milliseconds now.

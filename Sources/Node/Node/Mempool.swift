@@ -17,6 +17,8 @@ struct Mempool: Sendable {
     static let expiryPeriod = Duration.seconds(60)
 
     private(set) var pool: TransactionPool
+    /// See `Event.coalescing`.
+    var isCoalescing: Bool = false
     private var lateChanges = LateChanges()
     private var expiryDue = Self.expiryPeriod
     private var reminderDue = Self.reminderPeriod

@@ -200,7 +200,7 @@ extension Node {
     }
 
     /// Whether a transaction waits that the next block could hold, and blocks come for transactions.
-    var hasWork: Bool { clock.rhythm != .byHand && !waitsForOrigin && hasMinableTransaction }
+    var hasWork: Bool { clock.rhythm != .byHand && !waitsForOrigin && !isCoalescing && hasMinableTransaction }
 
     package var hasMinableTransaction: Bool { mempool.pool.hasCandidate(baseFee: nextBaseFee, gasLimit: nextGasLimit) }
 

@@ -148,7 +148,9 @@ extension Node {
             return request
         }
         let baseFee = cheats.settings.baseFee ?? chain.baseFee(after: tail.header)
-        request.candidates = orders?.transactions ?? mempool.pool.candidates(baseFee: baseFee, max: candidatesMax)
+        let isAutomined: Bool = clock.rhythm == .onDemand && cheats.overrides.last?.isMining != true
+        let count: Int = min(candidatesMax, isAutomined ? pool.limits.autominedMax : .max)
+        request.candidates = orders?.transactions ?? mempool.pool.candidates(baseFee: baseFee, max: count)
         return request
     }
 

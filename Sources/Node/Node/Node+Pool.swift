@@ -46,6 +46,15 @@ extension Node {
         endIdleness()
     }
 
+    var isCoalescing: Bool { mempool.isCoalescing && clock.rhythm == .onDemand }
+
+    mutating func setCoalescing(_ isOn: Bool) {
+        mempool.isCoalescing = isOn
+        guard !isOn, !runState.isRollingBack else { return }
+        if mempool.hasGossip { flushGossip() }
+        endIdleness()
+    }
+
     /// Removes transactions. Queued gossip is sent first, so that it does not reach peers after their own drop.
     mutating func drop(_ hashes: [Hash32]) {
         flushGossip()

@@ -193,7 +193,7 @@ extension Event {
     var outlivesEra: Bool {
         switch self {
         case .peerUp, .peerDown, .connectFailed, .reached, .received, .heard, .keyClash, .clockSet, .storageFailed,
-            .rolledBack, .admitted, .verified, .examined, .proved, .survey, .dropped, .timer(.maintenance):
+            .rolledBack, .admitted, .verified, .examined, .proved, .survey, .dropped, .coalescing, .timer(.maintenance):
             true
         case .started, .validated, .built, .durable, .signed, .timer, .decided, .found, .overridden, .replay,
             .foundBehind, .rootClockOffset:

@@ -120,6 +120,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         // Each response ends with the peer's head.
         case .foundBehind: if sync.request == nil, !isCatchingUp { send(.getDecisions, to: table.numbers) }
         case .dropped(let hashes): drop(hashes)
+        case .coalescing(let isOn): setCoalescing(isOn)
         case .overridden(let new): overridden(by: new)
         case .rolledBack(let tail, let councils): rolledBack(after: tail, councils)
         case .clockSet(let milliseconds): time.setWallClock(unixMilliseconds: milliseconds)
@@ -176,7 +177,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         switch timer {
         case .round: roundTimedOut()
         case .blockDue: perform(consensus.blockIsDue(restartTimer: false))
-        case .gossip: flushGossip()
+        case .gossip: if !isCoalescing { flushGossip() }
         case .precedence: endPrecedence()
         case .maintenance: maintain()
         case .accessList: prove(with: nil)

@@ -29,8 +29,14 @@ public struct PoolLimits: Sendable, Hashable {
     /// Whether the pool defends itself as geth's does. If not, any higher fee cap replaces a transaction, an account with
     /// code may have several pending, and the balance only has to cover each transaction by itself.
     public var isDefensive: Bool = true
-    /// Whether blocks take transactions in the order of arrival, whatever they pay.
-    public var ordersByArrival: Bool = false
+    public var ranking: Ranking = .tip
+    /// If false, a transaction that its sender cannot pay for is accepted, and waits for the funds.
+    public var checksBalances: Bool = true
+    /// The number of transactions in a block that automine starts.
+    public var autominedMax: Int = .max
+
+    /// What decides the order of the transactions in a block.
+    public enum Ranking: Sendable { case tip, feeCap, arrival }
 
     public init() {}
 }

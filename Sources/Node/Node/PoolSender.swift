@@ -17,7 +17,7 @@ struct PoolSender: Sendable {
     private(set) var waiting: [PooledTransaction] = []
     /// So many from the first on have the nonces from `nonce` on, without a gap.
     private(set) var pendingCount = 0
-    /// What all that wait cost. No sum that was ever let in was above a balance, so this does not overflow.
+    /// What all that wait cost. The pool refuses a transaction with which this would overflow.
     private(set) var cost: UInt256 = 0
     /// The pool's version when it was last changed.
     var revision: UInt64 = 0
@@ -65,15 +65,15 @@ struct PoolSender: Sendable {
     /// Puts the transaction where its nonce belongs. Returns the one that it replaces.
     mutating func insert(_ new: PooledTransaction) -> PooledTransaction? {
         let place = place(of: new.nonce)
-        cost = cost + new.cost
         if new.isPreparation { hasPrepared = true }
         if place < waiting.count, waiting[place].nonce == new.nonce {
             let old = waiting[place]
             waiting[place] = new
-            cost = cost - old.cost
+            cost = cost - old.cost + new.cost
             return old
         }
         waiting.insert(new, at: place)
+        cost = cost + new.cost
         extendPending()
         return nil
     }

@@ -5,22 +5,23 @@ public import Primitives
 private struct CandidateRun: Comparable {
     /// The best payer is the least; arrival decides between equals, so no two runs are equal.
     static func < (left: CandidateRun, right: CandidateRun) -> Bool {
-        left.tip != right.tip ? left.tip > right.tip : left.order < right.order
+        left.bid != right.bid ? left.bid > right.bid : left.order < right.order
     }
 
     static func == (left: CandidateRun, right: CandidateRun) -> Bool {
-        left.tip == right.tip && left.order == right.order
+        left.bid == right.bid && left.order == right.order
     }
 
     private let pending: ArraySlice<PooledTransaction>
-    private var tip: UInt256
+    private let ranking: PoolLimits.Ranking
+    private var bid: UInt256
     private var order: UInt64 = 0
     private var position: Int
 
     /// nil where the first does not pay the base fee.
-    init?(_ pending: ArraySlice<PooledTransaction>, baseFee: UInt256, ignoresTips: Bool) {
+    init?(_ pending: ArraySlice<PooledTransaction>, baseFee: UInt256, ranking: PoolLimits.Ranking) {
         guard let first = pending.first else { return nil }
-        (self.pending, tip) = (pending, ignoresTips ? 0 : .max)
+        (self.pending, self.ranking, bid) = (pending, ranking, ranking == .arrival ? 0 : .max)
         position = pending.startIndex
         guard admit(first, baseFee: baseFee) else { return nil }
     }
@@ -38,7 +39,7 @@ private struct CandidateRun: Comparable {
     /// A later nonce cannot overtake an earlier one, so it ranks no higher.
     private mutating func admit(_ pooled: PooledTransaction, baseFee: UInt256) -> Bool {
         guard let price = pooled.transaction.effectiveGasPrice(baseFee: baseFee) else { return false }
-        tip = min(tip, price - baseFee)
+        bid = min(bid, ranking == .feeCap ? pooled.transaction.maxFeePerGas : price - baseFee)
         order = max(order, pooled.order)
         return true
     }
@@ -49,7 +50,7 @@ extension TransactionPool {
     public func candidates(baseFee: UInt256, max: Int) -> [SentTransaction] {
         var runs = PriorityHeap(
             senders.values.compactMap {
-                CandidateRun($0.pending, baseFee: baseFee, ignoresTips: limits.ordersByArrival)
+                CandidateRun($0.pending, baseFee: baseFee, ranking: limits.ranking)
             })
         var picked: [SentTransaction] = []
         picked.reserveCapacity(min(max, pendingCount))
@@ -76,8 +77,8 @@ extension TransactionPool {
     public func hasCandidate(baseFee: UInt256, gasLimit: Gas = .max) -> Bool {
         pendingCount > 0
             && senders.values.contains { sender in
-                guard let first = sender.pending.first?.transaction else { return false }
-                return first.maxFeePerGas >= baseFee && first.gasLimit <= gasLimit
+                guard let first = sender.pending.first, first.cost <= sender.balance else { return false }
+                return first.transaction.maxFeePerGas >= baseFee && first.transaction.gasLimit <= gasLimit
             }
     }
 
@@ -99,6 +100,14 @@ extension TransactionPool {
     /// What waits of `address`, or nil where nothing does.
     public func content(of address: Address) -> Content? {
         senders[address].map { Content(address, $0) }
+    }
+
+    /// The transaction `hash`, and those of its sender that follow it without a nonce gap.
+    public func sequence(from hash: Hash32) -> [Hash32] {
+        guard let first = transaction(hash), let sender = senders[first.sender] else { return [] }
+        let nonce: UInt64 = first.transaction.nonce
+        return sender.waiting.drop { $0.nonce < nonce }.enumerated().prefix { $1.nonce - nonce == $0 }
+            .map(\.element.transaction.hash)
     }
 
     /// All that waits, in ascending order of sender.

@@ -148,13 +148,15 @@ public struct TransactionPool: Sendable {
     ) throws(PoolRefusal) -> Newcomer {
         let sender = senders[new.sender] ?? unknown
         guard new.nonce >= sender.nonce else { throw .nonceTooLow(expected: sender.nonce, found: new.nonce) }
-        guard sender.balance >= new.cost else {
+        guard sender.balance >= new.cost || !limits.checksBalances && !isOrder(new) else {
             throw .insufficientFunds(balance: sender.balance, need: new.cost)
         }
         let old = sender.transaction(at: new.nonce)
-        let others = sender.cost - (old?.cost ?? 0) + parties.promised(by: new.sender)
+        let own: UInt256 = sender.cost - (old?.cost ?? 0)
+        let others: UInt256 = own + min(parties.promised(by: new.sender), .max - own)
+        let budget: UInt256 = limits.isDefensive && limits.checksBalances ? sender.balance : .max
         // The others' sum may be above a balance that has fallen since they came.
-        guard !limits.isDefensive || (others <= sender.balance && new.cost <= sender.balance - others) else {
+        guard others <= budget, new.cost <= budget - others else {
             throw .overdraft(balance: sender.balance, waiting: others, cost: new.cost)
         }
         if let old {

@@ -41,7 +41,9 @@ public struct TestnetManifest: Hashable, Sendable {
     public static let accountsMax = DevelopmentWallet.accountsMax
     public static let allocMax = 100_000
     public static let chainIDs: ClosedRange<UInt64> = 1...(1 << 53)
-    public static let gasLimits: ClosedRange<Gas> = 5000...(1 << 53)
+    public static let gasLimits: ClosedRange<Gas> = 5000...Gas.max
+    /// The most gas that one transaction can have, whatever the block gas limit. The EVM counts gas in 63 bits.
+    public static let transactionGasMax: Gas = 1 << 53
     /// Ports reach from the base port to 2,000 plus the number of nodes above it.
     public static let basePortMax = 65_535 - 2000 - councilMax - rangersMax
     /// In peb: one gwei, as Ethereum's London fork began.

@@ -391,6 +391,7 @@ actor Host {
         let senders: [TransactionPool.Content]
         switch selection {
         case .transaction(let hash): return await drop(node.pool.contains(hash) ? [hash] : [])
+        case .sequence(let hash): return await drop(node.pool.sequence(from: hash).reversed())
         case .sender(let sender): senders = node.pool.content(of: sender).map { [$0] } ?? []
         case .all: senders = node.pool.content
         }

@@ -15,7 +15,9 @@ extension NodeConfiguration {
         // Real blocks have tips of zero, and several transactions of one delegated account.
         if isFork { (limits.isDefensive, limits.tipMin) = (false, 0) }
         limits.allowsUnprotected = self.allowUnprotected
-        limits.ordersByArrival = emulation.profile.ordersByArrival
+        limits.ranking =
+            emulation.profile.ordersByArrival ? .arrival : emulation.profile.ordersByFeeCap ? .feeCap : .tip
+        (limits.checksBalances, limits.autominedMax) = (self.poolBalanceChecks, self.automineTransactionsMax ?? .max)
         if let open = emulation.profile.openPool {
             (limits.isDefensive, limits.tipMin) = (false, 0)
             (limits.envelopeBytesMax, limits.perSenderMax) = (Transaction.envelopeBytesMax, open.perSenderMax)

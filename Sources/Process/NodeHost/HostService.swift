@@ -39,6 +39,8 @@ struct HostService: NodeService {
         return answer
     }
 
+    func setCoalescing(_ isOn: Bool) async { await host.handle(.coalescing(isOn)) }
+
     func pendingNonce(of sender: Address) async -> UInt64? { await settled { $0.pendingNonce(of: sender) } }
 
     func pendingTransaction(_ hash: Hash32) async -> SentTransaction? {

@@ -263,6 +263,8 @@ package struct RunningNode: Sendable {
             configuration.cheatCodes = settings.cheatCodes
             configuration.cheatCodes.barrier = coordinator
             configuration.cheatCodes.impersonation = neighbours?.impersonationPath.map(ImpersonationFolder.init)
+            configuration.cheatCodes.changedGasPrice = GasPriceFile(
+                folder: neighbours?.impersonationPath ?? settings.dataDirectory)
             configuration.cheatCodes.pool = HostPool(coordinator: coordinator, token: settings.rpcToken)
         }
         if chain.rules.hasOverrides {
@@ -373,6 +375,9 @@ extension NodeConfiguration {
         let hasInterval = initialMining == .configured && blockTimeMilliseconds > 0
         settings.initialMining = hasInterval ? .every(blockTimeMilliseconds) : initialMining
         settings.autoImpersonate = emulation.autoImpersonate
+        (settings.gasPrice, settings.coalescer) = (
+            emulation.gasPrice, SendCoalescer(window: emulation.coalescingWindow)
+        )
         return settings
     }
 }

@@ -16,6 +16,12 @@ public enum ErrorCause: Error, Equatable, Sendable {
     case intrinsicGas(required: Gas, limit: Gas)
     case aboveBlockGasLimit(limit: Gas)
     case aboveTransactionGasLimit(limit: Gas, found: Gas)
+    case emptyTransaction
+    case undecodableTransaction
+    /// The transaction's type comes from this EIP, which a later hardfork has activated.
+    case typeTooNew(eip: Int, hardfork: String)
+    /// An unsigned request names another chain id.
+    case requestForOtherChain
 
     // Its execution fails.
     case reverted(Bytes)
@@ -27,8 +33,14 @@ public enum ErrorCause: Error, Equatable, Sendable {
     case invalidJump
     case stackUnderflow
     case codeTooLarge
+    case stackOverflow
+    case precompileFailure
 
     // The node cannot follow the request.
     case unknownAccount
+    case blockOutOfRange(head: Height, found: Height)
+    case receiptTimeout
+    case tooManySlots(limit: Int, found: Int)
+    case invalidPercentiles
     case timestampTooEarly(latest: UInt64, found: UInt64)
 }

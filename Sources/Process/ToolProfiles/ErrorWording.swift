@@ -15,6 +15,9 @@ extension ErrorWording {
     static let anvil: ErrorWording = .init(nestsData: false, wording: anvilWording)
     static let hardhat: ErrorWording = .init(nestsData: true, wording: hardhatWording)
 
+    /// EIP-7825
+    private static let osakaGasMax: Gas = 1 << 24
+
     private static func anvilWording(_ cause: ErrorCause) -> Wording? {
         switch cause {
         case .nonceTooLow: (-32003, "nonce too low")
@@ -23,8 +26,10 @@ extension ErrorWording {
         case .tipAboveFeeCap: (-32003, "max priority fee per gas higher than max fee per gas")
         case .replacementUnderpriced: (-32003, "replacement transaction underpriced")
         case .alreadyKnown: (-32003, "transaction already imported")
-        case .wrongChain: (-32003, "invalid chain id for signer")
+        case .wrongChain, .requestForOtherChain: (-32003, "invalid chain id for signer")
         case .initCodeTooLarge: (-32003, "max initcode size exceeded")
+        case .aboveTransactionGasLimit(osakaGasMax, _):
+            (-32000, "intrinsic gas too high -- tx.gas_limit > resolved tx gas limit cap")
         case .aboveBlockGasLimit, .aboveTransactionGasLimit:
             (-32000, "intrinsic gas too high -- tx.gas_limit > env.block.gas_limit")
         case .reverted(let output): (3, "execution reverted" + (anvilReason(output).map { ": \($0)" } ?? ""))
@@ -39,6 +44,20 @@ extension ErrorWording {
         case .timestampTooEarly(_, let found):
             (-32602, "Timestamp error: \(found) is lower than previous block's timestamp")
         case .nonceTooHigh, .intrinsicGas: nil
+        case .emptyTransaction: (-32602, "Empty transaction data")
+        case .undecodableTransaction: (-32602, "Failed to decode transaction")
+        case .typeTooNew(let eip, let hardfork):
+            (
+                -32602,
+                "EIP-\(eip) transactions are not supported by the current hardfork; use --hardfork \(hardfork) or later"
+            )
+        case .stackOverflow: (-32003, "EVM error StackOverflow")
+        case .precompileFailure: (-32003, "EVM error PrecompileError")
+        case .blockOutOfRange(let head, let found):
+            (-32602, "BlockOutOfRangeError: block height is \(head) but requested was \(found)")
+        case .receiptTimeout: (4, "Transaction confirmation timeout")
+        case .tooManySlots(let limit, let found): (-32602, "total slot count \(found) exceeds limit \(limit)")
+        case .invalidPercentiles: (-32602, "invalid reward percentiles: they must increase, from 0 to 100")
         }
     }
 
@@ -88,7 +107,7 @@ extension ErrorWording {
         case .unknownAccount: (-32000, "Unknown account")
         case .timestampTooEarly(let latest, let found):
             (-32000, "Timestamp \(found) is lower than or equal to previous block's timestamp \(latest)")
-        case .initCodeTooLarge, .invalidJump, .stackUnderflow: nil
+        default: nil
         }
     }
 

@@ -252,7 +252,8 @@ public struct Provision: Sendable {
         let liftsGasCap: Bool =
             (manifest.emulation.tool != nil || manifest.hardfork != .osaka) && !manifest.limitsTransactionGas
         if liftsGasCap, manifest.economy == nil, manifest.parent == nil {
-            rules.transactionGasMax = max(rules.transactionGasMax, manifest.gasLimit)
+            rules.transactionGasMax = max(
+                rules.transactionGasMax, min(manifest.gasLimit, TestnetManifest.transactionGasMax))
         }
         // What the manifest names replaces a development account, also by nothing.
         let named = Set(manifest.alloc.map(\.address))

@@ -314,6 +314,23 @@ public final class SettingTable: Sendable {
         A fixed tip for `eth_gasPrice`. If none is set, the suggested tip rises when blocks are more than half full
         """)
 
+    public let gasPrice: NodeSetting<UInt256?> = .init(
+        "gasPrice", .optional(.amount), default: nil, shownAs: #"the suggested tip; 1.875 gwei if `like` is `"anvil"`"#,
+        traits: [.needsCheatCodes], "The result of `eth_gasPrice` on a hardfork before London")
+
+    public let poolBalanceChecks: NodeSetting<Bool> = .init(
+        "poolBalanceChecks", .bool, default: true, traits: [.needsCheatCodes],
+        "If `false`, the pool accepts a transaction before its sender can pay for it")
+
+    public let automineTransactionsMax: NodeSetting<Int?> = .init(
+        "automineTransactionsMax", .optional(.integer(in: 1...Int(Int32.max))), default: nil,
+        traits: [.needsCheatCodes],
+        "Maximum number of transactions in a block that automine starts")
+
+    public let coalescingWindow: NodeSetting<Duration?> = .init(
+        "coalescingWindow", .optional(.duration), default: nil, traits: [.needsCheatCodes],
+        #"If `like` is `"anvil"`: how long automine [waits for more transactions](../guides/transactions.md#automine)"#)
+
     public let pruneHistory: NodeSetting<UInt64?> = .init(
         "pruneHistory", .optional(.integer(in: HistoryLimit.range)), default: nil,
         "Keep the state of only this many [recent blocks](database.md#limit-the-history)",

@@ -17,7 +17,8 @@ func poolCheatCodes(_ context: RPCContext, _ pool: any PoolService) -> [RPCMetho
             result: isHardhat ? "true or false" : "transaction hash or null",
             .asking { arguments, writer throws(RPCError) in
                 let hash = try arguments.hash(0)
-                let wasPending = try await drop(.transaction(hash))
+                let wasPending = try await drop(
+                    context.tool(arguments).dropsSuccessors ? .sequence(from: hash) : .transaction(hash))
                 if isHardhat { return writer.bool(wasPending) }
                 if wasPending { writer.hex(hash) } else { writer.null() }
             })
@@ -33,5 +34,14 @@ func poolCheatCodes(_ context: RPCContext, _ pool: any PoolService) -> [RPCMetho
     let local: RPCMethod = .asking(CheatCodeAPI.dropTransactions) { selection throws(RPCError) in
         try await pool.dropHere(selection)
     }
-    return table + [local]
+    return table + [local] + gasPriceCheatCodes(context)
+}
+
+/// From London on, the base fee decides the price, and these methods are absent.
+private func gasPriceCheatCodes(_ context: RPCContext) -> [RPCMethod] {
+    guard context.isBeforeLondon, let store = context.cheatCodes.changedGasPrice else { return [] }
+    return context.cheatCode(
+        bothTools("setMinGasPrice"), "Sets the gas price that all nodes suggest and fill in.",
+        [.required("gasPrice", .wideQuantity)]
+    ) { arguments throws(RPCError) in try store.set(arguments.read(0, looseWideQuantity)) }
 }

@@ -119,7 +119,7 @@ extension RPCContext {
 
     fileprivate func resend(_ arguments: Arguments) async throws(RPCError) -> Hash32 {
         let request: CallRequest = try transactionArgument(arguments).requestToSend()
-        guard let nonce = request.nonce else { throw .invalidArgument(0, "nonce is missing") }
+        guard let nonce = request.nonce else { throw .invalidArgument(0, "missing transaction nonce") }
         guard await pooled(from: request.from, nonce: nonce) != nil else { throw .server("transaction not found") }
         var fields: [JSONObject.Member] = try arguments.read(0) { value throws(JSONMismatch) in
             try JSONReader(value).fields.members

@@ -5,6 +5,7 @@ import JSON
 import NodeAPI
 import Primitives
 package import RPCServer
+import ToolProfiles
 
 /// debug_getRaw*: what hashes are taken of, byte for byte as Ethereum has it.
 package func debugRawMethods(_ context: RPCContext) -> [RPCMethod] {
@@ -25,7 +26,10 @@ package func debugRawMethods(_ context: RPCContext) -> [RPCMethod] {
         RPCMethod(
             DebugAPI.rawReceipts.description,
             .reading { arguments, writer throws(RPCError) in
-                guard let block = try context.block(arguments.blockOrHash(0)) else { return writer.null() }
+                guard let block = try context.block(arguments.blockOrHash(0)) else {
+                    if context.tool(arguments).refusesUnknownReceipts { throw .server("block not found") }
+                    return writer.null()
+                }
                 writer.beginArray()
                 for receipt in try block.receipts() {
                     writer.hex(receipt.envelope)

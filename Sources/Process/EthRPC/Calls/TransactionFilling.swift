@@ -28,14 +28,25 @@ extension RPCContext {
         if content.kind == .blob, content.maxFeePerBlobGas.isZero {
             content.maxFeePerBlobGas = profile.blobBaseFee(after: header, at: header.timestamp) &* 2
         }
-        content.kind = request.kind(unpriced: .dynamicFee)
+        content.kind = request.kind(
+            unpriced: !isBeforeLondon ? .dynamicFee : content.accessList.isEmpty ? .legacy : .accessList)
         if request.nonce == nil { content.nonce = try await nextNonce(of: request.from) }
         if request.gas == nil { content.gasLimit = try await gas(for: priced, after: header, as: argument.tool) }
-        // Tools that ask for a whole block's gas mean as much as they can get.
-        if case .own(let chain) = profile.rules {
-            content.gasLimit = min(content.gasLimit, chain.rules.transactionGasMax)
-        }
+        content.gasLimit = try grantedGas(
+            content.gasLimit, after: header, as: request.gas == nil ? .geth : argument.tool)
         return content
+    }
+
+    /// Tools that ask for a whole block's gas mean as much as they can get. A limit that `tool` would refuse is kept.
+    private func grantedGas(_ gas: Gas, after header: EthereumHeader, as tool: ToolProfile) throws(RPCError) -> Gas {
+        guard case .own(let chain) = profile.rules, gas > chain.rules.transactionGasMax else { return gas }
+        let (rules, cap): (ChainRules, Gas) = (chain.rules, chain.rules.transactionGasMax)
+        // With an economy or a parent chain, the cap of EIP-7825 is not the user's choice.
+        let isChosen: Bool =
+            cap == TransactionPolicy.ethereum(.osaka).gasMax && cap < chain.genesis.gasLimit && rules.economy == nil
+            && rules.parent == nil
+        guard tool.signsAsRequested else { return cap }
+        return try gas > nextGasLimit(after: header) || isChosen ? gas : cap
     }
 
     private func gas(for request: CallRequest, after header: EthereumHeader, as tool: ToolProfile)
@@ -44,9 +55,18 @@ extension RPCContext {
     {
         guard tool.defaultGas != .blockLimit else { return try blockGas(after: header) }
         let pending: RPCContext = try await at(.pending)
-        let run: CallRun = try pending.run(request, at: pending.chain.headHeight)
+        var run: CallRun = try pending.run(request, at: pending.chain.headHeight)
+        if tool.signsAsRequested,
+            request.content.maxFeePerGas < max(request.content.maxPriorityFeePerGas, run.header.baseFee)
+        {
+            run = try pending.run(request.offering(cap: 0, tip: 0), at: pending.chain.headHeight)
+        }
         do throws(CallError) { return try pending.gasEstimate(run).find() } catch {
             switch error {
+            case .valueAboveBalance
+            where tool.defaultGas == .estimateOrBlockLimit && request.content.to != nil && request.content.data.isEmpty
+                && request.content.accessList.isEmpty && request.content.authorizations.isEmpty:
+                return GasSchedule.transaction
             case .failed, .gasAboveAllowance, .valueAboveBalance:
                 guard tool.defaultGas == .estimateOrBlockLimit else { break }
                 // The pool or the receipt then reports the failure.
@@ -74,34 +94,36 @@ extension RPCContext {
         for request: CallRequest, after header: EthereumHeader, as tool: ToolProfile
     ) throws(RPCError) -> (cap: UInt256, tip: UInt256) {
         var baseFee: UInt256 = try overridden(above: header.number).baseFee ?? header.baseFee
-        var allowsZero = false
+        var isFree: Bool = false
         if case .own = profile.rules {
             let next: UInt256 = try nextBaseFee(after: header)
             // A vote can raise the fee by more than the margin covers.
-            if next > baseFee &* 2 { baseFee = next }
-            allowsZero = next.isZero
+            if next > baseFee &* 2 || tool.pricesForNextBlock { baseFee = next }
+            isFree = next.isZero
         }
+        let allowsZero: Bool = isFree || tool.signsAsRequested
         if let price = request.gasPrice {
             guard allowsZero || !price.isZero else { throw .server("gasPrice must be non-zero after london fork") }
             return (price, price)
         }
         if let cap = request.maxFeePerGas, cap.isZero, !allowsZero { throw .server("maxFeePerGas must be non-zero") }
         guard let tip = request.maxPriorityFeePerGas else {
-            var usual: UInt256 = try suggestedTip(as: tool)
+            var usual: UInt256 = try isBeforeLondon ? gasPrice(as: tool) : suggestedTip(as: tool)
             // Without a base fee, a sender needs no balance for a tip that it has not asked for.
-            if allowsZero, tool.suggestedTip != nil {
+            if isFree, tool.suggestedTip != nil {
                 let balance: UInt256 = try account(request.from, at: chain.headHeight)?.balance ?? 0
                 let spare: UInt256 = balance - min(balance, request.content.value)
                 let blockLimit: UInt64 = try blockGas(after: header)
                 if spare / UInt256(max(1, request.gas ?? blockLimit)) < usual { usual = 0 }
             }
+            let reserve: UInt256 = tool.pricesForNextBlock ? baseFee : baseFee &* 2
             // A tip that nobody named does not make a request wrong.
-            return request.maxFeePerGas.map { ($0, min($0, usual)) } ?? (baseFee &* 2 &+ usual, usual)
+            return request.maxFeePerGas.map { ($0, min($0, usual)) } ?? (reserve &+ usual, usual)
         }
         let (sum, overflow) = (baseFee &* 2).addingReportingOverflow(tip)
         guard !overflow else { throw .server("max priority fee per gas is too high") }
         let cap = request.maxFeePerGas ?? sum
-        guard cap >= tip else {
+        guard cap >= tip || tool.signsAsRequested else {
             throw .server("maxFeePerGas (\(cap.quantity)) < maxPriorityFeePerGas (\(tip.quantity))")
         }
         return (cap, tip)

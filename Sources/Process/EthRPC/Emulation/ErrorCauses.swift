@@ -38,6 +38,11 @@ extension TransactionError {
         case .tipAboveFeeCap(let tip, let feeCap): .tipAboveFeeCap(tip: tip, feeCap: feeCap)
         case .feeCapBelowBaseFee(let baseFee, let feeCap): .feeCapBelowBaseFee(baseFee: baseFee, feeCap: feeCap)
         case .aboveBlockGasLimit(let limit, _): .aboveBlockGasLimit(limit: limit)
+        case .empty: .emptyTransaction
+        case .encoding, .unknownKind: .undecodableTransaction
+        case .kindNotAllowed(.accessList): .typeTooNew(eip: 2930, hardfork: "berlin")
+        case .kindNotAllowed(.dynamicFee): .typeTooNew(eip: 1559, hardfork: "london")
+        case .kindNotAllowed(.setCode): .typeTooNew(eip: 7702, hardfork: "prague")
         default: nil
         }
     }
@@ -68,6 +73,8 @@ extension CallFailure {
         case .halted(.stackUnderflow, _): .stackUnderflow
         case .halted(.codeTooLarge, _): .codeTooLarge
         case .halted(.initCodeTooLarge, _): .initCodeTooLarge
+        case .halted(.stackOverflow, _): .stackOverflow
+        case .halted(.precompileFailure, _): .precompileFailure
         case .halted: nil
         }
     }
@@ -80,6 +87,7 @@ extension CallError {
         case .obstacle(let obstacle, _): obstacle.reason.cause
         case .gasAboveAllowance(let gas): .gasAboveAllowance(gas)
         case .valueAboveBalance: .valueAboveBalance
+        case .wrongChain: .requestForOtherChain
         case .unbuildable(_, .malformed(let error)): error.cause
         default: nil
         }

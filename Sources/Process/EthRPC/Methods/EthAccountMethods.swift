@@ -59,9 +59,7 @@ package func ethAccountMethods(_ context: RPCContext) -> [RPCMethod] {
             "eth_sendTransaction",
             "Fills in missing fields, signs the transaction with a development account, and sends it.",
             [.required("transaction", .call)], result: "transaction hash",
-            .asking { arguments, writer throws(RPCError) in
-                writer.hex(try await context.sendTransaction(arguments))
-            }),
+            .together { calls in await context.sendTransactions(calls) }),
     ]
 }
 
@@ -118,8 +116,19 @@ extension RPCContext {
 
     /// Fills in, signs and sends the transaction of argument 0.
     package func sendTransaction(_ arguments: Arguments) async throws(RPCError) -> Hash32 {
-        let argument: CallArgument = try transactionArgument(arguments)
-        return try await send(argument, by: signer(for: argument.request.from))
+        try await sendTransactions([arguments])[0].get()
+    }
+
+    fileprivate func sendTransactions(_ calls: [Arguments]) async -> [Result<Hash32, RPCError>] {
+        await sendAll(as: calls.map(tool)) { index, submit throws(RPCError) in
+            let argument: CallArgument = try transactionArgument(calls[index])
+            let signer: Signer = try signer(for: argument.request.from)
+            // Before the turn, so that it does not hold up other senders.
+            try readOrigin(for: argument.request.content, from: signer.address)
+            return try await inTurn(submit) { () throws(RPCError) in
+                SentTransaction(signer.transaction(try await filled(argument)), from: signer.address)
+            }
+        }
     }
 
     /// Throws unless the chain has room for a transaction like this.
@@ -134,14 +143,9 @@ extension RPCContext {
 
     /// Fills in the rest, signs it with `key` and sends it.
     package func send(_ request: CallRequest, by key: AccountKey) async throws(RPCError) -> Hash32 {
-        try await send(CallArgument(request), by: .key(key))
-    }
-
-    fileprivate func send(_ argument: CallArgument, by signer: Signer) async throws(RPCError) -> Hash32 {
-        // Before the turn, so that it does not hold up other senders.
-        try readOrigin(for: argument.request.content, from: signer.address)
-        return try await sendInTurn(as: argument.tool) { () throws(RPCError) in
-            SentTransaction(signer.transaction(try await filled(argument)), from: signer.address)
+        try readOrigin(for: request.content, from: key.address)
+        return try await sendInTurn { () throws(RPCError) in
+            SentTransaction(.signed(try await filled(CallArgument(request)), by: key), from: key.address)
         }
     }
 
@@ -149,23 +153,23 @@ extension RPCContext {
     package func sendInTurn(
         as tool: ToolProfile = .geth, _ make: () async throws(RPCError) -> SentTransaction
     ) async throws(RPCError) -> Hash32 {
+        try await sendAll(as: [tool]) { _, submit throws(RPCError) in try await inTurn(submit, make) }[0].get()
+    }
+
+    private func inTurn(
+        _ submit: PoolSubmission, _ make: () async throws(RPCError) -> SentTransaction
+    ) async throws(RPCError) -> Hash32 {
         await awaitGossip()
         await accounts.turn.take()
         let outcome: Result<Hash32, RPCError>
         do throws(RPCError) {
             let sent = try await make()
             try check(sent.transaction)
-            try await checkAdmission(of: sent, as: tool)
-            let fates = await node.submit([sent])
-            guard let fate = fates.first else { throw .internalError("the node is shutting down") }
-            outcome = fate.mapError(\.inRPCTerms)
+            outcome = .success(try await submit(sent))
         } catch {
             outcome = .failure(error)
         }
         await accounts.turn.leave()
-        let hash = try outcome.get()
-        await settle([hash])
-        try checkOutcome(of: hash, as: tool)
-        return hash
+        return try outcome.get()
     }
 }

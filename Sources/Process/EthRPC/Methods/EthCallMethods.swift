@@ -6,7 +6,7 @@ package import JSON
 import NodeAPI
 package import Primitives
 package import RPCServer
-import ToolProfiles
+package import ToolProfiles
 import Validation
 
 /// Of eth_call and its like.
@@ -25,15 +25,15 @@ package func ethCallMethods(_ context: RPCContext) -> [RPCMethod] {
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(context.estimationBlock(arguments))
                 if let gas = try context.klaytnEstimate(arguments) { return writer.quantity(gas) }
-                writer.quantity(try context.estimate(context.run(arguments)))
+                writer.quantity(try context.estimate(context.run(arguments), as: context.tool(arguments)))
             }),
         RPCMethod(
             "eth_createAccessList", "Returns an access list for a transaction and the gas used with it (EIP-2930).",
             Array(callParameters.prefix(3)), result: "object: accessList, gasUsed, error if it fails",
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))
-                let run = try context.run(arguments)
-                let gas = run.gas(atMost: context.limits.callGasMax)
+                let run: CallRun = try context.listingRun(arguments)
+                let gas: Gas = try context.gas(of: run, as: context.tool(arguments))
                 let listing = AccessListing(run, gas: gas, runsMax: context.limits.accessListRoundsMax)
                 writer.accessListing(
                     try answering(context.limits, "failed to apply transaction: ") { () throws(CallError) in
@@ -75,7 +75,7 @@ extension RPCContext {
     /// - Parameter lendsFee: Whether the sender needs no balance for the gas.
     package func call(_ arguments: Arguments, lendsFee: Bool = false) throws(RPCError) -> Bytes {
         var call = try run(arguments)
-        let gas = call.gas(atMost: limits.callGasMax)
+        let gas: Gas = try gas(of: call, as: lendsFee ? .geth : tool(arguments))
         defer { observe(call, gas: gas) }
         return try answering(limits, "") { () throws(CallError) in
             if lendsFee { try call.lendFee(for: gas) }
@@ -98,7 +98,34 @@ extension RPCContext {
         return call
     }
 
-    /// The same with another call.
+    /// The same for eth_createAccessList.
+    fileprivate func listingRun(_ arguments: Arguments) throws(RPCError) -> CallRun {
+        let call: CallRun = try run(arguments)
+        guard tool(arguments).listsAccessAtBaseFee, call.request.content.maxFeePerGas.isZero,
+            !call.header.baseFee.isZero
+        else { return call }
+        var priced: CallRun = try run(call.request.offering(cap: call.header.baseFee, tip: 0), arguments)
+        let (gas, hasSender): (Gas, Bool) = (
+            call.gas(atMost: limits.callGasMax), arguments[0]?["from"]?.isNull == false
+        )
+        try answering(limits) { () throws(CallError) in
+            if hasSender { try priced.lendFee(for: gas) } else { try priced.lendValue(andFeeFor: gas) }
+        }
+        return priced
+    }
+
+    /// The gas limit of a call.
+    package func gas(of run: CallRun, as tool: ToolProfile) throws(RPCError) -> Gas {
+        let gas: Gas = run.gas(atMost: limits.callGasMax)
+        guard tool.limitsCallsToBalance, run.request.gas == nil, !run.request.content.maxFeePerGas.isZero else {
+            return gas
+        }
+        let affordable: Gas = try answering(limits) { () throws(CallError) in try run.affordableGas() ?? 0 }
+        // A sender who cannot pay for any transaction gets the error about funds, not one about gas.
+        return affordable < GasSchedule.transaction ? gas : min(gas, affordable)
+    }
+
+    /// Another call, with the block and the overrides of `arguments`.
     package func run(_ call: CallRequest, _ arguments: Arguments) throws(RPCError) -> CallRun {
         let height = try stateHeight(arguments.blockOrHash(1))
         let overrides = try arguments.readOptional(2, StateOverrides.init) ?? .none
@@ -119,12 +146,13 @@ extension RPCContext {
     }
 
     /// The least gas limit with which the call succeeds.
-    package func estimate(_ run: CallRun) throws(RPCError) -> Gas {
-        try answering(limits) { () throws(CallError) in try gasEstimate(run).find() }
+    package func estimate(_ run: CallRun, as tool: ToolProfile = .geth) throws(RPCError) -> Gas {
+        try answering(limits) { () throws(CallError) in try gasEstimate(run, isExact: tool.estimatesExactly).find() }
     }
 
-    func gasEstimate(_ run: CallRun) -> GasEstimate {
-        GasEstimate(run, gasMax: min(limits.callGasMax, profile.policy(of: run.header).gasMax ?? .max))
+    func gasEstimate(_ run: CallRun, isExact: Bool = false) -> GasEstimate {
+        GasEstimate(
+            run, gasMax: min(limits.callGasMax, profile.policy(of: run.header).gasMax ?? .max), isExact: isExact)
     }
 }
 

@@ -6,6 +6,7 @@ import NodeAPI
 package import Primitives
 package import RPCServer
 package import ToolProfiles
+import Validation
 
 /// eth_* about prices. Header, history and suggestions agree on the base fee.
 package func ethFeeMethods(_ context: RPCContext) -> [RPCMethod] {
@@ -21,8 +22,9 @@ package func ethFeeMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.quantity(try context.suggestedTip(as: context.tool(arguments)))
             }),
         RPCMethod(
-            "eth_baseFee", "Returns the base fee of the next block.", result: "quantity",
+            "eth_baseFee", "Returns the base fee of the next block, or null before London.", result: "quantity",
             .reading { _, writer throws(RPCError) in
+                guard !context.isBeforeLondon else { return writer.null() }
                 try writer.quantity(context.nextBaseFee(after: try context.head().header))
             }),
         RPCMethod(
@@ -37,10 +39,21 @@ package func ethFeeMethods(_ context: RPCContext) -> [RPCMethod] {
 }
 
 extension RPCContext {
+    /// Whether this is a chain of our own without EIP-1559.
+    package var isBeforeLondon: Bool {
+        if case .own(let chain) = profile.rules { chain.rules.hardfork < .london } else { false }
+    }
+
     /// In peb. Clients estimate with it on the head, and then send with it into the next block: both must take it.
     package func gasPrice(as tool: ToolProfile = .geth) throws(RPCError) -> UInt256 {
+        if isBeforeLondon,
+            let price = try cheatCodes.changedGasPrice?.price() ?? cheatCodes.gasPrice ?? tool.legacyGasPrice
+        {
+            return price
+        }
         let header = try head().header
-        return try max(header.baseFee, nextBaseFee(after: header)) &+ suggestedTip(as: tool)
+        return try max(tool.pricesForNextBlock ? 0 : header.baseFee, nextBaseFee(after: header))
+            &+ suggestedTip(as: tool)
     }
 
     func suggestedTip(as tool: ToolProfile) throws(RPCError) -> UInt256 {
@@ -74,7 +87,7 @@ extension RPCContext {
                 let most = profile.blobGasMax(at: header.timestamp)
                 return most == 0 ? 0 : Double(header.blobGasUsed ?? 0) / Double(most)
             },
-            rewards: rewards)
+            rewards: rewards ?? (tool(arguments).hasStrictFeeHistory ? [] : nil))
         writer.feeHistory(prices)
     }
 
@@ -96,8 +109,9 @@ extension RPCContext {
         var percentiles: [Double] = []
         for value in values {
             guard let percentile = value.double else { throw .invalidArgument(2, "expected numbers") }
-            guard (0...100).contains(percentile), percentile >= percentiles.last ?? 0 else {
-                throw .server("invalid reward percentile: \(percentile)")
+            let isRepeated: Bool = percentile == percentiles.last && tool(arguments).hasStrictFeeHistory
+            guard (0...100).contains(percentile), percentile >= percentiles.last ?? 0, !isRepeated else {
+                throw .server("invalid reward percentile: \(percentile)", cause: .invalidPercentiles)
             }
             percentiles.append(percentile)
         }

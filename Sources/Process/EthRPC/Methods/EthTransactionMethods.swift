@@ -137,19 +137,10 @@ extension RPCContext {
     /// Decodes each transaction and recovers its sender here, on the workers, then asks the pool once for all.
     package func submit(_ calls: [Arguments]) async -> [Result<Hash32, RPCError>] {
         guard calls.contains(where: \.usesDialect) else { return await submit(decoded: decode(calls)) }
-        // As in the tools, each sees what those before it have done.
-        var results: [Result<Hash32, RPCError>] = []
-        for (call, decoded) in zip(calls, await decode(calls)) {
-            do throws(RPCError) {
-                try await checkAdmission(of: decoded.get(), as: tool(call))
-                let hash: Hash32 = try await submit(decoded: [decoded])[0].get()
-                try checkOutcome(of: hash, as: tool(call))
-                results.append(.success(hash))
-            } catch {
-                results.append(.failure(error))
-            }
+        let decoded: [Result<SentTransaction, RPCError>] = await decode(calls)
+        return await sendAll(as: calls.map(tool)) { index, submit throws(RPCError) in
+            try await submit(decoded[index].get())
         }
-        return results
     }
 
     private func submit(decoded: [Result<SentTransaction, RPCError>]) async -> [Result<Hash32, RPCError>] {

@@ -1,4 +1,6 @@
 public import Chain
+package import Primitives
+package import RPCServer
 public import ToolProfiles
 
 /// What a node's configuration says about cheat codes.
@@ -19,6 +21,18 @@ public struct CheatCodeSettings: Sendable {
     package var barrier: (any BarrierService)?
     /// Nil if this node keeps the impersonated accounts for itself.
     package var impersonation: (any ImpersonationStore)?
+    /// The configured gas price of a chain before London, in peb.
+    package var gasPrice: UInt256?
+    package var changedGasPrice: (any GasPriceStore)?
+    /// Nil for a node without automine.
+    package var coalescer: SendCoalescer?
 
     public init() {}
+}
+
+/// Keeps the gas price that a cheat code has set where all nodes of a network find it.
+package protocol GasPriceStore: Sendable {
+    /// Nil unless it has been set.
+    func price() throws(RPCError) -> UInt256?
+    func set(_ price: UInt256?) throws(RPCError)
 }

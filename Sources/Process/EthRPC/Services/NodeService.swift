@@ -104,6 +104,9 @@ public protocol NodeService: Sendable {
     /// Returns once the pool has the transactions that peers had accepted at the time of the call, or after a timeout.
     func awaitGossip() async
 
+    /// While this is on, automine starts no block for the transactions that are submitted.
+    func setCoalescing(_ isOn: Bool) async
+
     /// What shows a fault to whoever knows the genesis alone: its proof, and how the council came about that it names.
     ///
     /// - Returns: A file for `verify-fault`: a `FaultBundle`, or the bare proof where the council was that of genesis.
@@ -136,6 +139,9 @@ extension NodeService {
 
     /// For a node without peers.
     public func awaitGossip() async {}
+
+    /// For a node without automine.
+    public func setCoalescing(_ isOn: Bool) async {}
 
     /// For a chain without a council.
     public func scores() async -> [ValidatorScore] { [] }

@@ -35,7 +35,9 @@ package enum RequestHold {
                         }
                         if let failure { throw failure }
                     })
-            case .immediate, .subscribing, .together: method
+            case .together(let body):
+                method.replacing(.together { calls in await storage.withValue(oldest()) { await body(calls) } })
+            case .immediate, .subscribing: method
             }
         }
     }

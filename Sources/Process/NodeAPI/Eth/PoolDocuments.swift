@@ -24,26 +24,31 @@ extension PoolCount: JSONDocument {
 public enum PoolSelection: Hashable, Sendable {
     case all
     case transaction(Hash32)
+    /// A transaction, and those of its sender that follow it without a nonce gap.
+    case sequence(from: Hash32)
     case sender(Address)
 }
 
 extension PoolSelection: JSONDocument {
     private static let hashKey: String = "hash"
+    private static let sequenceKey: String = "firstHash"
     private static let senderKey: String = "from"
 
-    package static let format: JSONFormat<Self> = .init(Parameter.Kind("object: hash or from")) {
+    package static let format: JSONFormat<Self> = .init(Parameter.Kind("object: hash, firstHash or from")) {
         json throws(JSONMismatch) in
         let object: JSONReader = try .init(json)
         if object.fields.isEmpty { return .all }
         if object.fields.members.count == 1 {
             if let hash = try object.optional(hashKey, .hashArgument) { return .transaction(hash) }
+            if let hash = try object.optional(sequenceKey, .hashArgument) { return .sequence(from: hash) }
             if let sender = try object.optional(senderKey, .addressArgument) { return .sender(sender) }
         }
-        throw JSONMismatch("expected {hash}, {from} or {}")
+        throw JSONMismatch("expected {hash}, {firstHash}, {from} or {}")
     } write: { selection in
         switch selection {
         case .all: [:]
         case .transaction(let hash): [hashKey: .string(hash.hex)]
+        case .sequence(let hash): [sequenceKey: .string(hash.hex)]
         case .sender(let sender): [senderKey: .string(sender.hex)]
         }
     }

@@ -210,8 +210,11 @@ package final class Dispatcher: Sendable {
                 refusals.append(error)
             }
         }
-        for (call, outcome) in zip(calls, outcomes(refused: refusals, others: await body(accepted))) {
-            answer(call, to: &writer) { writer throws(RPCError) in writer.hex(try outcome.get()) }
+        let began: ContinuousClock.Instant = .now
+        let results: [Result<Hash32, RPCError>] = await body(accepted)
+        let share: Duration = (.now - began) / calls.count
+        for (call, outcome) in zip(calls, outcomes(refused: refusals, others: results)) {
+            answer(call, since: .now - share, to: &writer) { writer throws(RPCError) in writer.hex(try outcome.get()) }
         }
     }
 
@@ -295,10 +298,10 @@ package final class Dispatcher: Sendable {
 
     /// `{"jsonrpc":"2.0","id":…,"result":…}` with what `result` writes, or the error it throws.
     private func answer(
-        _ call: RPCCall, to writer: inout JSONWriter, _ result: (inout JSONWriter) throws(RPCError) -> Void
+        _ call: RPCCall, since began: ContinuousClock.Instant = .now, to writer: inout JSONWriter,
+        _ result: (inout JSONWriter) throws(RPCError) -> Void
     ) {
         let start = writer.mark
-        let began = ContinuousClock.now
         do {
             begin(call, &writer)
             try result(&writer)

@@ -61,6 +61,7 @@ extension Provision {
                 "shards need empty blocks, so leave out idlePeriod"
             ),
             (manifest.gasLimit < shardGasLimitMin, "shards need a gasLimit of at least \(shardGasLimitMin.grouped)"),
+            (manifest.gasLimit > TestnetManifest.transactionGasMax, "shards need a gasLimit of at most 2^53"),
             (manifest.accountBalance >> 224 != 0, "accountBalance is too large for the shards' escrow"),
         ]
         if let reason = obstacles.first(where: \.applies)?.reason {

@@ -1,0 +1,27 @@
+public import Primitives
+
+// How anvil differs from geth and Hardhat in its pool, its fees and its gas estimates.
+extension ToolProfile {
+    /// Whether blocks rank transactions by their fee cap instead of their tip.
+    public var ordersByFeeCap: Bool { tool == .anvil }
+    /// Whether dropping a transaction also drops those that need its nonce.
+    public var dropsSuccessors: Bool { tool == .anvil }
+    /// Whether automine puts the transactions of a batch, and of parallel requests, into one block.
+    public var coalescesSends: Bool { tool == .anvil }
+    /// Whether the suggested price and the default fee cap are the next base fee plus the tip, without a margin.
+    public var pricesForNextBlock: Bool { tool == .anvil }
+    /// The suggested gas price before London, in peb. Nil if it is the suggested tip.
+    public var legacyGasPrice: UInt256? { tool == .anvil ? 1_875_000_000 : nil }
+    /// Whether invalid fees and gas limits are signed as they are, so that only the pool refuses them.
+    public var signsAsRequested: Bool { tool == .anvil }
+    /// Whether `eth_estimateGas` returns the least sufficient gas limit, without geth's tolerance.
+    public var estimatesExactly: Bool { tool == .anvil }
+    /// Whether a call with a price and no gas limit gets only the gas that its sender can pay for.
+    public var limitsCallsToBalance: Bool { tool == .anvil }
+    /// Whether `eth_createAccessList` sees the block's base fee even if the request names no price.
+    public var listsAccessAtBaseFee: Bool { tool == .anvil }
+    /// Whether `eth_feeHistory` always has `reward`, and refuses a repeated percentile.
+    public var hasStrictFeeHistory: Bool { tool == .anvil }
+    /// Whether the raw receipts of an unknown block are an error instead of null.
+    public var refusesUnknownReceipts: Bool { tool == .anvil }
+}
