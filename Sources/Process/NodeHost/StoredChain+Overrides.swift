@@ -70,6 +70,19 @@ extension StoredChain {
         return try sealedCode(hash)
     }
 
+    func knownCode(_ hash: Hash32) throws(ChainReadError) -> Bytes? {
+        if let code = try overridden(above: headHeight)?.code(hash) { return code }
+        return try readOverlay(at: headHeight) { overlay throws(StorageError) -> Bytes? in
+            do throws(StorageError) {
+                if let fork { return try fork.code(hash, in: overlay) }
+                return try overlay.code(hash)
+            } catch {
+                guard case .unknownCode = error else { throw error }
+                return nil
+            }
+        }
+    }
+
     func slots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256] {
         let added = try overridden(above: height)?.slots(of: address) ?? []
         return Array(Set(try sealedSlots(of: address, at: height, countMax: countMax) + added))
@@ -80,13 +93,31 @@ extension StoredChain {
         return Array(Set(try sealedAddresses(at: height, countMax: countMax) + added))
     }
 
-    /// The tries know only the sealed state, so the overrides are added to `changes`.
+    func proofWithOverrides(of address: Address, slots: [UInt256], at height: Height) throws(ChainReadError)
+        -> AccountProof
+    {
+        guard fork == nil else { return try proof(of: address, slots: slots, at: height) }
+        try checkRetained(at: height)
+        let changes: StateChanges = try addingOverrides(above: height, to: StateChanges(), clearing: [])
+        let stored: StoredProof = try readFarBack { (view) throws(StorageError) in
+            try view.proof(of: address, slots: slots, at: height, after: changes)
+        }
+        return AccountProof(
+            leaf: stored.leaf, nodes: stored.nodes, slots: stored.slots.map { .init(value: $0.value, proof: $0.nodes) })
+    }
+
     func stateRoot(
         at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
     ) throws(ChainReadError) -> Hash32 {
-        guard let state = try overridden(above: height) else {
-            return try sealedStateRoot(at: height, after: changes, clearing: cleared)
-        }
+        try sealedStateRoot(
+            at: height, after: addingOverrides(above: height, to: changes, clearing: cleared), clearing: cleared)
+    }
+
+    /// The tries know only the sealed state, so the overrides are added to `changes`.
+    private func addingOverrides(
+        above height: Height, to changes: StateChanges, clearing cleared: Set<Address>
+    ) throws(ChainReadError) -> StateChanges {
+        guard let state = try overridden(above: height) else { return changes }
         var (accounts, words) = ([Address: Account?](), [Address: [UInt256: UInt256]]())
         for address in state.addresses {
             accounts[address] = .some(try account(address, at: height))
@@ -108,7 +139,6 @@ extension StoredChain {
                 storageChanges.append(.init(address: address, slot: slot, before: before, after: after))
             }
         }
-        return try sealedStateRoot(
-            at: height, after: StateChanges(accounts: accountChanges, storage: storageChanges), clearing: cleared)
+        return StateChanges(accounts: accountChanges, storage: storageChanges)
     }
 }

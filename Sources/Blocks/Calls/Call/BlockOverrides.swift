@@ -17,6 +17,8 @@ public struct BlockOverrides: Sendable {
     /// For simulated blocks only, like the next one.
     public let beaconRoot: Hash32?
     public let withdrawals: [Withdrawal]?
+    /// What BLOCKHASH returns for these heights.
+    public var blockHashes: [Height: Hash32] = [:]
 
     public static let none = BlockOverrides()
 

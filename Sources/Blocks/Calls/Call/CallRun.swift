@@ -30,14 +30,16 @@ public struct CallRun {
     /// - Parameters:
     ///   - height: Of the block in which it runs.
     ///   - limit: For all runs together.
+    ///   - earlier: The state that earlier messages have left, in place of the state after the block.
     public init(
         _ request: CallRequest, at height: Height, supposing overrides: StateOverrides = .none,
         block blockOverrides: BlockOverrides = .none, on chain: any StateHistory, under profile: ChainProfile,
-        within limit: TimeLimit
+        within limit: TimeLimit, continuing earlier: CallState? = nil
     ) throws(CallError) {
         self.request = request
-        let state = CallState(chain, at: height, within: limit)
+        let state = earlier ?? CallState(chain, at: height, within: limit)
         self.state = state
+        state.blockHashOverrides = blockOverrides.blockHashes
         let header = blockOverrides.applied(to: try chain.existingHeader(at: height))
         self.header = header
         var content = try request.content(

@@ -78,18 +78,36 @@ extension StateOverrides {
                 moves.move(address, to: destination)
             }
             if precompiles.contains(address) { moves.vacate(address) }
-            guard override.state == nil || override.stateDiff == nil else {
-                throw .ambiguousStorage(address)
+            try override.apply(to: state, natives: &natives)
+        }
+        return moves
+    }
+
+    /// Applies the overrides as anvil does: a precompile leaves its address only if it is moved.
+    func applyKeepingPrecompiles(
+        to state: CallState, at fork: Fork, natives: inout NativeContracts
+    ) throws(CallError) -> PrecompileMoves {
+        let precompiles: Set<Address> = Set(Precompiles.addresses(of: fork))
+        var moves: PrecompileMoves = .none
+        var destinations: Set<Address> = []
+        for override in accounts {
+            try override.apply(to: state, natives: &natives)
+            guard let destination = override.movePrecompileTo else { continue }
+            guard precompiles.contains(override.address) else { throw .noPrecompile(override.address) }
+            guard destination != override.address else { throw .simulation(.precompileMovedToItself(destination)) }
+            guard destinations.insert(destination).inserted else {
+                throw .simulation(.sharedPrecompileDestination(destination))
             }
-            if override.code != nil { natives = natives.without(address) }
-            try override.apply(to: state)
+            moves.move(override.address, to: destination)
         }
         return moves
     }
 }
 
 extension StateOverrides.AccountOverride {
-    fileprivate func apply(to state: CallState) throws(CallError) {
+    fileprivate func apply(to state: CallState, natives: inout NativeContracts) throws(CallError) {
+        guard self.state == nil || stateDiff == nil else { throw .ambiguousStorage(address) }
+        if code != nil { natives = natives.without(address) }
         guard makesAccount else { return }
         var account = try reading { () throws(CallState.Failure) in try state.account(address) } ?? Account()
         if let nonce { account.nonce = nonce }

@@ -38,8 +38,8 @@ public struct BlockSimulation {
         var gasLeft = limits.gasMax
         var natives = profile.natives
         var (parent, parentHash) = (base, baseHash)
-        for block in try request.sequence(after: base.number, base.timestamp, limits) {
-            var header = EthereumHeader(after: parent, block, under: profile)
+        for block in try request.schedule(after: base.number, base.timestamp, limits).map(request.block) {
+            var header = EthereumHeader(after: parent, block, under: profile, request.conventions)
             header.parentHash = parentHash
             complete(&header, after: parent)
             var run = SimulatedBlockRun(
@@ -56,17 +56,23 @@ public struct BlockSimulation {
 
     /// The fees, which depend on the block before.
     private func complete(_ header: inout EthereumHeader, after parent: EthereumHeader) {
-        var isPriced = true
+        let isPriced: Bool = profile.fork(of: header) >= .london
         if case .ethereum(let rules) = profile.rules {
             let phase = rules.phase(of: header)
-            isPriced = phase.fork >= .london
             if phase.fork >= .cancun {
                 header.excessBlobGas = parent.excessBlobGas == nil ? 0 : excessBlobGas(after: parent, under: phase)
             }
         }
         // Who names no price pays none, so without validation there is none to pay.
         if isPriced, header.baseFeePerGas == nil {
-            header.baseFeePerGas = request.isValidated ? profile.baseFee(after: parent) : 0
+            header.baseFeePerGas = request.isValidated ? baseFee(after: parent) : 0
         }
+    }
+
+    private func baseFee(after parent: EthereumHeader) -> UInt256 {
+        if parent.number == base.number { return request.firstBaseFee ?? profile.baseFee(after: parent) }
+        // In anvil, an overridden fee follows EIP-1559 even on a chain whose own fee stays at zero.
+        let floats: Bool = request.conventions == .anvil && !parent.baseFee.isZero
+        return floats ? EthereumChain.baseFee(after: parent) : profile.baseFee(after: parent)
     }
 }

@@ -20,6 +20,7 @@ public struct PendingBlock: Sendable {
     private let slots: [SlotKey: UInt256]
     private let owners, destroyed: Set<Address>
     private let codes: [Hash32: Bytes]
+    private let changes: StateChanges
 
     public var height: Height { block.header.number }
 
@@ -31,7 +32,7 @@ public struct PendingBlock: Sendable {
         header.logsBloom = Receipt.bloom(of: effects.receipts)
         block = EthereumBlock(header: header, transactions: transactions)
         (senders, receipts) = (effects.senders, effects.receipts)
-        let changes = effects.changes
+        changes = effects.changes
         accounts = Dictionary(changes.accounts.map { ($0.address, $0.after) }, uniquingKeysWith: { $1 })
         slots = Dictionary(
             changes.storage.map { (SlotKey(address: $0.address, slot: $0.slot), $0.after) }, uniquingKeysWith: { $1 })
@@ -53,6 +54,20 @@ public struct PendingBlock: Sendable {
     }
 
     public func code(_ hash: Hash32) -> Bytes? { codes[hash] }
+
+    /// The state root after this block and `later`. The other parameters are those of `StateHistory.stateRoot`.
+    public func stateRoot(
+        on chain: any StateHistory, after later: StateChanges, clearing cleared: Set<Address>
+    ) throws(ChainReadError) -> Hash32 {
+        let state = CallState(chain, at: height - 1, within: TimeLimit { false })
+        state.suppose(changes)
+        for address in cleared { state.clearStorage(of: address) }
+        state.suppose(later)
+        do { return try state.stateRoot() } catch {
+            guard case .chain(let cause) = error else { throw .unreadable("\(error)") }
+            throw cause
+        }
+    }
 }
 
 /// Executes candidates on the state of the head, until the block is full or the time is over.

@@ -12,6 +12,8 @@ public struct SimulatedCall: Sendable {
     public let output: Bytes
     /// With transfers of value where those were asked for.
     public let logs: [LogRecord]
+    /// The index of each log in the block.
+    public let logIndexes: [Int]
     public let gasUsed: Gas
     /// The same before anything was given back.
     public let peakGasUsed: Gas
@@ -51,7 +53,10 @@ public struct SimulatedBlock: Sendable {
 extension EthereumHeader {
     /// The header of the simulated block that comes after `previous`, as far as it is known before the block runs: it
     /// has the gas limit and the beneficiary of the one before.
-    init(after previous: EthereumHeader, _ request: SimulationRequest.BlockRequest, under profile: ChainProfile) {
+    init(
+        after previous: EthereumHeader, _ request: SimulationRequest.BlockRequest, under profile: ChainProfile,
+        _ conventions: SimulationConventions
+    ) {
         let time = request.overrides.time ?? previous.timestamp
         self.init(
             parentHash: .zero, stateRoot: .zero, number: previous.number, gasLimit: previous.gasLimit,
@@ -59,8 +64,8 @@ extension EthereumHeader {
         beneficiary = previous.beneficiary
         difficulty = previous.difficulty
         self = request.overrides.applied(to: self)
-        guard case .ethereum(let rules) = profile.rules else { return }
-        let fork = rules.phase(of: self).fork
+        if case .own = profile.rules, conventions == .geth { return }
+        let fork: Fork = profile.fork(of: self)
         if fork < .prague { requestsHash = nil }
         if fork < .cancun { (blobGasUsed, excessBlobGas, parentBeaconBlockRoot) = (nil, nil, nil) }
         if fork < .shanghai { withdrawalsRoot = nil }

@@ -24,6 +24,9 @@ struct SimulatedBlockRun: ~Copyable {
     private var blobGasUsed: Gas = 0
     private var receipts: [Receipt] = []
     private var calls: [SimulatedCall] = []
+    private var nextLogIndex: Int = 0
+
+    private var followsAnvil: Bool { simulation.conventions == .anvil }
 
     init(
         _ header: EthereumHeader, _ request: SimulationRequest.BlockRequest, _ simulation: SimulationRequest,
@@ -33,10 +36,16 @@ struct SimulatedBlockRun: ~Copyable {
         (self.profile, self.natives, self.gasLeft, self.gasMax) = (profile, natives, gasLeft, gasMax)
         block = profile.environment(of: header)
         if let blobBaseFee = request.overrides.blobBaseFee { block.blobBaseFee = blobBaseFee }
+        // Before the merge, the opcode of PREVRANDAO is DIFFICULTY (EIP-4399).
+        if case .own = profile.rules, block.fork < .paris { block.prevRandao = header.difficulty.hash }
     }
 
     mutating func run() throws(CallError) -> SimulatedBlock {
-        let moves = try request.stateOverrides.apply(to: state, at: block.fork, natives: &natives)
+        let moves: PrecompileMoves =
+            followsAnvil
+            ? try request.stateOverrides.applyKeepingPrecompiles(to: state, at: block.fork, natives: &natives)
+            : try request.stateOverrides.apply(to: state, at: block.fork, natives: &natives)
+        state.blockHashOverrides = request.overrides.blockHashes
         var journal = Journal(state, fork: block.fork)
         try open(&journal)
         for call in request.calls { calls.append(try run(call, on: &journal, moves)) }
@@ -82,9 +91,12 @@ struct SimulatedBlockRun: ~Copyable {
             }
         case .own(let chain):
             // This chain has nothing to ask of a beacon chain, but calls of its own, such as to divide the reward.
+            // anvil has no block reward. An economy still needs that call, because it pays out the fees.
+            let paysReward: Bool = !followsAnvil || chain.rules.economy != nil
             try reading { () throws(CallState.Failure) in
                 for withdrawal in withdrawals { try journal.credit(withdrawal.address, withdrawal.amountInWei) }
-                for message in chain.closing(block, 0) {
+                for message in chain.closing(block, 0)
+                where paysReward || message.target != .call(SystemAddress.rewards) {
                     let environment = Environment(
                         block: block, origin: message.caller, gasPrice: block.baseFeePerGas, natives: natives)
                     _ = try journal.run(message, in: environment, on: machine)
@@ -105,7 +117,13 @@ struct SimulatedBlockRun: ~Copyable {
             return try journal.peek(sender)
         }
         let content = try content(of: call, from: account)
-        let obstacle = content.obstacle(from: sender, account, in: block, isValidated: simulation.isValidated)
+        var (checked, block) = (block, block)
+        if followsAnvil, !simulation.isValidated {
+            // Any gas price is accepted, and blobs without a price are free.
+            checked.baseFeePerGas = 0
+            if content.kind == .blob, content.maxFeePerBlobGas.isZero { block.blobBaseFee = 0 }
+        }
+        let obstacle = content.obstacle(from: sender, account, in: checked, isValidated: simulation.isValidated)
         if let obstacle { throw .simulation(.obstacle(obstacle, gas: content.gasLimit)) }
         // Without validation the sender's nonce counts, whatever the call names.
         var executed = content
@@ -115,7 +133,7 @@ struct SimulatedBlockRun: ~Copyable {
             index: calls.count, precompileMoves: moves, logsTransfers: simulation.tracesTransfers,
             exemptions: [.senderNotEOA, .senderKey, .senderShard])
         context.supposedFeePayer = call.feePayer
-        var tracer = LastOpcode()
+        var tracer = SimulationTracer(countsTransfers: simulation.tracesTransfers)
         let outcome: TransactionOutcome
         do throws(ValidationFailure<CallState.Failure>) {
             outcome = try runTransaction(
@@ -124,21 +142,38 @@ struct SimulatedBlockRun: ~Copyable {
         } catch {
             throw CallError(error)
         }
+        if followsAnvil, content.to == nil, executed.nonce == .max { try keepMaximumNonce(of: sender, on: &journal) }
+        let logIndexes: [Int] = outcome.effects.logs.indices.map {
+            nextLogIndex + $0 + (followsAnvil ? tracer.gap(before: $0) : 0)
+        }
+        nextLogIndex += logIndexes.count + (followsAnvil ? tracer.revertedLogs : 0)
         gasUsed += outcome.gasUsed
         blobGasUsed += outcome.blobGasUsed
         gasLeft -= outcome.gasUsed
         receipts.append(try receipt(of: outcome, content.kind, on: journal))
         return SimulatedCall(
             sender: sender, transaction: UnsignedTransaction(content),
-            output: outcome.succeeded ? machine.output : [], logs: outcome.effects.logs, gasUsed: outcome.gasUsed,
+            output: outcome.succeeded ? machine.output : [], logs: outcome.effects.logs, logIndexes: logIndexes,
+            gasUsed: outcome.gasUsed,
             peakGasUsed: outcome.peakGasUsed,
-            failure: CallFailure(outcome.status, output: machine.output, at: tracer.point))
+            failure: CallFailure(outcome.status, output: machine.output, at: tracer.lastOpcode.point))
+    }
+
+    /// In anvil, the highest nonce wraps to zero after a call, but not after a creation.
+    private func keepMaximumNonce(of sender: Address, on journal: inout Journal<CallState>) throws(CallError) {
+        try reading { () throws(CallState.Failure) in
+            var account: Account = try journal.account(sender) ?? Account()
+            account.nonce = .max
+            try journal.setAccount(sender, to: account)
+            _ = journal.closeTransaction()
+        }
     }
 
     /// The transaction that `call` becomes: with its sender's nonce and all gas that is left, where it names none.
     private func content(of call: CallRequest, from account: Account?) throws(CallError) -> Transaction.Content {
         var content = try call.content(
-            on: profile.chainID, takingBlobs: profile.blobGasMax(at: header.timestamp) > 0)
+            on: profile.chainID,
+            takingBlobs: followsAnvil ? block.fork >= .cancun : profile.blobGasMax(at: header.timestamp) > 0)
         content.kind = call.kind(unpriced: .dynamicFee)
         content.nonce = call.nonce ?? account?.nonce ?? 0
         let blockGasLeft = header.gasLimit > gasUsed ? header.gasLimit - gasUsed : 0

@@ -23,10 +23,29 @@ public struct SimulationRequest: Sendable {
     let tracesTransfers: Bool
     /// Whether nonces and fees must be those of real blocks.
     let isValidated: Bool
+    /// Whose results to give in the cases that the specification leaves open.
+    public var conventions: SimulationConventions = .geth
+    /// Seconds from one block to the next, unless the caller sets its time.
+    public var blockTime: UInt64 = 12
+    /// The base fee of the first block under validation, if a cheat code has set it.
+    public var firstBaseFee: UInt256?
 
     public init(_ blocks: [BlockRequest], tracesTransfers: Bool = false, isValidated: Bool = false) {
         (self.blocks, self.tracesTransfers, self.isValidated) = (blocks, tracesTransfers, isValidated)
     }
+}
+
+/// The two implementations of eth_simulateV1 that a node can follow.
+public enum SimulationConventions: Sendable {
+    case geth, anvil
+}
+
+/// The place of a simulated block in its chain.
+public struct ScheduledBlock: Sendable {
+    public let number: Height
+    public let time: UInt64
+    /// Its position in the request. Nil for an empty block that fills a gap.
+    public let index: Int?
 }
 
 /// What one simulation may take.
@@ -55,18 +74,25 @@ public enum SimulationFault: Hashable, Sendable {
     case blockIsFull(used: Gas, limit: Gas)
     /// The calls before have used all gas that there is for them together.
     case gasIsSpent(limit: Gas)
+    case precompileMovedToItself(Address)
+    /// Two precompiles are moved to this address.
+    case sharedPrecompileDestination(Address)
     /// A call cannot begin with this gas limit.
     case obstacle(CallObstacle, gas: Gas)
 }
 
 extension SimulationRequest {
-    /// Seconds between a block and the next one where the caller does not say, as geth has them.
-    static let blockTime: UInt64 = 12
+    /// The calls and overrides of a block of the `schedule`.
+    func block(_ scheduled: ScheduledBlock) -> BlockRequest {
+        var block: BlockRequest = scheduled.index.map { blocks[$0] } ?? .empty
+        (block.overrides.number, block.overrides.time) = (scheduled.number, scheduled.time)
+        return block
+    }
 
     /// The blocks that come after `number`, each with its number and time: gaps are filled with empty ones.
-    func sequence(
+    public func schedule(
         after number: Height, _ timestamp: UInt64, _ limits: SimulationLimits
-    ) throws(CallError) -> [BlockRequest] {
+    ) throws(CallError) -> [ScheduledBlock] {
         guard !blocks.isEmpty else { throw .simulation(.noBlocks) }
         guard UInt64(blocks.count) <= limits.blocksMax else {
             throw .simulation(.tooManyBlocks)
@@ -75,9 +101,9 @@ extension SimulationRequest {
         guard calls <= limits.callsMax else {
             throw .simulation(.tooManyCalls(limit: limits.callsMax, found: calls))
         }
-        var sequence: [BlockRequest] = []
+        var sequence: [ScheduledBlock] = []
         var (lastNumber, lastTime) = (number, timestamp)
-        for var block in blocks {
+        for (index, block) in blocks.enumerated() {
             let next = block.overrides.number ?? lastNumber &+ 1
             guard next > lastNumber else {
                 throw .simulation(.numbersOutOfOrder(last: lastNumber, found: next))
@@ -87,20 +113,17 @@ extension SimulationRequest {
             }
             while lastNumber + 1 < next {
                 lastNumber += 1
-                lastTime = try Self.time(nil, after: lastTime)
-                var filler = BlockRequest.empty
-                (filler.overrides.number, filler.overrides.time) = (lastNumber, lastTime)
-                sequence.append(filler)
+                lastTime = try time(nil, after: lastTime)
+                sequence.append(ScheduledBlock(number: lastNumber, time: lastTime, index: nil))
             }
-            lastTime = try Self.time(block.overrides.time, after: lastTime)
+            lastTime = try time(block.overrides.time, after: lastTime)
             lastNumber = next
-            (block.overrides.number, block.overrides.time) = (next, lastTime)
-            sequence.append(block)
+            sequence.append(ScheduledBlock(number: next, time: lastTime, index: index))
         }
         return sequence
     }
 
-    private static func time(_ asked: UInt64?, after last: UInt64) throws(CallError) -> UInt64 {
+    private func time(_ asked: UInt64?, after last: UInt64) throws(CallError) -> UInt64 {
         let time = asked ?? last &+ blockTime
         guard time > last else {
             throw .simulation(.timesOutOfOrder(last: last, found: time))

@@ -27,6 +27,8 @@ public final class CallState: StateReader {
     private var supposedWords: [Address: [UInt256: UInt256]] = [:]
     private var cleared: Set<Address> = []
     private var supposedHashes: [Height: Hash32] = [:]
+    /// The caller's hashes for the current block. They hide both real and simulated ones.
+    var blockHashOverrides: [Height: Hash32] = [:]
 
     public init(_ chain: any StateHistory, at height: Height, within limit: TimeLimit) {
         (self.chain, self.height, self.limit) = (chain, height, limit)
@@ -93,7 +95,7 @@ public final class CallState: StateReader {
 
     /// Zero for a block that comes after the one whose state this is, unless it was supposed too.
     public func blockHash(_ number: Height) throws(Failure) -> Hash32 {
-        if let supposed = supposedHashes[number] { return supposed }
+        if let supposed = blockHashOverrides[number] ?? supposedHashes[number] { return supposed }
         guard number <= height else { return .zero }
         return try read { () throws(ChainReadError) in
             guard let hash = try chain.hash(ofBlockAt: number) else {

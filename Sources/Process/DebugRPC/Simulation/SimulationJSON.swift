@@ -9,7 +9,9 @@ import RPCServer
 
 extension JSONWriter {
     /// A simulated block: as a sealed one is shown, and what came of its calls.
-    mutating func simulatedBlock(_ block: SimulatedBlock, hydrated: Bool) throws(RPCError) {
+    mutating func simulatedBlock(_ block: SimulatedBlock, hydrated: Bool, as conventions: SimulationConventions)
+        throws(RPCError)
+    {
         beginObject()
         header(block.header, hash: block.hash)
         name("size")
@@ -32,10 +34,8 @@ extension JSONWriter {
         if let withdrawals = block.withdrawals { self.withdrawals(withdrawals) }
         name("calls")
         beginArray()
-        var logsBefore = 0
         for (index, call) in block.calls.enumerated() {
-            simulatedCall(call, in: inclusion, at: index, logsBefore: logsBefore)
-            logsBefore += call.logs.count
+            simulatedCall(call, in: inclusion, at: index, as: conventions)
             try checkSize()
         }
         endArray()
@@ -43,15 +43,15 @@ extension JSONWriter {
     }
 
     private mutating func simulatedCall(
-        _ call: SimulatedCall, in inclusion: Inclusion, at index: Int, logsBefore: Int
+        _ call: SimulatedCall, in inclusion: Inclusion, at index: Int, as conventions: SimulationConventions
     ) {
         beginObject()
         name("returnData")
         hex(call.output)
         name("logs")
         beginArray()
-        for (place, record) in call.logs.enumerated() {
-            log(Log(record), of: call.transaction.hash, in: inclusion, at: index, logIndex: logsBefore + place)
+        for (record, logIndex) in zip(call.logs, call.logIndexes) {
+            log(Log(record), of: call.transaction.hash, in: inclusion, at: index, logIndex: logIndex)
         }
         endArray()
         name("gasUsed")
@@ -60,7 +60,7 @@ extension JSONWriter {
         quantity(call.peakGasUsed)
         name("status")
         quantity(call.failure == nil ? 1 : 0)
-        if let failure = call.failure.map(RPCError.simulated) {
+        if let failure = call.failure.map({ RPCError.simulated($0, as: conventions) }) {
             name("error")
             beginObject()
             name("code")

@@ -2,7 +2,7 @@ import Calls
 import Chain
 package import JSON
 import Primitives
-import ToolProfiles
+package import ToolProfiles
 
 /// The transaction object of eth_call and its like.
 package struct CallArgument {
@@ -12,7 +12,7 @@ package struct CallArgument {
     /// Whether it names what only Klaytn's types have: sent as one of Ethereum's it would do something else.
     private(set) var isKlaytns: Bool = false
     /// Whose defaults fill it in.
-    var tool: ToolProfile = .geth
+    package var tool: ToolProfile = .geth
 
     init(_ request: CallRequest) { (self.request, isAmbiguous) = (request, false) }
 

@@ -2,6 +2,7 @@ package import Calls
 import Chain
 package import EthereumChain
 package import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 
@@ -62,6 +63,9 @@ extension BlockOverrides {
             blobBaseFee: try object.optional("blobBaseFee", .quantityArgument),
             beaconRoot: try object.optional("beaconRoot", .hashArgument),
             withdrawals: try object.items("withdrawals", withdrawalArgument))
+        for entry in try object.object("blockHashes")?.fields.members ?? [] {
+            blockHashes[try looseQuantity(.string(entry.name))] = try hashArgument(entry.value)
+        }
     }
 
     /// The overrides for a single call, which begins and ends no block.

@@ -1,5 +1,8 @@
 package import Calls
+import EVM
+import Primitives
 package import RPCServer
+import ToolProfiles
 
 /// What can be wrong with a simulation, by the codes of the specification (execution-apis, eth_simulateV1).
 private enum SimulationCode: Int {
@@ -11,6 +14,8 @@ private enum SimulationCode: Int {
     case blockGas = -38015
     case blockNumber = -38020
     case blockTimestamp = -38021
+    case precompileMovedToItself = -38022
+    case sharedPrecompileDestination = -38023
     case initCode = -38025
     case clientLimit = -38026
     /// An error of the machine, in the result of a call.
@@ -50,13 +55,23 @@ extension RPCError {
             .simulation(.blockGas, "block gas limit reached: \(used) >= \(limit)")
         case .gasIsSpent(let limit):
             .simulation(.clientLimit, "RPC gas cap exhausted: \(limit) for all calls together")
+        case .precompileMovedToItself(let address):
+            .simulation(.precompileMovedToItself, "precompile \(address) cannot be moved to its own address")
+        case .sharedPrecompileDestination(let address):
+            .simulation(.sharedPrecompileDestination, "more than one precompile is moved to \(address)")
         case .obstacle(let obstacle, let gas): .simulation(SimulationCode(obstacle.reason), obstacle.told(gas: gas))
         }
     }
 
     /// Why one call of a simulation failed, in its result.
-    package static func simulated(_ failure: CallFailure) -> RPCError {
-        if case .reverted = failure { return failure.inRPCTerms }
-        return .simulation(.machine, failure.inRPCTerms.message)
+    package static func simulated(_ failure: CallFailure, as conventions: SimulationConventions) -> RPCError {
+        let error: RPCError = failure.inRPCTerms
+        switch (failure, conventions) {
+        case (.reverted, .geth): return error
+        case (.reverted, .anvil): return ToolProfile.anvil.errors?.translate(error) ?? error
+        case (.halted, .geth): return .simulation(.machine, error.message)
+        case (.halted(.outOfGas, _), .anvil): return .simulation(.machine, Halt.outOfGas.gethMessage(nil))
+        case (.halted, .anvil): return .simulation(.machine, "vm execution error: \(error.message)")
+        }
     }
 }

@@ -3,6 +3,7 @@ import JSON
 package import NodeAPI
 package import Primitives
 package import RPCServer
+import ToolProfiles
 
 extension Arguments {
     /// A number or a tag; latest where the argument was left out.
@@ -52,7 +53,8 @@ extension RPCContext {
     package func stateHeight(_ reference: BlockReference) throws(RPCError) -> Height {
         if let height = try height(of: reference) { return height }
         if case .hash = reference { throw .headerForHashNotFound }
-        throw .headerNotFound
+        guard case .height(let height) = reference else { throw .headerNotFound }
+        throw .server(RPCError.headerNotFound.message, cause: .blockOutOfRange(head: chain.headHeight, found: height))
     }
 
     /// The head, which always exists.

@@ -42,7 +42,7 @@ extension JSONWriter {
 
     /// One that nobody signed: v, r and s are zero.
     package mutating func transaction(
-        _ transaction: UnsignedTransaction, sender: Address, in inclusion: Inclusion, at index: Int
+        _ transaction: UnsignedTransaction, sender: Address, in inclusion: Inclusion?, at index: Int?
     ) {
         beginObject()
         place(of: transaction.content, sender: sender, in: inclusion, at: index)

@@ -1,4 +1,4 @@
-import JSON
+package import JSON
 import NodeAPI
 package import Primitives
 package import RPCServer
@@ -15,6 +15,14 @@ struct ToolDialect: RequestDialect {
     private static let numericFields: Set<String> = [
         "value", "gas", "nonce", "chainId", "gasPrice", "maxFeePerGas", "maxPriorityFeePerGas",
     ]
+    private static let numericBlockOverrides: Set<String> = [
+        "number", "difficulty", "time", "gasLimit", "baseFeePerGas", "blobBaseFee",
+    ]
+    /// The names that alloy sends or accepts, and ours.
+    private static let blockOverrideAliases: [String: String] = [
+        "blockNumber": "number", "timestamp": "time", "coinbase": "feeRecipient", "random": "prevRandao",
+        "baseFee": "baseFeePerGas", "blockHash": "blockHashes",
+    ]
     /// The length of 32 bytes in hex, without 0x.
     private static let wordDigits: Int = 64
 
@@ -26,9 +34,17 @@ struct ToolDialect: RequestDialect {
         case .data: Self.data(argument)
         case .block, .blockOrHash, .looseBlock: block(argument)
         case .call: Self.call(argument)
-        case .logFilter:
+        case .stateOverrides: Self.stateOverrides(argument)
+        case .blockOverrides: Self.blockOverrides(argument)
+        case .simulation, .traceOptions, .bundles, .bundleState, .signedBundle: nested(argument)
+        case .logFilter, .subscriptionOptions:
             argument.mappingFields { name, value in
-                name != "fromBlock" && name != "toBlock" ? value : value == .string("pending") ? .null : block(value)
+                if name == "topics", tool.tool == .anvil, let topics = value.array {
+                    // Wildcards at the end also match a log that has no topic there.
+                    return .array(topics.reversed().drop { $0.isNull || $0.array?.isEmpty == true }.reversed())
+                }
+                return name != "fromBlock" && name != "toBlock"
+                    ? value : value == .string("pending") ? .null : block(value)
             }
         default: argument
         }
@@ -61,6 +77,36 @@ struct ToolDialect: RequestDialect {
             return numericFields.contains(name)
                 ? quantity(field) : name == "data" || name == "input" ? data(field) : field
         }
+    }
+
+    /// Adapts the calls, overrides and blocks inside a larger argument.
+    private func nested(_ value: JSONValue) -> JSONValue {
+        if let items = value.array { return .array(items.map(nested)) }
+        return value.mappingFields { name, field in
+            switch name {
+            case "blockStateCalls": nested(field)
+            case "calls", "transactions": field.array.map { .array($0.map(Self.call)) } ?? field
+            case "stateOverrides": Self.stateOverrides(field)
+            case "blockOverrides", "blockOverride": Self.blockOverrides(field)
+            case "blockNumber", "stateBlockNumber": block(field)
+            default: field
+            }
+        }
+    }
+
+    private static func stateOverrides(_ value: JSONValue) -> JSONValue {
+        value.mappingFields { _, account in
+            account.mappingFields { $0 == "balance" || $0 == "nonce" ? quantity($1) : $1 }
+        }
+    }
+
+    private static func blockOverrides(_ value: JSONValue) -> JSONValue {
+        guard let fields = value.object?.members else { return value }
+        let adapted: [JSONObject.Member] = fields.map { field in
+            let name: String = blockOverrideAliases[field.name] ?? field.name
+            return JSONObject.Member(name, numericBlockOverrides.contains(name) ? quantity(field.value) : field.value)
+        }
+        return .object(JSONObject(adapted))
     }
 
     func translate(_ error: RPCError) -> RPCError { errors.translate(error) }
@@ -97,4 +143,11 @@ extension RPCContext {
 
     /// The tool whose behavior this call expects.
     package func tool(_ arguments: Arguments) -> ToolProfile { arguments.usesDialect ? cheatCodes.tool : .geth }
+}
+
+extension Parameter.Kind {
+    package static let bundles = Self("array of objects: transactions, blockOverride")
+    package static let bundleState = Self("object: blockNumber")
+    package static let signedBundle = Self(
+        "object: txs, blockNumber, stateBlockNumber, coinbase, timestamp, gasLimit, difficulty, baseFee")
 }

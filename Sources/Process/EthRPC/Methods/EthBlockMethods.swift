@@ -4,6 +4,7 @@ import JSON
 import NodeAPI
 import Primitives
 package import RPCServer
+import ToolProfiles
 
 /// eth_* about blocks. A block that does not exist is null, not an error.
 package func ethBlockMethods(_ context: RPCContext) -> [RPCMethod] {
@@ -17,6 +18,9 @@ package func ethBlockMethods(_ context: RPCContext) -> [RPCMethod] {
                     return try writer.blockOrNull(context.block(reference), hydrated: hydrated)
                 }
                 if let pending = try await context.pendingBlock() {
+                    if context.tool(arguments).completesPendingBlock {
+                        return try writer.block(pending, hydrated: hydrated)
+                    }
                     return try writer.pendingBlock(pending, hydrated: hydrated)
                 }
                 let head = try context.head()
@@ -36,7 +40,9 @@ package func ethBlockMethods(_ context: RPCContext) -> [RPCMethod] {
                 guard reference == .pending else { return try writer.headerOrNull(context.block(reference)) }
                 let head = try context.head()
                 let next = try EthereumHeader(pendingAfter: head, baseFee: context.nextBaseFee(after: head.header))
-                writer.headerObject(try await context.pendingBlock()?.header ?? next, hash: nil)
+                let pending: LoadedBlock? = try await context.pendingBlock()
+                let hash: Hash32? = context.tool(arguments).completesPendingBlock ? pending?.hash : nil
+                writer.headerObject(pending?.header ?? next, hash: hash)
             }),
         RPCMethod(
             "eth_getHeaderByHash", "Returns a block header by hash.", [.required("hash", .hash)],
@@ -67,6 +73,11 @@ package func ethBlockMethods(_ context: RPCContext) -> [RPCMethod] {
                 try writer.receipts(of: block)
             }),
     ]
+}
+
+extension ToolProfile {
+    /// Whether the pending block has a hash, a nonce and a miner. alloy cannot decode a block without them.
+    fileprivate var completesPendingBlock: Bool { tool == .anvil }
 }
 
 extension JSONWriter {

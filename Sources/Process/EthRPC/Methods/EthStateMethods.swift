@@ -5,6 +5,7 @@ import JSON
 import NodeAPI
 package import Primitives
 package import RPCServer
+package import ToolProfiles
 
 /// eth_* about accounts in the state after any block.
 package func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
@@ -48,11 +49,20 @@ package func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
             "eth_getStorageValues", "Returns the values of storage slots of several accounts.",
             [.required("requests", .storageRequests), .optional("block", .blockOrHash)],
             result: "object of 32-byte values",
-            .reading { arguments, writer throws(RPCError) in try context.storageValues(arguments, &writer) }),
+            .asking { arguments, writer throws(RPCError) in try await context.storageValues(arguments, &writer) }),
         RPCMethod(
             EthAPI.proof.description,
             .reading { arguments, writer throws(RPCError) in try context.proof(arguments, &writer) }),
     ]
+}
+
+extension ToolProfile {
+    /// Whether `pending` includes the pool's transactions in eth_simulateV1 and eth_getStorageValues too.
+    package var alwaysBuildsPendingState: Bool { tool == .anvil }
+    /// Whether a proof of the latest state includes the cheat codes that no block has applied yet.
+    fileprivate var provesCheatCodes: Bool { tool == .anvil }
+    /// Whether eth_getStorageValues accepts a request without slots.
+    fileprivate var takesEmptyStorageRequests: Bool { tool == .anvil }
 }
 
 extension Arguments {
@@ -93,13 +103,18 @@ extension RPCContext {
         return try reading { () throws(ChainReadError) in try chain.code(account.codeHash) }
     }
 
-    fileprivate func storageValues(_ arguments: Arguments, _ writer: inout JSONWriter) throws(RPCError) {
+    fileprivate func storageValues(_ arguments: Arguments, _ writer: inout JSONWriter) async throws(RPCError) {
         let requests = try arguments.required(0)
         guard let requests = requests.object else {
             throw .invalidArgument(0, "expected an object, found \(requests.kind)")
         }
         var wanted: [(address: Address, slots: [UInt256])] = []
-        var count = 0
+        let count: Int = requests.members.reduce(0) { $0 + ($1.value.array?.count ?? 0) }
+        guard count <= limits.storageValuesMax else {
+            let error: RPCError = .invalidParameters("too many slots (max \(limits.storageValuesMax))")
+            let cause: ErrorCause = .tooManySlots(limit: limits.storageValuesMax, found: count)
+            throw RPCError(code: error.code, message: error.message, cause: cause)
+        }
         for member in requests.members {
             let address: Address
             do {
@@ -110,22 +125,26 @@ extension RPCContext {
             guard let keys = member.value.array else {
                 throw .invalidArgument(0, "expected an array of storage keys, found \(member.value.kind)")
             }
-            count += keys.count
-            guard count <= limits.storageValuesMax else {
-                throw .invalidParameters("too many slots (max \(limits.storageValuesMax))")
-            }
             var slots: [UInt256] = []
             for key in keys { try slots.append(arguments.storageKey(key).slot) }
             wanted.append((address, slots))
         }
-        guard count > 0 else { throw .invalidParameters("empty request") }
-        let height = try stateHeight(arguments.blockOrHash(1))
+        guard count > 0 || tool(arguments).takesEmptyStorageRequests else { throw .invalidParameters("empty request") }
+        let reference: BlockReference = try arguments.blockOrHash(1)
+        let earlier: EarlierBlock? = try EarlierBlock(reference, in: self)
+        let view: RPCContext = tool(arguments).alwaysBuildsPendingState ? try await at(reference) : self
+        let height: Height = earlier == nil ? try view.stateHeight(reference) : firstHeight
         var members: [JSONObject.Member] = []
         for (address, slots) in wanted {
             var words: [JSONValue] = []
             for slot in slots {
-                let word = try reading { () throws(ChainReadError) in try chain.storage(address, slot, at: height) }
-                words.append(.string(word.hash.hex))
+                if let earlier {
+                    // Few providers have the method for several slots.
+                    let parameters: [JSONValue] = [.string(address.hex), .string(slot.hash.hex), earlier.selector]
+                    words.append(try earlier.result(of: EthAPI.storage.name, parameters))
+                } else {
+                    words.append(.string(try view.word(slot, of: address, at: height).hash.hex))
+                }
             }
             members.append(JSONObject.Member(address.hex, .array(words)))
         }
@@ -142,9 +161,13 @@ extension RPCContext {
         }
         var slots: [(slot: UInt256, isFull: Bool)] = []
         for key in keys { try slots.append(arguments.storageKey(key)) }
-        let height = try stateHeight(arguments.blockOrHash(2))
+        let reference: BlockReference = try arguments.blockOrHash(2)
+        let height: Height = try stateHeight(reference)
+        // The proof for a number or a hash always matches the state root of that block.
+        let hasOverrides: Bool = tool(arguments).provesCheatCodes && (reference == .latest || reference == .pending)
         let proof = try reading { () throws(ChainReadError) in
-            try chain.proof(of: address, slots: slots.map(\.slot), at: height)
+            if hasOverrides { return try chain.proofWithOverrides(of: address, slots: slots.map(\.slot), at: height) }
+            return try chain.proof(of: address, slots: slots.map(\.slot), at: height)
         }
         guard proof.slots.count == slots.count else { throw .internalError("the proof of a storage slot is missing") }
         writer.beginObject()

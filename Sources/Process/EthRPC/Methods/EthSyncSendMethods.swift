@@ -4,6 +4,7 @@ import NodeAPI
 import Primitives
 package import RPCServer
 import Synchronization
+import ToolProfiles
 import Waiting
 
 /// eth_sendRawTransactionSync (EIP-7966): for those who would poll for the receipt anyway.
@@ -69,6 +70,6 @@ extension RPCContext {
         throw RPCError(
             code: 4,
             message: "The transaction was added to the transaction pool but wasn't processed within \(timeout.goText).",
-            data: .string(hash.hex))
+            data: .string(hash.hex), cause: ErrorCause.receiptTimeout)
     }
 }

@@ -74,6 +74,13 @@ struct PendingChain: ChainReader {
         return try base.code(hash)
     }
 
+    func stateRoot(
+        at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
+    ) throws(ChainReadError) -> Hash32 {
+        guard isPending(height) else { return try base.stateRoot(at: height, after: changes, clearing: cleared) }
+        return try pending.stateRoot(on: base, after: changes, clearing: cleared)
+    }
+
     func proof(
         of address: Address, slots: [UInt256], at height: Height
     ) throws(ChainReadError) -> AccountProof {

@@ -116,6 +116,13 @@ public protocol ChainReader: StateHistory {
         of address: Address, slots: [UInt256], at height: Height
     ) throws(ChainReadError) -> AccountProof
 
+    /// The same proof of the state with `overrides(above:)`. If there are any, no header contains its root.
+    func proofWithOverrides(of address: Address, slots: [UInt256], at height: Height) throws(ChainReadError)
+        -> AccountProof
+
+    /// Like `code`, for a hash that no account may have. Nil if this node has no such code.
+    func knownCode(_ hash: Hash32) throws(ChainReadError) -> Bytes?
+
     /// What it takes to execute the block at that height without the rest of the state; nil for genesis and above the
     /// head.
     func witness(ofBlockAt height: Height) throws(ChainReadError) -> ExecutionWitness?
@@ -137,6 +144,14 @@ extension ChainReader {
     public var withoutOverrides: any ChainReader { self }
     public func overrides(above height: Height) throws(ChainReadError) -> [Override] { [] }
     public func emptyRun(at height: Height) throws(ChainReadError) -> ClosedRange<Height>? { nil }
+
+    public func proofWithOverrides(of address: Address, slots: [UInt256], at height: Height) throws(ChainReadError)
+        -> AccountProof
+    {
+        try proof(of: address, slots: slots, at: height)
+    }
+
+    public func knownCode(_ hash: Hash32) throws(ChainReadError) -> Bytes? { try code(hash) }
 
     /// If `header` is that of a derived block, the last height of its run.
     package func runEnd(_ header: EthereumHeader) throws(ChainReadError) -> Height? {

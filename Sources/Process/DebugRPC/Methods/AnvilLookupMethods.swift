@@ -1,0 +1,86 @@
+import Calls
+import Chain
+import Crypto
+import EthRPC
+import JSON
+import NodeAPI
+import Primitives
+import RPCServer
+import ToolProfiles
+
+private let codeByHashMethod: String = "debug_codeByHash"
+/// In geth's database, the key of a contract's code is this byte and the code hash.
+private let codeKeyPrefix: UInt8 = 0x63
+
+/// anvil's methods that look up code and block access lists, and the two that it accepts without any effect.
+func anvilLookupMethods(_ context: RPCContext) -> [RPCMethod] {
+    let forms: [(suffix: String, kind: Parameter.Kind)] = [
+        ("", .blockOrHash), ("Raw", .blockOrHash), ("ByBlockHash", .hash), ("ByBlockNumber", .block),
+    ]
+    let accessLists: [RPCMethod] = forms.map { form in
+        let name: String = "eth_getBlockAccessList" + form.suffix
+        return RPCMethod(
+            name, "Returns the access list (EIP-7928) of a block of a fork's origin, and null for other blocks.",
+            [.required("block", form.kind)], result: "the origin's result, or null",
+            .reading { arguments, writer throws(RPCError) in
+                writer.mayGrow(context.largeAnswers, "ask the origin")
+                writer.value(try context.originAccessList(name, of: arguments.blockOrHash(0)))
+            })
+    }
+    let code: [RPCMethod] = [
+        RPCMethod(
+            codeByHashMethod, "Returns the code with this hash. The block is ignored.",
+            [.required("hash", .hash), .optional("block", .blockOrHash)], result: "bytes or null",
+            .reading { arguments, writer throws(RPCError) in writer.value(try context.code(withHash: arguments.hash(0)))
+            }),
+        RPCMethod(
+            "debug_dbGet", "Returns code by its key in geth's database: 0x63 and the code hash.",
+            [.required("key", .data)], result: "bytes or null",
+            .reading { arguments, writer throws(RPCError) in
+                let key: Bytes = try arguments.data(0)
+                guard key.count == 33, key.first == codeKeyPrefix else {
+                    throw .invalidArgument(0, "expected the byte 0x63 and a code hash of 32 bytes")
+                }
+                writer.value(try context.code(withHash: Hash32(Bytes(key.dropFirst()))))
+            }),
+    ]
+    guard context.cheatCodes.tool.acceptsIdleDebugMethods else { return accessLists + code }
+    let summary: String = "Has no effect and returns null, as in anvil."
+    let range: [Parameter] = [.required("first", .count), .optional("last", .count)]
+    return accessLists + code + context.cheatCode(["debug_freeOSMemory"], summary) { _ in }
+        + context.cheatCode(["debug_getModifiedAccountsByNumber"], summary, range) { _ in }
+}
+
+extension ToolProfile {
+    /// Whether debug_freeOSMemory and debug_getModifiedAccountsByNumber exist, although they do nothing.
+    fileprivate var acceptsIdleDebugMethods: Bool { tool == .anvil }
+}
+
+extension RPCContext {
+    /// The chain's own blocks follow hardforks before Amsterdam, for which the result is null.
+    fileprivate func originAccessList(_ method: String, of reference: BlockReference) throws(RPCError) -> JSONValue {
+        if let block = try EarlierBlock(reference, in: self, includingLast: true) {
+            return origin == nil ? .null : try block.result(of: method, [block.selector])
+        }
+        guard case .hash(let hash) = reference else {
+            _ = try stateHeight(reference)
+            return .null
+        }
+        guard origin != nil, try height(of: reference) == nil else { return .null }
+        return try history.current()?.result(of: RawRequest(method, .string(hash.hex)), about: .blockHash(hash))
+            ?? .null
+    }
+
+    fileprivate func code(withHash hash: Hash32) throws(RPCError) -> JSONValue {
+        if let code = try reading({ () throws(ChainReadError) in try chain.knownCode(hash) }) {
+            return .string(code.hex)
+        }
+        guard let pin = origin?.pinned.pin, let history = try history.current() else { return .null }
+        let request = RawRequest(codeByHashMethod, .string(hash.hex), .null)
+        let result: JSONValue = try history.result(of: request, about: .blockHash(pin.hash))
+        guard result.isNull || result.string.flatMap(Bytes.init(hexText:)).map({ keccak256($0) }) == hash else {
+            throw .server("the origin returned code whose hash is not \(hash.hex)")
+        }
+        return result
+    }
+}

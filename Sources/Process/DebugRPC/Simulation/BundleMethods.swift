@@ -1,0 +1,233 @@
+import Calls
+import Chain
+import Crypto
+import EthRPC
+import JSON
+import NodeAPI
+import Primitives
+import RPCServer
+
+private let callManyMethod: String = "eth_callMany"
+private let callBundleMethod: String = "eth_callBundle"
+
+/// eth_callMany and eth_callBundle, in anvil's formats.
+func bundleMethods(_ context: RPCContext) -> [RPCMethod] {
+    [
+        RPCMethod(
+            callManyMethod, "Runs bundles of calls, each call on the state that the previous one left.",
+            [
+                .required("bundles", .bundles), .optional("state", .bundleState),
+                .optional("stateOverrides", .stateOverrides),
+            ],
+            result: "for each bundle, an array of objects: value or error",
+            .asking { arguments, writer throws(RPCError) in try await context.runCallBundles(arguments, &writer) }),
+        RPCMethod(
+            callBundleMethod, "Runs signed transactions without sending them, and reports what the coinbase earns.",
+            [.required("bundle", .signedBundle)], result: "object: results, bundleHash, coinbaseDiff and other totals",
+            .asking { arguments, writer throws(RPCError) in try await context.runSignedBundle(arguments, &writer) }),
+    ]
+}
+
+private struct CallBundle {
+    let calls: [CallRequest]
+    let overrides: BlockOverrides
+
+    init(_ value: JSONValue) throws(JSONMismatch) {
+        let object: JSONReader = try .init(value)
+        calls = try object.items("transactions", CallRequest.init) ?? []
+        overrides = try object.optional("blockOverride", with: BlockOverrides.init) ?? .none
+    }
+}
+
+private struct SignedBundle {
+    /// Seconds after the state's block, unless the bundle has a timestamp.
+    static let delay: UInt64 = 12
+
+    let envelopes: [Bytes]
+    let state: BlockReference
+    let overrides: BlockOverrides
+
+    init(_ value: JSONValue) throws(JSONMismatch) {
+        let object: JSONReader = try .init(value)
+        envelopes = try object.items("txs", dataArgument) ?? []
+        state = try stateBlock("stateBlockNumber", in: value)
+        overrides = BlockOverrides(
+            number: try object.optional("blockNumber", with: looseQuantity),
+            difficulty: try object.optional("difficulty", with: looseWideQuantity),
+            time: try object.optional("timestamp", with: looseQuantity),
+            gasLimit: try object.optional("gasLimit", with: looseQuantity),
+            feeRecipient: try object.optional("coinbase", .addressArgument),
+            baseFeePerGas: try object.optional("baseFee", with: looseWideQuantity))
+    }
+}
+
+/// The block in the field `key`, whose final state a bundle starts from.
+private func stateBlock(_ key: String, in value: JSONValue) throws(JSONMismatch) -> BlockReference {
+    let object: JSONReader = try .init(value)
+    guard !object.has("transactionIndex") || value["transactionIndex"] == .number("-1") else {
+        throw object.mismatch("transactionIndex", expected: "-1, because a bundle starts at the end of a block")
+    }
+    return try object.optional(key, with: looseBlockArgument) ?? .latest
+}
+
+/// What the coinbase gets from one transaction, or from a whole bundle.
+private struct CoinbaseIncome {
+    let total: UInt256
+    let fees: UInt256
+
+    init(from before: UInt256, to after: UInt256, fees: UInt256) {
+        (total, self.fees) = (after - min(before, after), fees)
+    }
+
+    func write(to writer: inout JSONWriter) {
+        writer.decimalField("coinbaseDiff", total)
+        writer.decimalField("gasFees", fees)
+        writer.decimalField("ethSentToCoinbase", total - min(fees, total))
+    }
+}
+
+extension RPCContext {
+    fileprivate func runCallBundles(_ arguments: Arguments, _ writer: inout JSONWriter) async throws(RPCError) {
+        let bundles: [CallBundle] = try arguments.read(0) { value throws(JSONMismatch) in
+            guard let items = value.array else {
+                throw JSONMismatch("expected an array of bundles, found \(value.kind)")
+            }
+            return try items.map(CallBundle.init)
+        }
+        guard !bundles.isEmpty else { throw .invalidParameters("bundles are empty.") }
+        try checkBundleSize(bundles.reduce(0) { $0 + max($1.calls.count, 1) })
+        let reference: BlockReference =
+            try arguments.readOptional(1) { value throws(JSONMismatch) in try stateBlock("blockNumber", in: value) }
+            ?? .latest
+        let overrides: StateOverrides = try arguments.readOptional(2, StateOverrides.init) ?? .none
+        if let base = try EarlierBlock(reference, in: self) {
+            let state: JSONValue = try arguments.required(1).setting(["blockNumber": base.selector])
+            return writer.value(
+                try base.result(of: callManyMethod, [arguments.required(0), state] + arguments.values.dropFirst(2)))
+        }
+        let view: RPCContext = try await at(reference)
+        var run: BundleRun = try view.bundleRun(at: view.stateHeight(reference), supposing: overrides)
+        writer.beginArray()
+        for bundle in bundles {
+            run.apply(try bundle.overrides.checkedForCall())
+            writer.beginArray()
+            for call in bundle.calls {
+                writer.bundledCall(try answering(limits) { () throws(CallError) in try run.run(call) })
+                try writer.checkSize()
+            }
+            writer.endArray()
+            run.advance(seconds: 1)
+        }
+        writer.endArray()
+    }
+
+    fileprivate func runSignedBundle(_ arguments: Arguments, _ writer: inout JSONWriter) async throws(RPCError) {
+        let bundle: SignedBundle = try arguments.read(0, SignedBundle.init)
+        guard !bundle.envelopes.isEmpty else { throw .invalidParameters("bundle missing txs") }
+        guard bundle.overrides.number ?? 0 > 0 else { throw .invalidParameters("bundle missing blockNumber") }
+        try checkBundleSize(bundle.envelopes.count)
+        if let base = try EarlierBlock(bundle.state, in: self) {
+            let pinned: JSONValue = try arguments.required(0).setting(["stateBlockNumber": base.selector])
+            return writer.value(try base.result(of: callBundleMethod, [pinned]))
+        }
+        let view: RPCContext = try await at(bundle.state)
+        let height: Height = try view.stateHeight(bundle.state)
+        var run: BundleRun = try view.bundleRun(at: height, supposing: .none)
+        run.advance(seconds: SignedBundle.delay)
+        run.apply(bundle.overrides)
+        func balance() throws(RPCError) -> UInt256 {
+            try answering(limits) { () throws(CallError) in try run.coinbaseBalance() }
+        }
+        let start: UInt256 = try balance()
+        var (hashes, gasUsed, fees): (Bytes, Gas, UInt256) = ([], 0, 0)
+        writer.beginObject()
+        writer.name("results")
+        writer.beginArray()
+        for envelope in bundle.envelopes {
+            let (transaction, sender): (Transaction, Address) = try view.bundledTransaction(envelope, above: height)
+            let before: UInt256 = try balance()
+            let step: BundleStep = try answering(limits) { () throws(CallError) in
+                try run.run(transaction, from: sender)
+            }
+            let income = CoinbaseIncome(from: before, to: try balance(), fees: step.tip &* UInt256(step.gasUsed))
+            writer.bundledTransaction(transaction, from: sender, step, income)
+            try writer.checkSize()
+            hashes += transaction.hash.bytes
+            (gasUsed, fees) = (gasUsed + step.gasUsed, fees &+ income.fees)
+        }
+        writer.endArray()
+        let income = CoinbaseIncome(from: start, to: try balance(), fees: fees)
+        income.write(to: &writer)
+        writer.decimalField("bundleGasPrice", income.total / UInt256(gasUsed))
+        writer.name("bundleHash")
+        writer.hex(keccak256(hashes))
+        writer.name("stateBlockNumber")
+        writer.number(height)
+        writer.name("totalGasUsed")
+        writer.number(gasUsed)
+        writer.endObject()
+    }
+
+    private func checkBundleSize(_ count: Int) throws(RPCError) {
+        guard count > limits.simulatedCallsMax else { return }
+        throw CallError.simulation(.tooManyCalls(limit: limits.simulatedCallsMax, found: count)).inRPCTerms(limits)
+    }
+
+    private func bundleRun(at height: Height, supposing overrides: StateOverrides) throws(RPCError) -> BundleRun {
+        let profile: ChainProfile = try profile(above: height)
+        return try answering(limits) { () throws(CallError) in
+            try BundleRun(
+                at: height, supposing: overrides, on: chain, under: profile, within: .after(limits.callTimeout),
+                gasMax: limits.callGasMax)
+        }
+    }
+
+    private func bundledTransaction(_ envelope: Bytes, above height: Height) throws(RPCError) -> (Transaction, Address)
+    {
+        let (profile, head): (ChainProfile, LoadedBlock) = try (profile(above: height), head())
+        do throws(TransactionError) {
+            let transaction: Transaction = try profile.pooledTransaction(envelope)
+            try profile.check(transaction, after: head.header)
+            return (transaction, try transaction.recoverSender())
+        } catch {
+            throw error.inRPCTerms
+        }
+    }
+}
+
+extension JSONWriter {
+    fileprivate mutating func decimalField(_ field: StaticString, _ amount: UInt256) {
+        name(field)
+        string("\(amount)")
+    }
+
+    /// The error is only the reason of a revert, without the usual prefix.
+    fileprivate mutating func bundledCall(_ step: BundleStep) {
+        guard let failure = step.failure else { return value(["value": .string(step.output.hex)]) }
+        let (message, prefix): (String, String) = (
+            RPCError.simulated(failure, as: .anvil).message, "execution reverted: "
+        )
+        value([
+            "error": .string(message.hasPrefix(prefix) ? String(message.dropFirst(prefix.count)) : "execution failed")
+        ])
+    }
+
+    fileprivate mutating func bundledTransaction(
+        _ transaction: Transaction, from sender: Address, _ step: BundleStep, _ income: CoinbaseIncome
+    ) {
+        beginObject()
+        name("txHash")
+        hex(transaction.hash)
+        name("fromAddress")
+        hex(sender)
+        name("toAddress")
+        if let recipient = transaction.to { hex(recipient) } else { null() }
+        name("gasUsed")
+        number(step.gasUsed)
+        decimalField("gasPrice", step.tip)
+        income.write(to: &self)
+        if step.failure == nil { name("value") } else { name("revert") }
+        hex(step.output)
+        endObject()
+    }
+}
