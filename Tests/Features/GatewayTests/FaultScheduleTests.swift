@@ -21,6 +21,30 @@ import Testing
         for size in [2, 5, 60] { #expect(strikes(of: rule, seed: seed, batch: size) == single) }
     }
 
+    @Test(arguments: 1...20 as ClosedRange<UInt64>)
+    func `a rule per request draws once for a batch, and as before for single calls`(seed: UInt64) {
+        var perCall = GatewayRule(.badGateway, words: ["rate=50%"])
+        var perRequest = GatewayRule(.badGateway, words: ["rate=50%", "per=request"])
+        (perCall.threshold, perRequest.threshold) = (perCall.threshold / 2, perCall.threshold / 2)
+        perRequest.unit = .request
+        #expect(strikes(of: perRequest, seed: seed, batch: 1) == strikes(of: perCall, seed: seed, batch: 1))
+        let batched = strikes(of: perRequest, seed: seed, batch: 2)
+        #expect((4..<27).contains(batched.count) && batched.allSatisfy { $0 % 2 == 0 })
+    }
+
+    @Test func `a method and an ordinal name the same request after shrinking`() {
+        let requests = [["eth_call", "eth_getLogs", "eth_getLogs"], ["eth_getLogs"], ["eth_getLogs", "eth_call"]]
+        func decisions(of rule: GatewayRule) -> [[FaultDecision]] {
+            var schedule = FaultSchedule([rule], seed: 1)
+            return requests.map { schedule.decide(onCalls: $0, at: .zero) { _, _ in true } }
+        }
+        var rule = GatewayRule(.badGateway, words: [])
+        rule.unit = .request
+        let second = decisions(of: rule)[1]
+        (rule.methods, rule.ordinals) = (second.map { $0.method.lowercased() }, Set(second.map(\.ordinal)))
+        #expect(decisions(of: rule).map(\.count) == [0, 1, 0])
+    }
+
     @Test func `an ordinal counts the calls of each method, and the requests for a fault of batches`() {
         for (fault, expected) in [(GatewayFault.lostTransaction, [2, 3]), (.reorderBatch, [6])] {
             var rule = GatewayRule(fault, words: [])

@@ -1,6 +1,6 @@
 package import Primitives
 
-/// A rule that strikes on one occasion.
+/// A rule's draw for one call, request, notification or block.
 package struct FaultDecision: Sendable {
     package let rule: GatewayRule
     /// The rule's index in its profile.
@@ -9,12 +9,17 @@ package struct FaultDecision: Sendable {
     package let call: Int
     package let method: String
     package let ordinal: UInt64
+    /// False only for a rule in `FaultSchedule.watched`.
+    package let strikes: Bool
     /// For the fault's details, such as its jitter.
     package var generator: SeededGenerator
 }
 
 extension [FaultDecision] {
-    package subscript(fault: GatewayFault) -> FaultDecision? { first { $0.rule.fault == fault } }
+    package subscript(fault: GatewayFault) -> FaultDecision? { first { $0.rule.fault == fault && $0.strikes } }
+
+    /// Whether it matters if the fault could have an effect.
+    package func concern(_ fault: GatewayFault) -> Bool { contains { $0.rule.fault == fault } }
 }
 
 /// Decides which faults strike.
@@ -24,6 +29,8 @@ extension [FaultDecision] {
 package struct FaultSchedule: Sendable {
     package let rules: [GatewayRule]
     package let seed: UInt64
+    /// The rules, as they are written, that also get a decision if they do not strike.
+    package var watched: Set<String> = []
     private var counts: [[String: UInt64]]
 
     /// What chain faults count under.
@@ -43,7 +50,8 @@ package struct FaultSchedule: Sendable {
         return (explicit.isEmpty ? rules.filter { $0.fault == .reorg } : explicit).map(\.amount).max() ?? 0
     }
 
-    /// Each call counts by itself, in or outside a batch. Only the faults of batches count a request once.
+    /// Each call counts by itself, in or outside a batch. The faults of batches count a request once, and a
+    /// rule with `per=request` counts it once for each of its methods.
     ///
     /// - Parameter applies: Whether the fault can affect the call with this index.
     package mutating func decide(onCalls methods: [String], at age: Duration, applies: (GatewayFault, Int) -> Bool)
@@ -51,6 +59,10 @@ package struct FaultSchedule: Sendable {
     {
         decide(at: age) { rule in
             let calls: [(Int, String)] = methods.enumerated().filter { applies(rule.fault, $0) && rule.matches($1) }
+            if rule.unit == .request {
+                var seen: Set<String> = []
+                return calls.filter { seen.insert($1).inserted }
+            }
             return [.batchLimit, .reorderBatch].contains(rule.fault) ? Array(calls.prefix(1)) : calls
         }
     }
@@ -64,7 +76,7 @@ package struct FaultSchedule: Sendable {
 
     /// - Parameter subjects: The calls that a rule counts, each with its index and method.
     private mutating func decide(at age: Duration, subjects: (GatewayRule) -> [(Int, String)]) -> [FaultDecision] {
-        var decisions: [FaultDecision] = []
+        var (decisions, drawn): ([FaultDecision], Set<Int>) = ([], [])
         let active: [(Int, GatewayRule)] = rules.enumerated().filter { $1.isActive(at: age) }
         for (position, rule, call, name) in active.flatMap({ position, rule in
             subjects(rule).map { (position, rule, $0, $1) }
@@ -78,12 +90,15 @@ package struct FaultSchedule: Sendable {
             }
             let ordinal: UInt64 = counts[position][method, default: 0] + 1
             counts[position][method] = ordinal
+            // Only the first method draws. The others still count, so that `methods` and `at` can name this request.
+            if rule.unit == .request, rule.ordinals.isEmpty, !drawn.insert(position).inserted { continue }
             let occasion: UInt64 = Self.hash("\(rule.fault.rawValue) \(method) \(ordinal)", with: seed)
-            let draw: UInt64 = Self.hash(rule.description, with: occasion) >> (64 - GatewayRule.drawBits)
-            guard rule.ordinals.isEmpty ? draw < rule.threshold : rule.ordinals.contains(ordinal) else { continue }
+            let draw: UInt64 = Self.hash(rule.drawKey, with: occasion) >> (64 - GatewayRule.drawBits)
+            let strikes: Bool = rule.ordinals.isEmpty ? draw < rule.threshold : rule.ordinals.contains(ordinal)
+            guard strikes || watched.contains(rule.description) else { continue }
             decisions.append(
                 FaultDecision(
-                    rule: rule, position: position, call: call, method: method, ordinal: ordinal,
+                    rule: rule, position: position, call: call, method: method, ordinal: ordinal, strikes: strikes,
                     generator: SeededGenerator(seed: occasion)))
         }
         return decisions

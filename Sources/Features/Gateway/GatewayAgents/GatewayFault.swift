@@ -34,6 +34,11 @@ package enum GatewayFault: String, CaseIterable, Sendable {
         }
     }
 
+    /// Whether it delays or fails a whole request, with all calls of a batch.
+    package var affectsWholeRequest: Bool {
+        [.latency, .rateLimit, .badGateway, .timeout, .truncate, .timeoutAfterSend].contains(self)
+    }
+
     /// Its own settings with their defaults, as a profile has them.
     package var defaults: String {
         switch self {
@@ -55,7 +60,7 @@ package enum GatewayFault: String, CaseIterable, Sendable {
         switch self {
         case .lag: "Answers as a node that is `blocks` behind"
         case .nullReceipt: "Returns null for a receipt that it has returned before"
-        case .missingLogs: "Leaves the newest block out of `eth_getLogs`"
+        case .missingLogs: "Leaves the newest block out of logs and block receipts"
         case .latency: "Waits for `delay`, and up to `jitter` more"
         case .rateLimit: "HTTP 429, with `delay` as `Retry-After`"
         case .badGateway: "HTTP 502"
@@ -76,6 +81,11 @@ package enum GatewayFault: String, CaseIterable, Sendable {
         case .feeSpike: "Multiplies the base fee by `factor`, and restores it after `delay`"
         }
     }
+}
+
+/// What `rate` and `at` count for a fault that affects a whole request.
+package enum FaultUnit: String, CaseIterable, Sendable {
+    case call, request
 }
 
 /// What a reorganization does with the transactions of the discarded blocks.

@@ -10,6 +10,7 @@ package struct GatewayRule: Sendable, CustomStringConvertible {
     package var methods: [String] = []
     /// If there are any, the fault strikes on exactly these occasions, which count from 1 for each method.
     package var ordinals: Set<UInt64> = []
+    package var unit: FaultUnit = .call
     package var after: Duration = .zero
     package var duration: Duration?
 
@@ -28,10 +29,15 @@ package struct GatewayRule: Sendable, CustomStringConvertible {
 
     package var description: String { ([fault.rawValue] + words).joined(separator: " ") }
 
-    /// - Parameter age: The time since the rule was set.
-    func isActive(at age: Duration) -> Bool { age >= after && duration.map { age < after + $0 } ?? true }
+    /// What its draws depend on. The unit is left out, so that it changes nothing for a client without batches.
+    var drawKey: String {
+        ([fault.rawValue] + words.filter { !$0.lowercased().hasPrefix("per=") }).joined(separator: " ")
+    }
 
-    func matches(_ method: String) -> Bool {
+    /// - Parameter age: The time since the rule was set.
+    package func isActive(at age: Duration) -> Bool { age >= after && duration.map { age < after + $0 } ?? true }
+
+    package func matches(_ method: String) -> Bool {
         guard !methods.isEmpty else { return true }
         let method: String = method.lowercased()
         return methods.contains { $0.hasSuffix("*") ? method.hasPrefix($0.dropLast()) : method == $0 }

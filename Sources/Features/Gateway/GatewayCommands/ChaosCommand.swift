@@ -21,7 +21,10 @@ struct ChaosCommand: AsyncParsableCommand {
     var seeds: Int = 1
     @Flag(help: "After a failure, find the smallest set of faults with which the command still fails.")
     var shrink: Bool = false
-    @Flag(help: "Exit with 1 if the command passes, but sent no request to the gateway, or a fault never struck.")
+    @Flag(
+        help:
+            "Exit with 1 if the command passes, but sent no request to the gateway, or a fault never struck. A profile's fault counts only if it had an occasion."
+    )
     var strict: Bool = false
     @Option(
         parsing: .unconditionalSingleValue,
@@ -54,10 +57,13 @@ struct ChaosCommand: AsyncParsableCommand {
 
     private func run(_ runner: ChaosRun, _ rules: [GatewayRule], from first: UInt64) async throws -> Int32 {
         var (count, requestCount, struck): (UInt64, UInt64, Set<String>) = (0, 0, [])
+        // The rules of --fault come last, and must strike whatever the command does.
+        var expected: Set<String> = Set(rules.suffix(faults.fault.count).map(\.description))
         for seed in (0..<UInt64(seeds)).map({ first &+ $0 }) {
             let result: ChaosRun.Outcome = try await runner.run(rules, seed: seed, showsOutput: true)
             count += result.disturbances.last?.number ?? 0
             (requestCount, struck) = (requestCount + result.requestCount, struck.union(result.struck))
+            expected.formUnion(result.occasioned)
             guard result.code != 0 else { continue }
             report(result, seed: seed)
             if shrink {
@@ -67,12 +73,15 @@ struct ChaosCommand: AsyncParsableCommand {
             return result.code
         }
         let which: String = seeds == 1 ? "seed \(first)" : "\(seeds) seeds from \(first)"
+        let unused: [GatewayRule] = rules.filter { !struck.contains($0.description) }
         let gaps: [String] =
             requestCount == 0
             ? ["no request reached the gateway: the command must use RPC_URL or WS_URL"]
-            : rules.filter { !struck.contains($0.description) }.map { "this fault never struck: \($0)" }
+            : unused.filter { expected.contains($0.description) }.map { "this fault never struck: \($0)" }
         let fails: Bool = strict && !gaps.isEmpty
-        tellUser("\(fails ? "the command " : "")passed with \(which), under \(count.counted("fault"))")
+        let idle: [String] = unused.filter { !expected.contains($0.description) }.map(\.fault.rawValue)
+        let remark: String = idle.isEmpty ? "" : "; no occasion for " + idle.joined(separator: ", ")
+        tellUser("\(fails ? "the command " : "")passed with \(which), under \(count.counted("fault"))\(remark)")
         for gap in gaps { tellUser("*** \(fails ? "FAILED" : "WARNING"): \(gap) ***") }
         if !gaps.isEmpty, !strict { tellUser("so less was tested than you asked for; --strict makes that a failure") }
         return fails ? 1 : 0

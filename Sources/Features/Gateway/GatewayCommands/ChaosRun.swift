@@ -17,6 +17,8 @@ struct ChaosRun: Sendable {
         let requestCount: UInt64
         /// The rules that have had an effect.
         let struck: Set<String>
+        /// The rules that could have had one.
+        let occasioned: Set<String>
     }
 
     private let command: [String]
@@ -66,6 +68,7 @@ struct ChaosRun: Sendable {
         let gateway = Gateway(settings, rules: rules, seed: seed) { line in
             if showsOutput, line.hasPrefix("cannot") { tellUser(line) }
         }
+        await gateway.watchForOccasions(of: rules)
         let variables: [String: String] = try networkVariables()
         let code: Int32 = try await gateway.serving(for: path) { [command] url in
             var own: [String: String] = [
@@ -81,7 +84,8 @@ struct ChaosRun: Sendable {
                 command, adding: variables.merging(own) { $1 }, log: showsOutput ? nil : "/dev/null")
         }
         return await Outcome(
-            code: code, disturbances: gateway.disturbances, requestCount: gateway.requestCount, struck: gateway.struck)
+            code: code, disturbances: gateway.disturbances, requestCount: gateway.requestCount, struck: gateway.struck,
+            occasioned: gateway.occasioned)
     }
 
     private func networkVariables() throws -> [String: String] {

@@ -81,12 +81,12 @@ extension Gateway {
             let decisions: [FaultDecision] = (0..<count).flatMap { _ in
                 schedule.decide(on: .block, FaultSchedule.blockMethod, at: age)
             }
-            if var decision = decisions[.reorg] {
+            if var decision = strike(.reorg, in: decisions, if: { _ in head > finalizedHeight(at: head) ?? 0 }) {
                 let depth: Height = decision.generator.pick(1...decision.rule.amount)
                 let effect: String? = try await reorganize(1...depth, decision.rule.handling, &decision.generator)
                 if let effect { record(decision, nil, effect) }
             }
-            if let decision = decisions[.feeSpike], chain.spike == nil {
+            if chain.spike == nil, let decision = strike(.feeSpike, in: decisions) {
                 record(decision, nil, try await raiseBaseFee(by: decision.rule.amount, for: decision.rule.delay))
             }
         } catch {

@@ -20,13 +20,13 @@ extension Gateway {
             reply = self.reply(to: request, after: error)
         }
         // With automine there is a new block now. Deciding on it at once makes a run repeatable.
-        if request.calls.contains(where: \.sendsTransaction) { await disturbChain() }
-        if let decision = decisions[.timeoutAfterSend] {
+        if request.calls.contains(where: { $0.traits.submission != nil }) { await disturbChain() }
+        if let decision = strike(.timeoutAfterSend, in: decisions) {
             record(decision, request.calls[decision.call], "sent the transaction, and did not respond")
             await pause(decision.rule.delay)
             return .timedOut
         }
-        if let decision = decisions[.truncate], reply.body.count > 1 {
+        if reply.body.count > 1, let decision = strike(.truncate, in: decisions) {
             reply.isTruncated = true
             record(decision, request.calls[decision.call], "sent \(reply.sentByteCount) of \(reply.body.count) bytes")
         }
@@ -44,28 +44,30 @@ extension Gateway {
     private func refusal(of request: GatewayRequest, by decisions: [FaultDecision]) async -> GatewayReply? {
         var delayed: Set<Int> = []
         for var decision in decisions
-        where decision.rule.fault == .latency && delayed.insert(decision.position).inserted {
+        where strike(.latency, in: [decision]) != nil && delayed.insert(decision.position).inserted {
             let jitter: UInt64 = decision.generator.pick(0...decision.rule.jitter.wholeMilliseconds)
             let delay: Duration = decision.rule.delay + .milliseconds(jitter)
             record(decision, request.calls[decision.call], "waited \(delay.text)")
             await pause(delay)
         }
-        if let decision = decisions[.rateLimit] {
+        if let decision = strike(.rateLimit, in: decisions) {
             record(decision, request.calls[decision.call], "refused with 429")
             var reply: GatewayReply = request.reply(RPCError(code: -32005, message: "rate limit exceeded"), status: 429)
             reply.retryAfter = decision.rule.delay
             return reply
         }
-        if let decision = decisions[.badGateway] {
+        if let decision = strike(.badGateway, in: decisions) {
             record(decision, request.calls[decision.call], "refused with 502")
             return GatewayReply(status: 502, body: Bytes("Bad Gateway\n".utf8))
         }
-        if let decision = decisions[.timeout] {
+        if let decision = strike(.timeout, in: decisions) {
             record(decision, request.calls[decision.call], "did not respond")
             await pause(decision.rule.delay)
             return .timedOut
         }
-        guard let decision = decisions[.batchLimit], request.calls.count > decision.rule.amount else { return nil }
+        guard let decision = strike(.batchLimit, in: decisions, if: { request.calls.count > $0.amount }) else {
+            return nil
+        }
         record(decision, nil, "refused a batch of \(request.calls.count)")
         let error = RPCError(code: -32600, message: "batch too large: the limit is \(decision.rule.amount)")
         return request.reply(request.calls.prefix(1).map { $0.response(.failure(error)) })
@@ -77,11 +79,11 @@ extension Gateway {
             decisions.contains { Self.changesResults($0.rule.fault) }
             || (asksForFinality && schedule.finalityLag(at: age) > 0)
             || request.calls.contains { GatewayFeed.serves($0, in: request) }
-            || (schedule.has(.nullReceipt) && request.calls.contains { $0.name == "eth_getTransactionReceipt" })
+            || (schedule.has(.nullReceipt) && request.calls.contains(where: \.traits.hasReceipts))
         // The node refuses a batch that is too large.
         guard needsOwnAnswer, request.calls.count <= RPCLimits().batchMax else {
             let reply: GatewayReply = try await forward(request)
-            if asksForFinality { chain.finalized = try await upstreams.height() }
+            try await noteFinality(of: request, in: reply)
             return reply
         }
         var (responses, statuses, retryAfter): ([JSONValue], Set<Int>, Duration?) = ([], [], nil)
@@ -92,7 +94,7 @@ extension Gateway {
             statuses.insert(status)
             retryAfter = pause ?? retryAfter
         }
-        if var decision = decisions[.reorderBatch], responses.count > 1 {
+        if responses.count > 1, var decision = strike(.reorderBatch, in: decisions) {
             let order: [Int] = decision.generator.shuffled(Array(responses.indices))
             responses = (order == order.sorted() ? order.reversed() : order).map { responses[$0] }
             record(decision, nil, "reordered \(responses.count) responses")

@@ -7,22 +7,15 @@ import RPCServer
 
 // Filters and subscriptions, and the faults of their notifications.
 extension Gateway {
-    func answerFromFeed(_ call: GatewayCall, of caller: Caller) async throws(RPCError) -> JSONValue {
+    func answerFromFeed(_ call: GatewayCall, of caller: Caller, by decisions: [FaultDecision]) async throws(RPCError)
+        -> JSONValue
+    {
         let arguments = Arguments(values: call.parameters)
         let topic: Topic
         switch call.name {
         case "eth_uninstallFilter": return .bool(feed.filters.uninstall(try arguments.read(0, wideQuantityArgument)))
         case "eth_getFilterChanges":
-            try await feed.update()
-            return try feed.filters.takeQueue(of: arguments.read(0, wideQuantityArgument))
-        case "eth_getFilterLogs":
-            let filter: JSONValue = try feed.filters.logFilter(arguments.read(0, wideQuantityArgument)).json
-            let query = GatewayCall(call.replacing(0, with: filter).json.setting(["method": "eth_getLogs"]))
-            let response: JSONValue = try await answer(query, with: [], in: GatewayRequest(query)).response
-            guard let logs = response["result"] else {
-                throw response.error ?? .server("the upstream has returned no logs")
-            }
-            return logs
+            return try await changes(ofFilter: arguments.read(0, wideQuantityArgument), for: call, by: decisions)
         case "eth_newFilter": topic = .logs(try arguments.read(0, LogFilter.init))
         case "eth_newBlockFilter": topic = .heads
         case "eth_newPendingTransactionFilter":
@@ -37,6 +30,13 @@ extension Gateway {
         }
         try await feed.update(joining: topic)
         return try feed.filters.install(topic, of: caller.connection)
+    }
+
+    /// The call of `eth_getLogs` that answers one of `eth_getFilterLogs`.
+    func logQuery(for call: GatewayCall) throws(RPCError) -> GatewayCall {
+        let id: UInt256 = try Arguments(values: call.parameters).read(0, wideQuantityArgument)
+        return GatewayCall(
+            call.replacing(0, with: try feed.filters.logFilter(id).json).json.setting(["method": "eth_getLogs"]))
     }
 
     private func subscribe(_ call: GatewayCall, _ arguments: Arguments, for caller: Caller) async throws(RPCError)
@@ -60,20 +60,27 @@ extension Gateway {
     }
 
     func notify(_ subscription: Subscription<GatewayFeed.Subject>, of result: JSONValue) {
+        if !hold(result, for: subscription) { deliver(result, for: subscription) }
+    }
+
+    func deliver(_ result: JSONValue, for subscription: Subscription<GatewayFeed.Subject>) {
         guard let sink = feed.sink, sink.isSilent(subscription.subscriber) == false else { return }
         let decisions: [FaultDecision] = schedule.decide(on: .notification, subscription.topic.name, at: age)
         let about: String = result.height.map { " about block \($0)" } ?? ""
-        if let decision = decisions[.socketDrop] {
+        if let decision = strike(.socketDrop, in: decisions) {
             record(decision, nil, "closed the connection in place of a notification\(about)")
             return sink.close(subscription.subscriber, abruptly: true)
         }
-        if let decision = decisions[.socketSilence] {
+        if let decision = strike(.socketSilence, in: decisions) {
             record(decision, nil, "silent for \(decision.rule.delay.text), from a notification\(about) on")
             return sink.silence(subscription.subscriber, for: decision.rule.delay)
         }
-        if let decision = decisions[.socketSkip] { return record(decision, nil, "skipped a notification\(about)") }
+        if let decision = strike(.socketSkip, in: decisions) {
+            return record(decision, nil, "skipped a notification\(about)")
+        }
         sink.send(result, for: subscription)
-        guard let decision = decisions[.socketRepeat] else { return }
+        if MethodTraits.of(subscription.topic.name).hasReceipts { _ = noteReceipts(in: result) }
+        guard let decision = strike(.socketRepeat, in: decisions) else { return }
         record(decision, nil, "repeated a notification\(about)")
         sink.send(result, for: subscription)
     }

@@ -36,10 +36,14 @@ package actor Gateway {
     var schedule: FaultSchedule
     var chain = ChainFaultState()
     var seenReceipts = RecentHashes()
+    /// By subscription.
+    var held: [UInt256: HeldNotifications] = [:]
     /// Of clients: the `gateway_` methods do not count.
     package private(set) var requestCount: UInt64 = 0
     /// The rules that have had an effect, as they are written.
     package internal(set) var struck: Set<String> = []
+    /// The rules of `watchForOccasions` that could have had an effect.
+    package private(set) var occasioned: Set<String> = []
     /// The latest ones, oldest first.
     package private(set) var disturbances: [GatewayDisturbance] = []
     let log: @Sendable (String) -> Void
@@ -116,7 +120,10 @@ package actor Gateway {
         repeat {
             do throws(RPCError) {
                 await disturbChain()
-                try await betweenReorgs { () throws(RPCError) in try await feed.update() }
+                try await betweenReorgs { () throws(RPCError) in
+                    try await feed.update()
+                    try await releaseNotifications()
+                }
                 problem = nil
             } catch {
                 if error != problem, !Task.isCancelled { log("cannot follow the chain: \(error.message)") }
@@ -149,6 +156,22 @@ package actor Gateway {
         }
         requestCount += 1
         if !passThrough(request, completion: send) { Task.immediate { send(await self.respond(to: request)) } }
+    }
+
+    /// Examines calls that these rules spare too, until each rule has had an occasion. That costs upstream requests.
+    package func watchForOccasions(of rules: [GatewayRule]) { schedule.watched = Set(rules.map(\.description)) }
+
+    /// The first decision for this fault that strikes and has an effect. Rules that could have had one are noted.
+    func strike(
+        _ fault: GatewayFault, in decisions: [FaultDecision], if hasEffect: (GatewayRule) -> Bool = { _ in true }
+    )
+        -> FaultDecision?
+    {
+        for decision in decisions where decision.rule.fault == fault && hasEffect(decision.rule) {
+            if let rule = schedule.watched.remove(decision.rule.description) { occasioned.insert(rule) }
+            if decision.strikes { return decision }
+        }
+        return nil
     }
 
     func record(_ decision: FaultDecision, _ call: GatewayCall? = nil, _ effect: String) {

@@ -10,6 +10,7 @@ struct GatewayCall: Sendable {
     let method: String
     /// The method under its Ethereum name.
     let name: String
+    let traits: MethodTraits
 
     private static let aliases: [String] = ["klay_", "kaia_"]
     /// Methods that do something else when they run a second time.
@@ -26,6 +27,7 @@ struct GatewayCall: Sendable {
         let method: String = json["method"]?.string ?? ""
         (self.json, self.method) = (json, method)
         name = Self.aliases.contains(where: method.hasPrefix) ? "eth_" + method.dropFirst(5) : method
+        traits = .of(name)
     }
 
     /// Nil for a notification, which gets no response.
@@ -34,6 +36,7 @@ struct GatewayCall: Sendable {
 
     subscript(index: Int) -> JSONValue? { index < parameters.count ? parameters[index] : nil }
 
+    /// Whether it is a plain send, which a second node can take over. `traits` knows all methods that send.
     var sendsTransaction: Bool { name == "eth_sendRawTransaction" || name == "eth_sendTransaction" }
     /// Whether its result promises something that the next node must keep: a transaction, or a height.
     var mustSurviveFailover: Bool { sendsTransaction || showsHeight }
@@ -85,15 +88,10 @@ struct GatewayRequest: Sendable {
     var isOverWebSocket: Bool { caller?.canBeToldLater == true }
 
     func isAffected(by fault: GatewayFault, at index: Int) -> Bool {
-        let call: GatewayCall = calls[index]
-        return switch fault {
-        case .nullReceipt: call.name == "eth_getTransactionReceipt"
-        case .missingLogs, .logRange, .logCount: call.name == "eth_getLogs"
-        case .lostTransaction, .timeoutAfterSend: call.sendsTransaction
+        switch fault {
         case .batchLimit, .reorderBatch: isBatch
         case .badGateway, .truncate: !isOverWebSocket
-        case .lag: LaggingView.canAffect(call)
-        default: fault.occasion == .request
+        default: calls[index].traits.isCovered(by: fault) ?? (fault.occasion == .request)
         }
     }
 

@@ -98,11 +98,19 @@ package final class Filters: Sendable {
 
     package func removeAll() { book.withLock { $0 = FilterBook(limits: limits) } }
 
-    package func takeQueue(of id: UInt256) throws(RPCError) -> JSONValue {
+    /// The changes that wait for the next poll, which stay in the queue.
+    package func queue(of id: UInt256) throws(RPCError) -> (topic: Topic, changes: [JSONValue]) {
         try book.withLock { book throws(RPCError) in
             guard case .queued(let topic, let changes) = try book.ask(id, at: .now) else { throw .filterNotFound }
-            book.move(id, to: .queued(topic, []))
-            return .array(changes)
+            return (topic, changes)
+        }
+    }
+
+    package func takeQueue(of id: UInt256, countMax: Int = .max) throws(RPCError) -> JSONValue {
+        try book.withLock { book throws(RPCError) in
+            guard case .queued(let topic, let changes) = try book.ask(id, at: .now) else { throw .filterNotFound }
+            book.move(id, to: .queued(topic, Array(changes.dropFirst(countMax))))
+            return .array(Array(changes.prefix(countMax)))
         }
     }
 

@@ -6,19 +6,19 @@ package enum GatewayProfile {
 
     package static let builtIn: KeyValuePairs<String, String> = [
         "flaky": """
-        latency delay=10ms jitter=60ms rate=30%
-        bad-gateway rate=3%
-        timeout delay=1s rate=1%
-        truncate rate=2%
+        latency delay=10ms jitter=60ms rate=30% per=request
+        bad-gateway rate=3% per=request
+        timeout delay=1s rate=1% per=request
+        truncate rate=2% per=request
         reorder-batch rate=50%
         lost-transaction rate=5%
-        timeout-after-send delay=1s rate=5%
+        timeout-after-send delay=1s rate=5% per=request
         ws-drop rate=3%
         ws-skip rate=3%
         ws-repeat rate=3%
         """,
         "rate-limited": """
-        rate-limit delay=1s rate=5%
+        rate-limit delay=1s rate=5% per=request
         log-range limit=10
         batch-limit limit=10
         """,

@@ -15,7 +15,8 @@ extension GatewayRule {
         self.init(fault, words: Array(parts.dropFirst()))
         let defaults: [String] = fault.defaults.split(separator: " ").map { String($0) }
         for word in defaults { try set(word) }
-        let allowed: [String] = defaults.map(Self.name(in:)) + commonSettings
+        let allowed: [String] =
+            defaults.map(Self.name(in:)) + commonSettings + (fault.affectsWholeRequest ? ["per"] : [])
         for (index, word) in words.enumerated() {
             let name: String = Self.name(in: word)
             guard word.contains("=") else { throw ProfileError("expected NAME=VALUE, found \"\(word.prefix(40))\"") }
@@ -71,6 +72,7 @@ extension GatewayRule {
         case "duration": duration = try time()
         case "delay": delay = try time()
         case "jitter": jitter = try time()
+        case "per": unit = try choice()
         case "like": provider = try choice()
         case "transactions": handling = try choice()
         default:

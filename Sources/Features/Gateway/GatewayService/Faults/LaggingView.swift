@@ -4,109 +4,133 @@ import RPCServer
 
 /// The chain as a provider shows it whose head or finalized block lags. It rewrites calls and their results.
 struct LaggingView {
-    let head: Height
-    /// False if `head` is the chain's, so that only `safe` and `finalized` differ.
-    let isBehind: Bool
-    /// Nil leaves those two tags to the node.
-    let finalized: Height?
+    enum Finality {
+        /// A fault keeps `finalized` this many blocks behind the head, and at most at that height.
+        case delayed(by: Height, atMost: Height)
+        /// The upstream's own heights, by tag.
+        case upstream([String: Height])
+    }
 
     enum Rewrite {
         case forward(GatewayCall)
         case answer(Result<JSONValue, RPCError>)
     }
 
-    /// By method, the index of its block parameter. Those with 0 return null for a block that the node lacks.
-    private static let blockPositions: [String: Int] = [
-        "eth_getBlockByNumber": 0, "eth_getHeaderByNumber": 0, "eth_getBlockReceipts": 0,
-        "eth_getBlockTransactionCountByNumber": 0, "eth_getTransactionByBlockNumberAndIndex": 0,
-        "eth_getUncleCountByBlockNumber": 0, "debug_traceBlockByNumber": 0, "trace_block": 0,
-        "eth_getBalance": 1, "eth_getCode": 1, "eth_getTransactionCount": 1, "eth_call": 1, "eth_estimateGas": 1,
-        "eth_createAccessList": 1, "eth_feeHistory": 1, "eth_simulateV1": 1, "debug_traceCall": 1,
-        "eth_getStorageAt": 2, "eth_getProof": 2,
-    ]
-    /// By method, the field of its result that has the block's number.
-    private static let heightFields: [String: String] = [
-        "eth_getBlockByHash": "number", "eth_getHeaderByHash": "number", "eth_getTransactionReceipt": "blockNumber",
-        "eth_getTransactionByHash": "blockNumber", "eth_getTransactionByBlockHashAndIndex": "blockNumber",
-    ]
+    /// The upstream's head.
+    let actual: Height
+    let finality: Finality
+    var lag: Height = 0
 
-    static func canAffect(_ call: GatewayCall) -> Bool {
-        call.name == "eth_blockNumber" || call.name == "eth_getLogs" || blockPositions[call.name] != nil
-            || heightFields[call.name] != nil
-    }
+    var head: Height { actual - min(lag, actual) }
+    private var isBehind: Bool { head < actual }
 
-    /// The parameters that name blocks by tag or number. Nil is the default, the latest block.
+    func behind(by lag: Height) -> LaggingView { LaggingView(actual: actual, finality: finality, lag: lag) }
+
+    /// The parameters that name blocks. Nil is the default, the latest block.
     private static func blocks(of call: GatewayCall) -> [JSONValue?] {
-        guard call.name == "eth_getLogs" else { return blockPositions[call.name].map { [call[$0]] } ?? [] }
-        return call[0]?["blockHash"]?.isNull ?? true ? [call[0]?["fromBlock"], call[0]?["toBlock"]] : []
+        switch call.traits.anchor {
+        case .parameter(let index, let field?): return [call[index]?[field]]
+        case .parameter(let index, nil): return [call[index]]
+        case .range:
+            if let hash = call[0]?["blockHash"], !hash.isNull { return [hash] }
+            return [call[0]?["fromBlock"], call[0]?["toBlock"]]
+        default: return []
+        }
     }
 
-    static func asksForFinality(_ call: GatewayCall) -> Bool {
-        blocks(of: call).contains { ["safe", "finalized"].contains(($0?["blockNumber"] ?? $0)?.string) }
+    /// Which of `safe` and `finalized` the call names.
+    static func finalityTags(of call: GatewayCall) -> [String] {
+        blocks(of: call).compactMap { ($0?["blockNumber"] ?? $0)?.string }.filter { $0 == "safe" || $0 == "finalized" }
     }
+
+    static func asksForFinality(_ call: GatewayCall) -> Bool { !finalityTags(of: call).isEmpty }
+
+    /// Nil unless the call names its block by hash.
+    static func blockHash(of call: GatewayCall) -> JSONValue? {
+        blocks(of: call).compactMap { $0?["blockHash"] ?? $0 }.first(where: isHash)
+    }
+
+    private static func isHash(_ value: JSONValue) -> Bool { value.string?.utf8.count == 66 }
 
     /// Nil for a hash, and for what only the node can judge.
     func height(of block: JSONValue?) -> Height? {
         guard let block = block?["blockNumber"] ?? block, !block.isNull else { return head }
-        switch block.string {
-        case "latest", "pending": return head
-        case "earliest": return 0
-        case "finalized": return finalized ?? head
-        case "safe": return finalized.map { head - (head - $0) / 2 } ?? head
-        case let text? where text.utf8.count == 66: return nil
-        default: return block.quantity
+        switch (block.string, finality) {
+        case ("latest", _), ("pending", _): return head
+        case ("earliest", _): return 0
+        case ("finalized", .delayed(let distance, let limit)):
+            return isBehind ? min(limit, head - min(distance, head)) : limit
+        case ("safe", .delayed): return height(of: "finalized").map { head - (head - $0) / 2 }
+        case (let tag?, .upstream(let heights)) where heights[tag] != nil: return heights[tag].map { min($0, head) }
+        // Klaytn's and Otterscan's methods take plain numbers.
+        case (nil, _): return block.unsigned
+        default: return Self.isHash(block) ? nil : block.quantity
         }
     }
 
-    /// Whether the call is about the head, or about blocks above it.
+    /// Whether the lag moves a block that the call names by tag, or hides one that it names by number.
     func changes(_ call: GatewayCall) -> Bool {
-        let blocks: [JSONValue?] = Self.blocks(of: call)
-        return call.name == "eth_blockNumber"
-            || blocks.contains { block in
-                height(of: block).map { $0 > head || (block?.quantity == nil && block?.string != "earliest") } ?? false
-            }
+        let current: LaggingView = behind(by: 0)
+        return isBehind
+            && (call.traits.anchor == .head
+                || Self.blocks(of: call).contains { block in
+                    height(of: block).map { $0 > head || $0 != current.height(of: block) } ?? false
+                })
     }
 
     func rewrite(_ call: GatewayCall) -> Rewrite {
-        guard isBehind || Self.asksForFinality(call) else { return .forward(call) }
-        if call.name == "eth_blockNumber" { return .answer(.success(.quantity(head))) }
-        if call.name == "eth_getLogs" { return rewriteLogs(call) }
-        guard let position = Self.blockPositions[call.name], position <= call.parameters.count,
-            let height = height(of: call[position])
-        else { return .forward(call) }
-        guard height <= head else { return .answer(position == 0 ? .success(.null) : .failure(.headerNotFound)) }
-        return .forward(call.replacing(position, with: .quantity(height)))
+        guard changes(call) || Self.asksForFinality(call) else { return .forward(call) }
+        switch call.traits.anchor {
+        case .head: return .answer(.success(.quantity(head)))
+        case .range: return rewriteRange(call)
+        case .parameter(let index, let field) where index <= call.parameters.count:
+            guard let height = height(of: Self.blocks(of: call)[0]) else { return .forward(call) }
+            guard height <= head else { return .answer(Self.hiding(.null, of: call)) }
+            guard let field else { return .forward(call.replacing(index, with: .quantity(height))) }
+            let fields: JSONValue = .object(call[index]?.object ?? JSONObject())
+            return .forward(call.replacing(index, with: fields.setting([field: .quantity(height)])))
+        default: return .forward(call)
+        }
     }
 
     /// Many nodes cut a range off at their head without saying so.
-    private func rewriteLogs(_ call: GatewayCall) -> Rewrite {
-        guard let filter = call[0], let (first, last) = range(ofLogs: call), first <= last else {
-            return .forward(call)
+    private func rewriteRange(_ call: GatewayCall) -> Rewrite {
+        guard var filter = call[0], let (first, last) = range(of: call) else { return .forward(call) }
+        guard first <= last else {
+            let isValid: Bool = behind(by: 0).range(of: call).map { $0.first <= $0.last } ?? false
+            return isValid ? .answer(.success(.array([]))) : .forward(call)
         }
         guard first <= head else { return .answer(.success(.array([]))) }
-        let cut: JSONValue = filter.setting(["fromBlock": .quantity(first), "toBlock": .quantity(min(last, head))])
-        return .forward(call.replacing(0, with: cut))
+        // Nodes differ in where a search for traces starts by default.
+        if call.traits.content == .logs || filter["fromBlock"] != nil {
+            filter = filter.setting(["fromBlock": .quantity(first)])
+        }
+        return .forward(call.replacing(0, with: filter.setting(["toBlock": .quantity(min(last, head))])))
     }
 
     /// Nil if the filter names a block by its hash, or is invalid.
-    func range(ofLogs call: GatewayCall) -> (first: Height, last: Height)? {
+    func range(of call: GatewayCall) -> (first: Height, last: Height)? {
         guard let filter = call[0], filter.object != nil, filter["blockHash"]?.isNull ?? true,
             let first = height(of: filter["fromBlock"]), let last = height(of: filter["toBlock"])
         else { return nil }
         return (first, last)
     }
 
-    /// What the provider returns in place of a result from a block that it lacks. Nil if it has the block.
-    func hiding(_ result: JSONValue, of call: GatewayCall) -> Result<JSONValue, RPCError>? {
-        let item: JSONValue = result.array?.first ?? result
-        guard isBehind, Self.canAffect(call),
-            let height = item[Self.heightFields[call.name] ?? "blockNumber"]?.quantity, height > head
-        else { return nil }
-        switch call.name {
-        case "eth_getLogs": return .failure(.server("unknown block"))
-        case "eth_getTransactionByHash":
-            return .success(result.setting(["blockHash": .null, "blockNumber": .null, "transactionIndex": .null]))
-        default: return .success(.null)
+    /// What the provider returns in place of a result from a block that it lacks.
+    static func hiding(_ result: JSONValue, of call: GatewayCall) -> Result<JSONValue, RPCError> {
+        switch (call.traits.absence, call.traits.anchor) {
+        case (.null, _): .success(.null)
+        case (.pendingTransaction, _):
+            .success(result.setting(["blockHash": .null, "blockNumber": .null, "transactionIndex": .null]))
+        case (.error, .range): .failure(.server("unknown block"))
+        case (.error, .transaction): .failure(.server("transaction not found"))
+        case (.error, _): .failure(.headerNotFound)
         }
+    }
+
+    /// A page of Otterscan's search without the blocks that the provider lacks.
+    func trimming(page: JSONValue) -> JSONValue {
+        func known(_ field: String) -> JSONValue { .array(page[field]?.array?.filter { $0.height ?? 0 <= head } ?? []) }
+        return page.setting(["txs": known("txs"), "receipts": known("receipts")])
     }
 }
