@@ -25,6 +25,8 @@ final class EventFeed: NotificationSource {
     private let told: Mutex<(height: Height, rollbackCount: Int)>
     /// By subscription. Only the feed's thread uses it.
     private let delivered = Mutex(DeliveredLogs())
+    /// The latest status. Nil unless the node is catching up.
+    private let syncStatus: Mutex<SyncReport?> = Mutex(nil)
     private let source = Mutex<(hub: EventHub, reader: EventReader)?>(nil)
 
     init(context: RPCContext, sink: NotificationSink) {
@@ -40,8 +42,11 @@ final class EventFeed: NotificationSource {
     func begin(reading hub: EventHub) -> Bool {
         let reader = hub.reader(
             wants: { [subscriptions] event in
-                // Every head is noted: who subscribes later is told of what comes after.
-                if case .head = event { true } else { subscriptions.all.contains { $0.topic.tells(of: event) } }
+                // Every head and sync status is noted: who subscribes later is told of what comes after.
+                switch event {
+                case .head, .syncing: true
+                default: subscriptions.all.contains { $0.topic.tells(of: event) }
+                }
             },
             wake: { [weak self] in self?.wake() })
         guard let reader else { return false }
@@ -76,7 +81,11 @@ final class EventFeed: NotificationSource {
             piece.add(listeners) { writer in writer.value(CouncilAPI.roundEvent.write((summary, isSealed))) }
         case .votes(let votes):
             for vote in votes { piece.add(listeners) { writer in writer.value(CouncilAPI.voteEvent.write(vote)) } }
-        case .syncing(let report): piece.add(listeners) { writer in writer.syncing(report) }
+        case .syncing(let report):
+            syncStatus.withLock { $0 = report }
+            piece.add(listeners) { writer in writer.syncing(report) }
+        case .syncStatusRequested(let id):
+            piece.add(listeners.filter { $0.id == id }) { writer in writer.syncing(syncStatus.withLock { $0 }) }
         }
         piece.handOver()
     }
@@ -94,15 +103,16 @@ final class EventFeed: NotificationSource {
             return (kept, kept < before)
         }
         let listeners = subscribed.filter { if case .heads = $0.topic { true } else { false } }
+        let blockListeners = subscribed.filter { if case .blocks = $0.topic { true } else { false } }
         let filters = subscribed.compactMap { subscription -> (Subscription<Topic>, LogFilter)? in
             if case .logs(let filter) = subscription.topic { (subscription, filter) } else { nil }
         }
         delivered.withLock { $0.keep(only: Set(filters.map(\.0.id))) }
         if isRolledBack { removedLogs(above: last, filters.map(\.0), &piece) }
-        guard height > last, !listeners.isEmpty || !filters.isEmpty else { return }
+        guard height > last, !subscribed.isEmpty else { return }
         let first = height - last > Self.headsAtOnceMax ? height - Self.headsAtOnceMax + 1 : last + 1
-        // The logs of the blocks before those must not be lost.
-        var next = filters.isEmpty ? first : last + 1
+        // The logs and receipts of the blocks before those must not be lost.
+        var next = subscribed.count == listeners.count + blockListeners.count ? first : last + 1
         let end = height
         while case let height = next, height <= end {
             do throws(RPCError) {
@@ -111,8 +121,11 @@ final class EventFeed: NotificationSource {
                 }
                 if height >= first {
                     piece.add(listeners) { writer in writer.headerObject(block.header, hash: block.hash) }
+                    try piece.add(blockListeners) { writer throws(RPCError) in try writer.block(block, hydrated: false)
+                    }
                 }
                 try logs(of: block, filters, &piece)
+                try receipts(of: block, subscribed, &piece)
                 next =
                     height >= first
                     ? height + 1 : min(first, try context.heightWorthReading(after: block.header))
@@ -123,7 +136,7 @@ final class EventFeed: NotificationSource {
                     return told.withLock { $0.height = height - 1 }
                 }
                 // Whoever goes on without this block would not know that something is missing.
-                return piece.giveUp(listeners + filters.map(\.0))
+                return piece.giveUp(subscribed)
             }
         }
     }
@@ -159,6 +172,27 @@ final class EventFeed: NotificationSource {
             piece.add(listeners) { writer in writer.log(placed) }
             delivered.withLock { delivered in
                 for listener in listeners { delivered.append(placed, to: listener.id) }
+            }
+        }
+    }
+
+    /// One notification for each subscription that wants a receipt of this block.
+    private func receipts(of block: LoadedBlock, _ subscribed: [Subscription<Topic>], _ piece: inout NotificationBatch)
+        throws(RPCError)
+    {
+        let transactions = block.block.transactions
+        guard !transactions.isEmpty else { return }
+        let unfiltered = subscribed.filter { if case .receipts([]) = $0.topic { true } else { false } }
+        try piece.add(unfiltered) { writer throws(RPCError) in try writer.receipts(of: block) }
+        for subscription in subscribed {
+            guard case .receipts(let hashes) = subscription.topic,
+                case let wanted = transactions.indices.filter({ hashes.contains(transactions[$0].hash) }),
+                !wanted.isEmpty
+            else { continue }
+            try piece.add([subscription]) { writer throws(RPCError) in
+                writer.beginArray()
+                for index in wanted { try writer.receipt(at: index, of: block) }
+                writer.endArray()
             }
         }
     }

@@ -23,6 +23,8 @@ public enum NodeEvent: Sendable {
     case votes([SignedVote])
     /// The node fell behind, or (nil) caught up.
     case syncing(SyncReport?)
+    /// A new subscription to `syncing` starts with the current status.
+    case syncStatusRequested(subscription: UInt256)
 
     /// How much of a reader's room the event takes: it counts transactions, since those can be many.
     var weight: Int {

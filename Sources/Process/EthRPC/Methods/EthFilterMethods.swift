@@ -1,8 +1,15 @@
 import Calls
+import Chain
 import JSON
 import NodeAPI
 import Primitives
 package import RPCServer
+import ToolProfiles
+
+extension ToolProfile {
+    /// Whether the changes of a filter with `fromBlock` start at that block, even if it is in the past.
+    fileprivate var replaysPastLogs: Bool { tool == .anvil }
+}
 
 /// eth_new*Filter and what is asked of them: for clients that poll. Those that subscribe need none.
 package func ethFilterMethods(_ context: RPCContext) -> [RPCMethod] {
@@ -12,10 +19,19 @@ package func ethFilterMethods(_ context: RPCContext) -> [RPCMethod] {
             "eth_newFilter", "Creates a log filter. The filter expires if it is not polled.",
             [.required("filter", .logFilter)], result: "filter id",
             .immediate { arguments, writer throws(RPCError) in
-                let filter = try arguments.read(0, LogFilter.init)
+                var filter: LogFilter = try arguments.read(0, LogFilter.init)
+                let head: Height = context.chain.headHeight
+                var first: Height = head + 1
+                if context.tool(arguments).replaysPastLogs {
+                    if case .range(.latest, .height(let last)) = filter.span, last >= head {
+                        filter.span = .range(from: .height(head), to: .height(last))
+                    }
+                    if filter.json["fromBlock"]?.isNull == false {
+                        first = if case .height(let from) = filter.bounds.from { min(from, first) } else { head }
+                    }
+                }
                 try filter.checkRange()
-                let place = LogPlace(height: context.chain.headHeight + 1)
-                let subject = FilterBook.Subject.logs(filter, next: place)
+                let subject = FilterBook.Subject.logs(filter, next: LogPlace(height: first))
                 writer.quantity(try context.filters.install(subject, of: arguments.caller))
             }),
         RPCMethod(
@@ -47,7 +63,9 @@ package func ethFilterMethods(_ context: RPCContext) -> [RPCMethod] {
             "eth_getFilterLogs", "Returns all logs that match a log filter.", id, result: "array of logs",
             .reading { arguments, writer throws(RPCError) in
                 let filter = try context.filters.logFilter(try arguments.read(0, wideQuantityArgument))
-                try context.logs(of: filter, to: &writer)
+                try context.logs(
+                    of: context.tool(arguments).clampsLogRange ? filter.ending(by: context.chain.headHeight) : filter,
+                    to: &writer)
             }),
     ]
 }
@@ -102,7 +120,16 @@ extension RPCContext {
     ) throws(RPCError) -> (logs: [PlacedLog], next: LogPlace) {
         for log in poll.removed { writer.log(log, isRemoved: true) }
         let end = max(poll.start, LogPlace(height: last + 1))
-        guard let (first, through) = poll.filter.part(from: poll.start, through: last) else { return ([], end) }
+        guard case (var first, let through)? = poll.filter.part(from: poll.start, through: last) else {
+            return ([], end)
+        }
+        // No rollback reaches the blocks before the chain's own, so their logs need not be remembered.
+        if let earlier = try history.current(), case let boundary = earlier.lastBlock.number, first.height <= boundary {
+            for log in try earlier.logs(of: poll.filter, in: first.height...min(through, boundary)) {
+                writer.value(log)
+            }
+            first = LogPlace(height: boundary + 1)
+        }
         var written: [PlacedLog] = []
         let rest = try logs(
             of: poll.filter, from: first, through: through, max: limits.logsMax - poll.removed.count, to: &writer

@@ -2,28 +2,51 @@ import JSON
 import NodeAPI
 import Primitives
 package import RPCServer
+import ToolProfiles
+
+extension ToolProfile {
+    /// Whether `newHeads` delivers whole blocks.
+    fileprivate var announcesWholeBlocks: Bool { tool == .anvil }
+    /// Whether a subscription to `syncing` starts with the current status.
+    fileprivate var announcesSyncStatus: Bool { tool == .anvil }
+    /// Whether cancelling an unknown subscription returns false. If not, it is an error.
+    fileprivate var toleratesUnknownSubscriptions: Bool { tool == .anvil }
+}
 
 /// What eth_subscribe can, under the name of `family`: its notifications carry that name.
 package func ethSubscriptionMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
     [
         RPCMethod(
-            "\(family)_subscribe", "Subscribes to new heads, matching logs or pending transactions (WebSocket only).",
+            "\(family)_subscribe",
+            "Subscribes to new heads, matching logs, receipts or pending transactions (WebSocket only).",
             [.required("subscription", .subscription), .optional("options", .subscriptionOptions)],
             result: "subscription id",
             .subscribing { arguments, caller, writer throws(RPCError) in
-                let topic = try ethTopic(arguments, of: family, limits: context.limits)
-                writer.quantity(
-                    try caller.subscribe(to: topic, as: "\(family)_subscription", in: context.subscriptions))
+                let tool: ToolProfile = context.tool(arguments)
+                var topic: Topic = try ethTopic(arguments, of: family, limits: context.limits)
+                if case .heads = topic, tool.announcesWholeBlocks { topic = .blocks }
+                let id: UInt256 = try caller.subscribe(
+                    to: topic, as: "\(family)_subscription", in: context.subscriptions)
+                if case .syncing = topic, tool.announcesSyncStatus {
+                    context.events.publish(.syncStatusRequested(subscription: id))
+                }
+                writer.quantity(id)
             }),
-        unsubscribeMethod("\(family)_unsubscribe"),
+        unsubscribeMethod("\(family)_unsubscribe") { context.tool($0).toleratesUnknownSubscriptions },
     ]
 }
 
-package func unsubscribeMethod(_ name: String) -> RPCMethod {
+package func unsubscribeMethod(
+    _ name: String, toleratesUnknown: @escaping @Sendable (Arguments) -> Bool = { _ in false }
+) -> RPCMethod {
     RPCMethod(
         name, "Cancels a subscription of this connection.", [.required("id", .quantity)], result: "true",
         .subscribing { arguments, caller, writer throws(RPCError) in
-            try caller.unsubscribe(try arguments.read(0, wideQuantityArgument))
+            let id: UInt256 = try arguments.read(0, wideQuantityArgument)
+            do throws(RPCError) { try caller.unsubscribe(id) } catch {
+                guard caller.canBeToldLater, toleratesUnknown(arguments) else { throw error }
+                return writer.bool(false)
+            }
             writer.bool(true)
         })
 }
@@ -33,6 +56,13 @@ package func ethTopic(_ arguments: Arguments, of family: String, limits: RPCLimi
     case "newHeads": return .heads
     case "syncing": return .syncing
     case "newPendingTransactions": return .pending(full: try arguments.flag(1) ?? false)
+    case "transactionReceipts":
+        let hashes: [Hash32] = try arguments.readOptional(1, receiptFilterArgument) ?? []
+        guard hashes.count <= limits.subscriptionFilterMax else {
+            throw .invalidArgument(
+                1, "too many transaction hashes: the limit is \(limits.subscriptionFilterMax.grouped)")
+        }
+        return .receipts(Set(hashes))
     case "logs":
         guard arguments[1] != nil else { return .logs(try arguments.logFilterOfAll()) }
         let filter = try arguments.read(1, LogFilter.init)
@@ -49,6 +79,17 @@ package func ethTopic(_ arguments: Arguments, of family: String, limits: RPCLimi
         return .logs(filter)
     case let name: throw .unknownSubscription(name, in: family)
     }
+}
+
+private func receiptFilterArgument(_ value: JSONValue) throws(JSONMismatch) -> [Hash32] {
+    guard value.object != nil else {
+        throw JSONMismatch("expected an object with transactionHashes, found \(value.kind)")
+    }
+    guard let given = value["transactionHashes"], !given.isNull else { return [] }
+    guard let hashes = given.array else {
+        throw JSONMismatch("transactionHashes: expected an array, found \(given.kind)")
+    }
+    return try hashes.map(hashArgument)
 }
 
 extension Arguments {

@@ -56,10 +56,12 @@ package struct NotificationBatch {
     }
 
     /// Writes the result once, and a notification with it for each of `listeners`.
-    package mutating func add<Topic>(_ listeners: [Subscription<Topic>], _ result: (inout JSONWriter) -> Void) {
+    package mutating func add<Topic, Failure>(
+        _ listeners: [Subscription<Topic>], _ result: (inout JSONWriter) throws(Failure) -> Void
+    ) throws(Failure) {
         guard !listeners.isEmpty else { return }
         var writer = JSONWriter()
-        result(&writer)
+        try result(&writer)
         let result = writer.finish()
         for listener in listeners {
             var writer = JSONWriter()
