@@ -94,7 +94,7 @@ extension NetworkRecord {
             "WS_URL=\(nodes.first?.webSocketURL ?? "")",
             "CHAIN_ID=\(chainID)",
             "GENESIS_HASH=\(genesisHash.hex)",
-            "MNEMONIC=\"\(mnemonic)\"",
+            "MNEMONIC=\"\(wallet.words)\"",
             "COUNCIL=\"\(council.map(\.name).joined(separator: " "))\"",
             "RANGERS=\"\(rangers.map(\.name).joined(separator: " "))\"",
         ]
@@ -166,5 +166,13 @@ extension AccountRecord: JSONDocument {
         fields.required("address", \.address, .address)
         fields.required("privateKey", \.secret, .hash)
         fields.required("balance", \.balance, .decimal)
+    }
+}
+
+extension NetworkRecord {
+    /// The two parts of `mnemonic`, which other wallets take separately.
+    package var wallet: (words: String, path: String) {
+        let (words, path): (String, DerivationPath) = DerivationPath.split(mnemonic)
+        return (words, path.description)
     }
 }

@@ -12,7 +12,6 @@ package final class DevelopmentSession: Sendable {
     private struct Values {
         let id: Hash32 = .init((0..<32).map { _ in UInt8.random(in: .min ... .max) })
         var snapshots: [Snapshot] = []
-        var gasPrice: UInt256?
     }
 
     /// Older snapshots are no longer listed, but a revert still accepts them.
@@ -26,12 +25,6 @@ package final class DevelopmentSession: Sendable {
 
     /// The snapshots that this node has taken and not reverted, the oldest first.
     package var snapshots: [Snapshot] { values.withLock { $0.snapshots } }
-
-    /// The gas price that the node suggests before London, if a cheat code has set one.
-    package var gasPrice: UInt256? {
-        get { values.withLock { $0.gasPrice } }
-        set { values.withLock { $0.gasPrice = newValue } }
-    }
 
     package func addSnapshot(_ id: UInt256, height: Height, block: Hash32) {
         values.withLock {
