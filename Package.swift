@@ -180,9 +180,8 @@ let process: [Target] = [
     shell(
         "DebugRPC",
         uses: [
-            "Waiting", "EmbeddedFiles", "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation",
-            "EthereumChain", "Calls", "Governance", "Coordination", "RPCServer", "NodeAPI", "CallDecoding",
-            "ToolProfiles", "EthRPC",
+            "Waiting", "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
+            "Calls", "Governance", "Coordination", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC",
         ]),
     // council_, ranger_, klay_, testnet_. Assembles the method table and starts the server.
     shell(
@@ -293,8 +292,8 @@ let featureServices: [Target] = [
         "ForkService",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation",
-            "EthereumChain", "Calls", "ChainAccess", "Storage", "RPCServer", "NodeAPI", "ToolProfiles", "EthRPC",
-            "Providers", "Configuration", "ChainClient", "NodeHost", .logging,
+            "EthereumChain", "Calls", "ChainAccess", "Storage", "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles",
+            "EthRPC", "Providers", "Configuration", "ChainClient", "NodeHost", .nio, .logging,
         ]),
 ]
 

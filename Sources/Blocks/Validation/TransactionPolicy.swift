@@ -79,6 +79,9 @@ extension BlockEnvironment {
             fork: rules.fork, chainID: rules.chainID, number: number, timestamp: timestamp, beneficiary: beneficiary,
             gasLimit: gasLimit, baseFeePerGas: baseFeePerGas, prevRandao: prevRandao)
         codeBytesMax = rules.codeBytesMax
+        if let inherited = rules.inheritedEnvironment {
+            (blobBaseFee, numberOffset) = (inherited.blobBaseFee, inherited.numberOffset ?? 0)
+        }
     }
 }
 

@@ -14,6 +14,11 @@ extension ChainFeature {
     /// Entries without contracts that a chain has only if its manifest asks for them.
     static let options: [ChainFeature] =
         [amendment(FeatureEntry.sendersWithCode.name), amendment(Origin.featureName) { $0.forkProblem }]
+        + [
+            amendment(InheritedEnvironment.featureName) {
+                $0.inheritedEnvironment == nil ? "its parameters are invalid" : nil
+            }
+        ]
         + Hardfork.allCases.compactMap(\.entry).map { entry in amendment(entry.name) { $0.hardforkProblem } }
 
     private static func amendment(

@@ -35,6 +35,12 @@ public struct ReplayQueue: Sendable {
 
     public init() {}
 
+    /// One block with these transactions, after all overrides that are pending by then.
+    package init(block transactions: [SentTransaction]) {
+        // `sealed` takes the highest id to mean that no override is pending.
+        batches = [Batch(transactions: transactions, lastOverride: .max - 1)]
+    }
+
     public var isEmpty: Bool { batches.isEmpty }
 
     /// - Parameter sender: Nil for a transaction with an invalid signature.

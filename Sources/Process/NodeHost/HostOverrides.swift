@@ -40,6 +40,10 @@ struct HostOverrides: OverrideService {
             .min()
     }
 
+    func fixNextBlock(_ transactions: [SentTransaction]) async {
+        await host.handle(.replay(ReplayQueue(block: transactions)))
+    }
+
     func clock() async -> PendingClock {
         await host.moment { node in
             let cheats = BlockCheats(node.pendingOverrides, after: node.tail.extension.cheats, clockOffset: 0)

@@ -44,6 +44,15 @@ public struct ChainProfile: Sendable {
         }
     }
 
+    private var inherited: InheritedEnvironment? {
+        if case .own(let chain) = rules { chain.rules.inheritedEnvironment } else { nil }
+    }
+
+    /// The height of the parent chain that code sees in this block. Nil unless the chain is a fork of Arbitrum.
+    package func l1BlockNumber(of header: EthereumHeader) -> Height? {
+        inherited?.numberOffset.map { header.number &+ $0 }
+    }
+
     /// What code sees in the block that `header` begins.
     public func environment(of header: EthereumHeader) -> BlockEnvironment {
         switch rules {
@@ -80,7 +89,7 @@ public struct ChainProfile: Sendable {
         }
     }
 
-    /// What one blob gas costs in the block of `header` (EIP-4844): 1, the least there is, on a chain without blobs,
+    /// What one blob gas costs in the block of `header` (EIP-4844). It is constant on a chain without blobs,
     /// and nothing before Cancun.
     public func blobBaseFee(of header: EthereumHeader) -> UInt256 {
         guard let excess = header.excessBlobGas else { return 0 }
@@ -92,13 +101,13 @@ public struct ChainProfile: Sendable {
     /// - Parameter timestamp: Of that block, in seconds since 1970; it may begin a fork.
     public func blobBaseFee(after parent: EthereumHeader, at timestamp: UInt64) -> UInt256 {
         guard parent.excessBlobGas != nil else { return 0 }
-        guard case .ethereum(let rules) = rules else { return 1 }
+        guard case .ethereum(let rules) = rules else { return inherited?.blobBaseFee ?? 1 }
         let phase = rules.phase(at: timestamp)
         return blobBaseFee(excessBlobGas(after: parent, under: phase), at: timestamp)
     }
 
     private func blobBaseFee(_ excess: Gas, at timestamp: UInt64) -> UInt256 {
-        guard case .ethereum(let rules) = rules else { return 1 }
+        guard case .ethereum(let rules) = rules else { return inherited?.blobBaseFee ?? 1 }
         return EthereumChain.blobBaseFee(excessBlobGas: excess, under: rules.phase(at: timestamp).blobs)
     }
 

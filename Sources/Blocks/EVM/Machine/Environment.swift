@@ -26,6 +26,9 @@ public struct BlockEnvironment: Hashable, Sendable {
     /// Set on networks whose client skips a transfer of zero; nil on Ethereum, where it touches the recipient.
     public var skippedTransfers: SkippedTransfers?
 
+    /// What NUMBER and BLOCKHASH add to a height, modulo 2⁶⁴. Only a fork of Arbitrum has one.
+    package var numberOffset: UInt64 = 0
+
     /// The longest initcode (EIP-3860).
     public var initCodeBytesMax: Int { fixedInitCodeBytesMax ?? 2 * codeBytesMax }
 

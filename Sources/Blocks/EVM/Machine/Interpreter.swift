@@ -140,8 +140,10 @@ extension CallStack {
 
             // The block
             case .blockhash:
-                let current = environment.block.number
-                guard let number = r.top.asUInt64, number < current, current - number <= 256 else {
+                let (current, offset): (Height, UInt64) = (environment.block.number, environment.block.numberOffset)
+                guard let named = r.top.asUInt64, case let number = named &- offset, number < current,
+                    current - number <= 256
+                else {
                     r.top = 0
                     continue
                 }
@@ -149,7 +151,7 @@ extension CallStack {
                 r.top = UInt256(hash)
             case .coinbase: r.push(UInt256(environment.block.beneficiary))
             case .timestamp: r.push(environment.block.timestamp)
-            case .number: r.push(environment.block.number)
+            case .number: r.push(environment.block.number &+ environment.block.numberOffset)
             case .prevrandao: r.push(UInt256(environment.block.prevRandao))
             case .gaslimit: r.push(environment.block.gasLimit)
             case .chainid: r.push(environment.block.chainID)

@@ -1,8 +1,8 @@
 import Calls
 import Chain
 import EthRPC
-import EthereumChain
 import JSON
+import NIOCore
 import NodeAPI
 import Primitives
 import RPCServer
@@ -13,6 +13,10 @@ private enum Subject {
     case block
     /// The state after the block in this argument. That of the pinned block is ours, with the development accounts.
     case state(Int)
+    /// The state after the block in argument 1, or within it if argument 2 has `txIndex`.
+    case tracedCall
+    /// An account and its storage root after the block in argument 1.
+    case account
     /// A Merkle proof against the block in this argument.
     case proof(Int)
     /// The transaction in argument 0.
@@ -35,27 +39,29 @@ private let subjects: [(methods: [String], subject: Subject)] = [
             "eth_getUncleByBlockNumberAndIndex", "eth_getUncleByBlockHashAndIndex", "eth_getUncleCountByBlockNumber",
             "eth_getUncleCountByBlockHash", "debug_getRawBlock", "debug_getRawHeader", "debug_getRawReceipts",
             "debug_traceBlockByNumber", "debug_traceBlockByHash", "trace_block", "trace_replayBlockTransactions",
+            "debug_getRawTransactions", "trace_blockOpcodeGas", "debug_accountInfoAt",
         ], .block
     ),
     (
         [
             "eth_getBalance", "eth_getTransactionCount", "eth_getCode", "eth_call", "eth_estimateGas",
-            "eth_createAccessList", "eth_simulateV1", "debug_traceCall",
+            "eth_createAccessList", "eth_getAccountInfo", "trace_callMany",
         ], .state(1)
     ),
-    (["eth_getStorageAt", "trace_call"], .state(2)),
-    (["eth_getAccount"], .proof(1)),
+    (["eth_getStorageAt", "trace_call", "trace_rawTransaction"], .state(2)),
+    (["eth_getAccount"], .account), (["debug_traceCall"], .tracedCall),
     (["eth_getProof"], .proof(2)),
     (
         [
             "eth_getTransactionByHash", "eth_getTransactionReceipt", "eth_getRawTransactionByHash",
             "debug_getRawTransaction", "debug_traceTransaction", "trace_transaction", "trace_replayTransaction",
+            "trace_transactionOpcodeGas", "trace_get", "ots_traceTransaction",
         ], .transaction
     ),
     (["eth_getLogs"], .logs), (["eth_feeHistory"], .fees),
     (
         [
-            "ots_getBlockDetails", "ots_getBlockDetailsByHash", "ots_getBlockTransactions", "debug_getRawTransactions",
+            "ots_getBlockDetails", "ots_getBlockDetailsByHash", "ots_getBlockTransactions",
             "eth_getBlockWithConsensusInfoByHash", "eth_getBlockWithConsensusInfoByNumber",
         ], .ownFormat
     ),
@@ -71,7 +77,9 @@ func passingOnHistory(_ table: [RPCMethod], _ context: RPCContext, from source: 
         let family: Substring = method.name.prefix { $0 != "_" }
         let name: String =
             ["klay", "kaia", "erigon"].contains(family) ? "eth" + method.name.dropFirst(family.count) : method.name
-        guard let subject = subjects.first(where: { $0.methods.contains(name) })?.subject else { return method }
+        guard let listed = subjects.first(where: { $0.methods.contains(name) })?.subject else { return method }
+        // Klaytn's accounts have a form of their own.
+        let subject: Subject = if case .account = listed, name != method.name { .proof(1) } else { listed }
         @Sendable func route() throws(RPCError) -> HistoryRoute? {
             try source().map { HistoryRoute(method: name, subject: subject, context: context, history: $0) }
         }
@@ -81,6 +89,20 @@ func passingOnHistory(_ table: [RPCMethod], _ context: RPCContext, from source: 
                 .asking { arguments, writer throws(RPCError) in
                     guard let result = try await route()?.result(arguments) else { return try own(arguments, &writer) }
                     try writer.large(result, in: context)
+                })
+        case (.reading(let own), .fees):
+            return method.replacing(
+                .reading { arguments, writer throws(RPCError) in
+                    guard let history = try source(), let fees = HistoryFees(arguments, context, history) else {
+                        return try own(arguments, &writer)
+                    }
+                    // This also checks the arguments.
+                    var part: JSONWriter = .init()
+                    try own(arguments, &part)
+                    guard let later = JSONValue(encoded: Bytes(part.finish().readableBytesView)) else {
+                        throw .internalError("the fee history is not valid JSON")
+                    }
+                    try writer.large(fees.result(joining: later), in: context)
                 })
         case (.reading(let own), _):
             return method.replacing(
@@ -101,13 +123,6 @@ func passingOnHistory(_ table: [RPCMethod], _ context: RPCContext, from source: 
     }
 }
 
-extension ChainHistory {
-    /// The block in JSON, or null.
-    func block(withHash hash: Hash32, isWhole: Bool = false) throws(RPCError) -> JSONValue {
-        try result(of: EthAPI.blockByHash(hash, isWhole).raw, about: .blockHash(hash))
-    }
-}
-
 extension JSONWriter {
     fileprivate mutating func large(_ result: JSONValue, in context: RPCContext) throws(RPCError) {
         mayGrow(context.largeAnswers, "ask the origin")
@@ -125,6 +140,7 @@ private struct HistoryRoute: Sendable {
     private var pin: Origin.Pin { history.lastBlock }
 
     func result(_ arguments: Arguments) async throws(RPCError) -> JSONValue? {
+        if case .account = subject { return try await account(arguments) }
         guard case .transaction = subject else { return try blockResult(arguments) }
         guard let hash = try? arguments.hash(0), try await context.envelope(of: hash) == nil,
             try history.hasTransaction(hash)
@@ -136,6 +152,9 @@ private struct HistoryRoute: Sendable {
         switch subject {
         case .block: return try forward(arguments, blockAt: 0, includingPin: true)
         case .state(let index): return try forward(arguments, blockAt: index, includingPin: false)
+        case .account: return try forward(arguments, blockAt: 1, includingPin: false)
+        case .tracedCall:
+            return try forward(arguments, blockAt: 1, includingPin: arguments[2]?["txIndex"]?.isNull == false)
         case .proof(let index):
             // Cheat codes may have changed the state that "latest" means.
             guard (try? arguments.blockOrHash(index)) != .latest else { return nil }
@@ -145,36 +164,21 @@ private struct HistoryRoute: Sendable {
                 return nil
             }
             return try ask(arguments.values, about: .blockHash(hash))
-        case .fees: return try feeHistory(arguments)
         case .ownFormat:
             guard let reference = try? arguments.looseBlock(0), let height = try height(of: reference) else {
                 return nil
             }
             throw .server("block \(height) is the origin's: use eth_getBlockByNumber")
-        case .transaction: return nil
+        case .transaction, .fees: return nil
         }
     }
 
-    /// Clients ask at the pinned block for the next base fee. That one is ours, and must be known offline.
-    private func feeHistory(_ arguments: Arguments) throws(RPCError) -> JSONValue? {
-        let reference: BlockReference? = try? arguments.looseBlock(1)
-        guard let reference, try height(of: reference == .pending ? .latest : reference) == pin.number else {
-            return try forward(arguments, blockAt: 1, includingPin: false)
-        }
-        guard let header = try context.blocks.block(at: pin.number)?.header else { throw .headerNotFound }
-        let next: JSONValue = .string(try context.nextBaseFee(after: header).quantity)
-        if let percentiles = arguments[2], percentiles.array?.isEmpty == false {
-            let parameters: [JSONValue] = [try arguments.required(0), .string(pin.number.quantity), percentiles]
-            let history: JSONValue = try ask(parameters, about: .height(pin.number))
-            guard let fees = history["baseFeePerGas"] else { return .object(history.object ?? JSONObject()) }
-            return history.setting(["baseFeePerGas": .array((fees.array ?? []).dropLast() + [next])])
-        }
-        let block: JSONValue = try history.block(withHash: pin.hash)
-        let (used, limit): (UInt64?, UInt64?) = (block["gasUsed"]?.word?.asUInt64, block["gasLimit"]?.word?.asUInt64)
-        return [
-            "oldestBlock": .string(pin.number.quantity), "baseFeePerGas": [block["baseFeePerGas"] ?? "0x0", next],
-            "gasUsedRatio": [.number(String(Double(used ?? 0) / Double(max(limit ?? 1, 1))))],
-        ]
+    private func account(_ arguments: Arguments) async throws(RPCError) -> JSONValue? {
+        if let earlier = try blockResult(arguments) { return earlier }
+        guard let origin = context.origin as? NodeOrigin else { return nil }
+        let block: BlockReference = try arguments.blockOrHash(1)
+        let view: RPCContext = try await context.at(block)
+        return try view.forkedAccount(arguments.address(0), at: view.stateHeight(block), of: origin)
     }
 
     private func forward(_ arguments: Arguments, blockAt index: Int, includingPin: Bool) throws(RPCError) -> JSONValue?
@@ -182,11 +186,8 @@ private struct HistoryRoute: Sendable {
         guard let reference = try? arguments.looseBlock(index), let height = try height(of: reference),
             includingPin || height < pin.number
         else { return nil }
-        func block(isWhole: Bool) throws(RPCError) -> JSONValue {
-            if case .hash(let hash) = reference { return try history.block(withHash: hash, isWhole: isWhole) }
-            if height == pin.number { return try history.block(withHash: pin.hash, isWhole: isWhole) }
-            return try history.result(of: EthAPI.blockByNumber(.height(height), isWhole).raw, about: .height(height))
-        }
+        let named: HistorySubject = if case .hash(let hash) = reference { .blockHash(hash) } else { .height(height) }
+        func block(isWhole: Bool) throws(RPCError) -> JSONValue { try history.block(named: named, isWhole: isWhole) }
         if method.hasPrefix("eth_getBlockBy") { return try block(isWhole: arguments.flag(1) ?? false) }
         // These follow from the block, and many providers lack them.
         if method.hasPrefix("eth_getHeaderBy") {
@@ -196,15 +197,15 @@ private struct HistoryRoute: Sendable {
         if method.hasPrefix("eth_getBlockTransactionCountBy") {
             return try block(isWhole: false)["transactions"]?.array.map { .string(UInt64($0.count).quantity) } ?? .null
         }
-        if case .hash(let hash) = reference { return try ask(arguments.values, about: .blockHash(hash)) }
+        if case .hash = reference { return try ask(arguments.values, about: named) }
         var values: [JSONValue] = arguments.values
         values += [JSONValue](repeating: .null, count: max(0, index + 1 - values.count))
         values[index] = .string(height.quantity)
-        return try ask(values, about: .height(height))
+        return try ask(values, about: named)
     }
 
     private func ask(_ parameters: [JSONValue], about subject: HistorySubject) throws(RPCError) -> JSONValue {
-        try history.result(of: RawRequest(method, parameters: parameters), about: subject)
+        try history.resultOrDerived(of: RawRequest(method, parameters: parameters), about: subject)
     }
 
     /// Nil unless it is the pinned block or an earlier one.

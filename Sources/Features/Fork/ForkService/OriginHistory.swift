@@ -21,8 +21,12 @@ extension NodeOrigin: ChainHistory {
         let outcome: OriginClient.Outcome
         do throws(OriginUnavailable) {
             if let known = try fetcher.cache.value(name).flatMap(JSONValue.init(encoded:)) { return known }
-            outcome = try wait { () throws(OriginUnavailable) in
-                try await OriginHistory.fetch(request, name, isNamedByHash, by: fetcher)
+            if let revert = try OriginHistory.refusal(OriginHistory.revertPrefix + name, in: fetcher.cache) {
+                outcome = revert
+            } else {
+                outcome = try wait { () throws(OriginUnavailable) in
+                    try await OriginHistory.fetch(request, name, isNamedByHash, by: fetcher)
+                }
             }
         } catch {
             throw .server(error.description)
@@ -64,7 +68,38 @@ extension NodeOrigin: ChainHistory {
     }
 }
 
+extension RPCError {
+    var isUnknownMethod: Bool { code == RPCRefusal.unknownMethod }
+}
+
 enum OriginHistory {
+    /// The keys of cached errors begin with these. A revert is as final as a result. A missing method or a lack of
+    /// gas is believed only when the origin cannot be asked, because another provider may answer.
+    fileprivate static let (revertPrefix, refusalPrefix): (String, String) = ("reverted ", "refused ")
+
+    fileprivate static func refusal(_ key: String, in cache: OriginCache) throws(OriginUnavailable) -> OriginClient
+        .Outcome?
+    {
+        guard let json = try cache.value(key).flatMap(JSONValue.init(encoded:)), let code = json["code"]?.int64,
+            let message = json["message"]?.string
+        else { return nil }
+        return .failure(ProviderError(RPCRefusal(code: code, message: message, data: json["data"]?.string)))
+    }
+
+    /// Other errors are not cached: they may pass.
+    private static func remember(_ refusal: RPCRefusal, as name: String, in cache: OriginCache)
+        throws(OriginUnavailable)
+    {
+        let isRevert: Bool = refusal.code == 3 || refusal.message.lowercased().contains("reverted")
+        let isRepeatable: Bool = refusal.code == RPCRefusal.unknownMethod || ErrorCause(origin: refusal) != nil
+        guard isRevert || isRepeatable else { return }
+        let json: JSONValue = [
+            "code": .number(String(refusal.code)), "message": .string(refusal.message),
+            "data": refusal.data.map(JSONValue.string) ?? .null,
+        ]
+        try cache.add([((isRevert ? revertPrefix : refusalPrefix) + name, json.encoded)])
+    }
+
     /// The key of a result in the cache.
     static func name(of request: RawRequest) -> String {
         "\(request.method) \(keccak256(JSONValue.array(request.parameters).encoded).hex)"
@@ -90,12 +125,14 @@ enum OriginHistory {
             switch outcome {
             case .success(let result): try fetcher.cache.add([(result.isNull ? absence : name, result.encoded)])
             case .failure(let error):
-                guard error.refusal != nil, [.other, .unsupported].contains(error.cause) else {
+                guard let refusal = error.refusal, [.other, .unsupported].contains(error.cause) else {
                     throw client.failure(request.method, error)
                 }
+                try remember(refusal, as: name, in: fetcher.cache)
             }
             return outcome
         } catch {
+            if let known = try refusal(refusalPrefix + name, in: fetcher.cache) { return known }
             guard try fetcher.cache.value(absence) != nil else { throw error }
             return .success(.null)
         }

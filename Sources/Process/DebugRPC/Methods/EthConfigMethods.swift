@@ -6,6 +6,7 @@ import EthereumChain
 import JSON
 import Primitives
 package import RPCServer
+import ToolProfiles
 
 /// eth_config and eth_capabilities: which rules hold, and how far back answers go.
 package func ethConfigMethods(_ context: RPCContext) -> [RPCMethod] {
@@ -13,10 +14,8 @@ package func ethConfigMethods(_ context: RPCContext) -> [RPCMethod] {
         RPCMethod(
             "eth_config", "Returns the configuration of the current, next and last scheduled forks (EIP-7910).",
             result: "object",
-            .reading { _, writer throws(RPCError) in
-                let genesis = try reading { () throws(ChainReadError) in try context.chain.hash(ofBlockAt: 0) }
-                guard let genesis else { throw .internalError("the genesis block is missing") }
-                let plan = context.profile.forkPlan(at: try context.head().header, genesis: genesis)
+            .reading { arguments, writer throws(RPCError) in
+                let plan: ForkPlan = try context.forkPlan(as: context.tool(arguments))
                 writer.object { writer in
                     writer.name("current")
                     writer.fork(plan.current, chainID: context.profile.chainID)
@@ -57,7 +56,8 @@ struct ForkReport {
     let activation: UInt64
     let fork: Fork
     let blobs: BlobSchedule
-    let identifier: ForkIdentifier
+    /// The checksum of EIP-2124.
+    let identifier: UInt32
     let depositContract: Address?
 }
 
@@ -67,6 +67,28 @@ struct ForkPlan {
     let last: ForkReport?
 }
 
+extension ToolProfile {
+    /// Whether eth_config describes the hardfork as Ethereum defines it, with a fork id of zero.
+    fileprivate var reportsEthereumConfig: Bool { tool == .anvil }
+}
+
+extension RPCContext {
+    fileprivate func forkPlan(as tool: ToolProfile) throws(RPCError) -> ForkPlan {
+        let head: EthereumHeader = try head().header
+        guard tool.reportsEthereumConfig else {
+            let genesis = try reading { () throws(ChainReadError) in try chain.hash(ofBlockAt: 0) }
+            guard let genesis else { throw .internalError("the genesis block is missing") }
+            return profile.forkPlan(at: head, genesis: genesis)
+        }
+        let fork: Fork = profile.fork(of: head)
+        let phase: EthereumRules.Phase = .init(activation: 0, fork: fork, blobs: fork >= .prague ? .prague : .cancun)
+        let report: ForkReport = .init(
+            activation: 0, fork: fork, blobs: phase.blobs, identifier: 0,
+            depositContract: EthereumRules(chainID: profile.chainID, phases: [phase]).depositContract)
+        return ForkPlan(current: report, next: nil, last: nil)
+    }
+}
+
 extension ChainProfile {
     /// What holds at `head`, and what is planned after it.
     func forkPlan(at head: EthereumHeader, genesis: Hash32) -> ForkPlan {
@@ -74,7 +96,8 @@ extension ChainProfile {
         case .own:
             let identifier = ForkIdentifier(genesis: genesis, heights: [], times: [])
             let report = ForkReport(
-                activation: 0, fork: fork(of: head), blobs: .none, identifier: identifier, depositContract: nil)
+                activation: 0, fork: fork(of: head), blobs: .none, identifier: identifier.checksum, depositContract: nil
+            )
             return ForkPlan(current: report, next: nil, last: nil)
         case .ethereum(let rules):
             let current = rules.phase(of: head)
@@ -87,7 +110,7 @@ extension ChainProfile {
                     genesis: genesis, heights: rules.forkHeights.filter { isLater || $0 <= head.number },
                     times: rules.forkTimes.filter { $0 <= time })
                 return ForkReport(
-                    activation: phase.activation, fork: phase.fork, blobs: phase.blobs, identifier: identifier,
+                    activation: phase.activation, fork: phase.fork, blobs: phase.blobs, identifier: identifier.checksum,
                     depositContract: rules.depositContract)
             }
             return ForkPlan(current: report(current), next: coming.first.map(report), last: coming.last.map(report))
@@ -109,7 +132,7 @@ extension JSONWriter {
             writer.name("chainId")
             writer.quantity(chainID)
             writer.name("forkId")
-            writer.hex((0..<4).map { UInt8(truncatingIfNeeded: report.identifier.checksum >> (24 - 8 * $0)) } as Bytes)
+            writer.hex((0..<4).map { UInt8(truncatingIfNeeded: report.identifier >> (24 - 8 * $0)) } as Bytes)
             writer.name("precompiles")
             writer.precompiles(at: report.fork)
             writer.name("systemContracts")

@@ -12,6 +12,7 @@ package final class LoadedBlock: Sendable {
     package let block: EthereumBlock
     /// What a blob gas costs in it (EIP-4844).
     let blobBaseFee: UInt256
+    let l1BlockNumber: Height?
     let waivesTips: Bool
     private let chain: any ChainReader
     private let loaded = Mutex<(senders: [Address]?, receipts: [Receipt]?)>((nil, nil))
@@ -22,6 +23,7 @@ package final class LoadedBlock: Sendable {
     package init(_ block: EthereumBlock, chain: any ChainReader, profile: ChainProfile, senders: [Address]? = nil) {
         (self.block, self.chain) = (block, chain)
         blobBaseFee = profile.blobBaseFee(of: block.header)
+        l1BlockNumber = profile.l1BlockNumber(of: block.header)
         waivesTips = profile.policy(of: block.header).waivesTips
         loaded.withLock { $0.senders = senders }
     }

@@ -18,6 +18,7 @@ extension JSONWriter {
     ) throws(RPCError) {
         beginObject()
         header(loaded.header, hash: loaded.hash)
+        l1BlockNumber(loaded.l1BlockNumber)
         name("size")
         quantity(loaded.block.encodedBytes)
         name("transactions")
@@ -40,6 +41,13 @@ extension JSONWriter {
         endObject()
     }
 
+    /// The field that Arbitrum's blocks have.
+    package mutating func l1BlockNumber(_ height: Height?) {
+        guard let height else { return }
+        name("l1BlockNumber")
+        quantity(height)
+    }
+
     private mutating func transactions(of loaded: LoadedBlock, hydrated: Bool) throws(RPCError) {
         let transactions = loaded.block.transactions
         beginArray()
@@ -60,6 +68,7 @@ extension JSONWriter {
     mutating func pendingBlock(_ pending: LoadedBlock, hydrated: Bool) throws(RPCError) {
         beginObject()
         header(pending.header, hash: nil)
+        l1BlockNumber(pending.l1BlockNumber)
         name("size")
         quantity(pending.block.encodedBytes)
         name("transactions")

@@ -69,6 +69,9 @@ public protocol OverrideService: Sendable {
     /// The lowest height above the head for which a fault is injected.
     func nextFaultHeight() async -> Height?
 
+    /// Makes this node build its next block from these transactions, in this order, instead of from its pool.
+    func fixNextBlock(_ transactions: [SentTransaction]) async
+
     func clock() async -> PendingClock
 
     func pendingWork() async -> PendingWork

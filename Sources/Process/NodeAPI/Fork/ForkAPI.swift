@@ -11,6 +11,21 @@ package enum ForkAPI {
     package static let setURL: MethodDeclaration<String, Void> = .init(
         "anvil_setRpcUrl", "Makes all nodes of a fork use another URL. It must have the pinned block.",
         .required("url", .textArgument.documented(as: Parameter.Kind("string"))), result: "null", .null)
+
+    package static let fixNextBlock: MethodDeclaration<[Bytes], Void> = .init(
+        "fork_fixNextBlock",
+        "Makes this node build its next block from exactly these transactions. --fork-transaction-hash calls it on every validator.",
+        .required(
+            "transactions",
+            JSONFormat<[Bytes]>.array(.dataArgument, max: fixedTransactionsMax).documented(
+                as: Parameter.Kind("array of bytes"))), result: "null", .null)
+
+    package static let reset: MethodDeclaration<Height, Void> = .init(
+        "anvil_reset", "Starts a fork again at a block of its origin.",
+        .required("options", JSONFormat<Height>.output("ForkReset") { $0.derived("blockNumber", .quantity) { $0 } }),
+        result: "null", .null)
+
+    private static let fixedTransactionsMax: Int = 16_384
 }
 
 package struct ForkStatus: JSONDocument {

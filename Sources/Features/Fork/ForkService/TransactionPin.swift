@@ -1,0 +1,97 @@
+import Chain
+import Configuration
+import EthJSON
+import JSON
+import NodeAPI
+import Primitives
+import Validation
+
+/// The transaction of `--fork-transaction-hash`. The fork pins the parent of its block.
+struct TransactionPin {
+    let parent: Origin.Pin
+    private let hash: Hash32
+    private let block: JSONValue
+    private let receipt: JSONValue
+
+    /// Asks the origin, or the cache if the fork is offline.
+    init(_ hash: Hash32, _ settings: ForkSettings, network: String) async throws(OriginUnavailable) {
+        let (index, key): (OriginCache, String) = (
+            try OriginCache.Place(settings, network: network).openIndex(), "transaction \(hash.hex)"
+        )
+        self.hash = hash
+        if let client = try OriginClient(settings) {
+            receipt = try await client.requiredResult(of: EthAPI.receipt(hash).raw)
+            guard let blockHash = receipt["blockHash"]?.word?.hash else {
+                throw OriginUnavailable("no block of the origin \(client.address) contains transaction \(hash)")
+            }
+            block = try await client.requiredResult(of: EthAPI.blockByHash(blockHash, true).raw)
+            if !block.isNull { try index.add([(key, JSONValue.array([block, receipt]).encoded)], replaces: true) }
+        } else {
+            guard let cached = try index.value(key).flatMap(JSONValue.init(encoded:))?.array, cached.count == 2 else {
+                throw OriginUnavailable(
+                    "the fork is offline, and its cache lacks transaction \(hash): run it online once")
+            }
+            (block, receipt) = (cached[0], cached[1])
+        }
+        guard let number = block["number"]?.word?.asUInt64, (1...Origin.numberMax).contains(number),
+            let parentHash = block["parentHash"]?.word?.hash
+        else { throw OriginUnavailable("the origin has returned no valid block for transaction \(hash)") }
+        parent = Origin.Pin(number: number - 1, hash: parentHash)
+    }
+
+    /// The block up to and including the transaction, and a warning for each one that cannot be replayed as it is.
+    ///
+    /// - Parameter manifest: That of the fork, with the pinned block's values.
+    func prefix(after pin: Origin.Pin, for manifest: TestnetManifest) throws(OriginUnavailable) -> (
+        prefix: BlockPrefix, warnings: [String]
+    ) {
+        guard pin == parent, let all = block["transactions"]?.array,
+            let last = all.firstIndex(where: { $0["hash"]?.word?.hash == hash })
+        else { throw OriginUnavailable("the origin has reorganized the block of transaction \(hash): try again") }
+        var (prefix, warnings): (BlockPrefix, [String]) = (.init(), [])
+        for (index, json) in all[...last].enumerated() {
+            let name: String = "transaction \(json["hash"]?.word?.hash.hex ?? String(index))"
+            if index < last, let type = json["type"]?.word, type > UInt256(UInt64(Transaction.Kind.setCode.rawValue)) {
+                warnings.append("\(name) is not replayed, because Ethereum has no type \(type.quantity)")
+                continue
+            }
+            let transaction: Transaction
+            do { transaction = try Transaction(json: json) } catch {
+                throw OriginUnavailable("cannot replay \(name): \(error)")
+            }
+            var content: Transaction.Content = transaction.content
+            if content.kind == .blob {
+                (content.kind, content.blobVersionedHashes, content.maxFeePerBlobGas) = (.dynamicFee, [], 0)
+            }
+            content.chainID = content.chainID.map { _ in manifest.chainID }
+            guard content != transaction.content else {
+                prefix.transactions.append(transaction)
+                continue
+            }
+            guard let sender = json["from"]?.word else { throw OriginUnavailable("\(name) has no sender") }
+            let copy: Transaction = .claimed(content, from: Address(truncating: sender))
+            prefix.transactions.append(copy)
+            warnings.append(
+                "\(name) is replayed as \(copy.hash), "
+                    + (transaction.content.kind == .blob ? "without its blobs" : "with the fork's chain id"))
+        }
+        prefix.changes = headerChanges(for: manifest)
+        (prefix.succeeded, prefix.gasUsed) = (receipt["status"]?.word != 0, receipt["gasUsed"]?.word?.asUInt64 ?? 0)
+        return (prefix, warnings)
+    }
+
+    private func headerChanges(for manifest: TestnetManifest) -> [Override.Change] {
+        let gasLimit: Gas? = manifest.isChosen(\.gasLimit) ? nil : block["gasLimit"]?.word?.asUInt64
+        let changes: [Override.Change?] = [
+            block["timestamp"]?.word?.asUInt64.flatMap {
+                $0 >= manifest.timestamp ?? 0 ? .timestamp(seconds: $0) : nil
+            },
+            block["baseFeePerGas"]?.word.map(Override.Change.baseFee),
+            gasLimit.flatMap { TestnetManifest.gasLimits.contains($0) ? .gasLimit($0) : nil },
+            block["miner"]?.word.map { .coinbase(Address(truncating: $0)) },
+            block["parentBeaconBlockRoot"]?.word.map { .beaconRoot($0.hash) },
+            block["mixHash"]?.word.map { .prevRandao($0.hash) },
+        ]
+        return changes.compactMap(\.self)
+    }
+}
