@@ -67,6 +67,7 @@ extension FiledChain {
         throws(ChainReadError) -> Answer
     {
         do { return try body(StoredOverlay(readers: readers, height: height)) } catch {
+            if case .unknownCode(let hash) = error { throw .unknownCode(hash) }
             throw error.isOfOrigin ? .notRetained(error.description) : .unreadable(error.description)
         }
     }

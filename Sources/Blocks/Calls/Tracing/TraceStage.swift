@@ -32,10 +32,12 @@ public struct TracedRun: Sendable {
 
 /// Where messages run one after the other, watched or not.
 public struct TraceStage: ~Copyable {
+    private let state: CallState
     private var journal: Journal<CallState>
     private let machine = Machine()
 
     public init(_ state: CallState, fork: Fork) {
+        self.state = state
         journal = Journal(state, fork: fork)
     }
 
@@ -71,6 +73,24 @@ public struct TraceStage: ~Copyable {
         } catch {
             throw CallError(error)
         }
+    }
+
+    /// An account and its code as they are now. An account that does not exist is empty.
+    public mutating func account(_ address: Address) throws(CallError) -> (account: Account, code: Bytes) {
+        do throws(CallState.Failure) {
+            let account: Account = try journal.peek(address) ?? Account()
+            return (account, try journal.code(of: account))
+        } catch {
+            throw CallError(error)
+        }
+    }
+
+    /// Writes what the messages have changed into the stage's state, so that a call can continue from there.
+    @discardableResult
+    public mutating func commit() -> CallState {
+        state.suppose(journal.changes())
+        journal.reset()
+        return state
     }
 
     /// What the last message has returned or reverted with.

@@ -9,13 +9,16 @@ public struct TracerGroup: Tracer {
     public private(set) var prestate: PrestateTracer?
     public private(set) var selectors: SelectorTracer?
     public private(set) var conduct: ERC7562Tracer?
+    public private(set) var vm: VMTracer?
+    public private(set) var opcodeGas: OpcodeGasTracer?
 
     public init(
         calls: CallTracer? = nil, flatCalls: CallTracer? = nil, prestate: PrestateTracer? = nil,
-        selectors: SelectorTracer? = nil, conduct: ERC7562Tracer? = nil
+        selectors: SelectorTracer? = nil, conduct: ERC7562Tracer? = nil, vm: VMTracer? = nil,
+        opcodeGas: OpcodeGasTracer? = nil
     ) {
         (self.calls, self.flatCalls, self.prestate, self.selectors) = (calls, flatCalls, prestate, selectors)
-        self.conduct = conduct
+        (self.conduct, self.vm, self.opcodeGas) = (conduct, vm, opcodeGas)
     }
 
     public mutating func begin(_ call: TracedCall) {
@@ -24,6 +27,8 @@ public struct TracerGroup: Tracer {
         prestate?.begin(call)
         selectors?.begin(call)
         conduct?.begin(call)
+        vm?.begin(call)
+        opcodeGas?.begin(call)
     }
 
     public mutating func step(_ step: borrowing TracedStep) {
@@ -32,6 +37,8 @@ public struct TracerGroup: Tracer {
         prestate?.step(step)
         selectors?.step(step)
         conduct?.step(step)
+        vm?.step(step)
+        opcodeGas?.step(step)
     }
 
     public mutating func end(_ result: TracedResult) {
@@ -40,5 +47,7 @@ public struct TracerGroup: Tracer {
         prestate?.end(result)
         selectors?.end(result)
         conduct?.end(result)
+        vm?.end(result)
+        opcodeGas?.end(result)
     }
 }

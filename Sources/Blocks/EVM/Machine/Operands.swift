@@ -123,7 +123,8 @@ extension CallStack {
         let step = unsafe TracedStep(
             opcode: opcode, position: r.position + 1, gas: Gas(max(r.gas, 0)), depth: depth, address: frame.address,
             refund: overlay.refund, stack: r.stackWords, memory: r.memory(0, r.memoryCount),
-            returned: UnsafeRawBufferPointer(start: returnData.base, count: returnData.count))
+            returned: UnsafeRawBufferPointer(start: returnData.base, count: returnData.count),
+            code: UnsafeRawBufferPointer(start: r.code, count: r.codeCount))
         tracer.step(step)
     }
 }

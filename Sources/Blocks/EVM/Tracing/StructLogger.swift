@@ -114,6 +114,11 @@ public struct StructLogger: Tracer, Sendable {
         self.fork = fork
     }
 
+    /// For a tracer that needs only the cost of each opcode, and takes the entries after every event.
+    init(costsAt fork: Fork) {
+        self.init(Options(stack: false, storage: false), limits: Limits(entriesMax: .max), fork: fork)
+    }
+
     /// What has been written down and not been taken; it is kept no longer, and counts for `bytesMax` no more.
     public mutating func takeEntries() -> [Entry] {
         defer { (entries, bytes) = ([], 0) }
@@ -123,8 +128,7 @@ public struct StructLogger: Tracer, Sendable {
     public mutating func begin(_ call: TracedCall) {
         if let entry = pending {
             // A call's price contains all it was given, a creation's nothing of it: so other clients show them.
-            let isCreation = call.kind == .create || call.kind == .create2
-            let spent = Int64(entry.gas) - Int64(call.callerGas) - (isCreation ? Int64(call.gas) : 0)
+            let spent = Int64(entry.gas) - Int64(call.callerGas) - (call.isCreation ? Int64(call.gas) : 0)
             settle(entry, cost: Gas(max(0, spent)))
         }
         open.append(OpenCall(kind: call.kind, gas: call.gas))

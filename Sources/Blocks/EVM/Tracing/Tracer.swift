@@ -33,6 +33,8 @@ public struct TracedCall: Hashable, Sendable {
     public var gas: Gas
     /// What is left with the caller meanwhile; 0 with the outermost.
     public var callerGas: Gas
+
+    var isCreation: Bool { kind == .create || kind == .create2 }
 }
 
 /// How a call or a creation ended.
@@ -58,10 +60,12 @@ public struct TracedStep: ~Copyable {
     private let stack: UnsafeBufferPointer<UInt256>
     private let memoryBytes: UnsafeRawBufferPointer
     private let returned: UnsafeRawBufferPointer
+    private let codeBytes: UnsafeRawBufferPointer
 
     init(
         opcode: UInt8, position: Int, gas: Gas, depth: Int, address: Address, refund: Int64,
-        stack: UnsafeBufferPointer<UInt256>, memory: UnsafeRawBufferPointer, returned: UnsafeRawBufferPointer
+        stack: UnsafeBufferPointer<UInt256>, memory: UnsafeRawBufferPointer, returned: UnsafeRawBufferPointer,
+        code: UnsafeRawBufferPointer
     ) {
         self.opcode = opcode
         self.position = position
@@ -72,14 +76,18 @@ public struct TracedStep: ~Copyable {
         unsafe self.stack = stack
         unsafe memoryBytes = memory
         unsafe self.returned = returned
+        unsafe codeBytes = code
     }
 
     /// The same as a call shows it that stands so much lower.
     func lower(by levels: Int) -> TracedStep {
         unsafe TracedStep(
             opcode: opcode, position: position, gas: gas, depth: depth + levels, address: address, refund: refund,
-            stack: stack, memory: memoryBytes, returned: returned)
+            stack: stack, memory: memoryBytes, returned: returned, code: codeBytes)
     }
+
+    /// A copy of the code that is running.
+    var code: Bytes { unsafe Bytes(codeBytes) }
 
     public var stackCount: Int { unsafe stack.count }
 

@@ -21,7 +21,8 @@ extension Parameter.Kind {
     package static let logFilter = Self(
         "filter object: fromBlock and toBlock or blockHash, address, topics", schema: JSONSchema.named("LogFilter"))
     package static let traceOptions = Self(
-        "object: tracer, tracerConfig, timeout, struct logger options; for calls also stateOverrides, blockOverrides")
+        "object: tracer, tracerConfig, timeout, struct logger options; for calls also stateOverrides, "
+            + "blockOverrides, txIndex")
     package static let stateOverrides = Self(
         "object keyed by address: nonce, balance, code, state or stateDiff, movePrecompileToAddress",
         schema: JSONSchema.named("Overrides"))
