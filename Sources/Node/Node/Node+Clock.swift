@@ -114,7 +114,12 @@ extension Node {
         if let due = clock.due(after: headTime) ?? cheats.dueMilliseconds(after: headTime) { return due }
         if clock.rhythm.waits, settings.sharesTimestamps {
             // Each block needs a later millisecond, so the first of a second leaves the most room.
-            return max(wallClock(offset: cheats.clockOffset) / 1_000 * 1_000, headTime &+ 1)
+            let second: UInt64 = wallClock(offset: cheats.clockOffset) / 1_000 * 1_000
+            // A block that a client has asked for gets a later second, unless the client has named an interval of 0.
+            let advances: Bool =
+                cheats.overrides.last?.isMining == true
+                && cheats.overrides.dropLast().last?.change != .timeIncrease(seconds: 0)
+            return max(second, headTime &+ (advances ? 1_000 - headTime % 1_000 : 1))
         }
         // Contract tests that have a block for each transaction expect a later second in each.
         let step = clock.rhythm.waits ? 1_000 - headTime % 1_000 : 1

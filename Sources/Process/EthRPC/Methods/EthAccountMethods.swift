@@ -8,7 +8,11 @@ package import RPCServer
 package import ToolProfiles
 
 /// eth_* that sign messages, for the development accounts of a test network and nobody else.
-package func ethSigningMethods(_ accounts: DevelopmentAccounts) -> [RPCMethod] {
+///
+/// - Parameter others: Further accounts that clients may send from.
+package func ethSigningMethods(
+    _ accounts: DevelopmentAccounts, others: @escaping @Sendable (Arguments) throws(RPCError) -> [Address] = { _ in [] }
+) -> [RPCMethod] {
     let typedData = RPCMethod.Body.reading { arguments, writer throws(RPCError) in
         let key = try accounts.key(of: arguments.address(0))
         let digest = try arguments.read(1) { data throws(JSONMismatch) in try TypedData(data).digest() }
@@ -20,7 +24,9 @@ package func ethSigningMethods(_ accounts: DevelopmentAccounts) -> [RPCMethod] {
             "eth_accounts",
             "Returns the development accounts that this node can sign for. Empty outside test networks.",
             result: "array of addresses",
-            .immediate { _, writer in writer.addresses(accounts.addresses) }),
+            .reading { arguments, writer throws(RPCError) in
+                writer.addresses(try accounts.addresses + others(arguments))
+            }),
         RPCMethod(
             "eth_sign", "Signs a message with a development account (EIP-191).",
             [.required("address", .address), .required("message", .data)], result: "65 bytes",
@@ -48,7 +54,7 @@ package func ethSigningMethods(_ accounts: DevelopmentAccounts) -> [RPCMethod] {
 
 /// The same, and those that sign transactions.
 package func ethAccountMethods(_ context: RPCContext) -> [RPCMethod] {
-    ethSigningMethods(context.accounts) + [
+    ethSigningMethods(context.accounts, others: context.listedImpersonations) + [
         RPCMethod(
             "eth_signTransaction", "Signs a transaction with a development account, without sending it.",
             [.required("transaction", .call)], result: "signed transaction",
