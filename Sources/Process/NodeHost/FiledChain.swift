@@ -53,8 +53,6 @@ extension FiledChain {
     ) throws(ChainReadError) -> Answer {
         do {
             return try readers.read(body)
-        } catch .unknownCode(let hash) {
-            throw .unknownCode(hash)
         } catch {
             throw .unreadable("\(error)")
         }

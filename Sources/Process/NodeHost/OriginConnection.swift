@@ -67,7 +67,6 @@ extension FiledChain {
         throws(ChainReadError) -> Answer
     {
         do { return try body(StoredOverlay(readers: readers, height: height)) } catch {
-            if case .unknownCode(let hash) = error { throw .unknownCode(hash) }
             throw error.isOfOrigin ? .notRetained(error.description) : .unreadable(error.description)
         }
     }

@@ -9,11 +9,6 @@ public enum ChainReadError: Error, Equatable, Sendable {
     case unreadable(String)
     /// The answer existed once and is not kept; the text tells the caller what is.
     case notRetained(String)
-
-    /// A failure of the database if an account names this hash, but not if a client has chosen it.
-    public static func unknownCode(_ hash: Hash32) -> ChainReadError {
-        .unreadable("no code was found for the hash \(hash)")
-    }
 }
 
 /// The headers of a chain and the state after each of its blocks: all that a call reads.

@@ -199,7 +199,7 @@ extension ImportedChain: ChainReader {
     }
 
     func code(_ hash: Hash32) throws(ChainReadError) -> Bytes {
-        guard let code = archive.code(hash) else { throw .unknownCode(hash) }
+        guard let code = archive.code(hash) else { throw .unreadable("no code was found for the hash \(hash)") }
         return code
     }
 
