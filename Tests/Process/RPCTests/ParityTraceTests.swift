@@ -88,7 +88,7 @@ import Testing
     @Test func `bad requests are errors`() async throws {
         try await Self.run { world, hashes in
             let requests: [(String, String, Int64)] = [
-                ("trace_replayTransaction", #"[\#(hashes[0]),["vmTrace"]]"#, -32602),
+                ("trace_callMany", "[[[{}]]]", -32602), ("trace_blockOpcodeGas", "[3]", -32000),
                 ("trace_replayTransaction", #"[\#(hashes[0]),["traces"]]"#, -32602),
                 ("trace_replayTransaction", #"["\#(Hash32.zero)",["trace"]]"#, -32000),
                 ("trace_get", "[\(hashes[0]),[-1]]", -32602), ("trace_block", #"["pending"]"#, -32000),

@@ -21,7 +21,8 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
                 let hash = try arguments.hash(0)
                 writer.mayGrow(context.largeAnswers, smallerTrace)
                 let options = try TraceOptions(arguments, 1, context)
-                if context.tool(arguments).tracesUnknownHashes, try context.sealed(hash) == nil {
+                // titanoboa detects tracing with this request, which anvil used to answer for any unknown hash.
+                if options.tool.tracesUnknownHashes, hash == .zero, case .calls = options.watcher {
                     return writer.value(emptyTrace)
                 }
                 try context.trace(transaction: hash, options, to: &writer)
@@ -32,9 +33,7 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
             result: "array of objects: txHash, result",
             .reading { arguments, writer throws(RPCError) in
                 let reference = try arguments.block(0)
-                writer.mayGrow(context.largeAnswers, smallerTrace)
-                let options = try TraceOptions(arguments, 1, context)
-                try context.trace(context.tracedBlock(reference), options, to: &writer)
+                try context.trace(block: reference, arguments, to: &writer)
             }),
         RPCMethod(
             "debug_traceBlockByHash", "Re-executes all transactions of a block, by hash, and returns their traces.",
@@ -42,18 +41,14 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
             result: "array of objects: txHash, result",
             .reading { arguments, writer throws(RPCError) in
                 let reference = BlockReference.hash(try arguments.hash(0))
-                writer.mayGrow(context.largeAnswers, smallerTrace)
-                let options = try TraceOptions(arguments, 1, context)
-                try context.trace(context.tracedBlock(reference), options, to: &writer)
+                try context.trace(block: reference, arguments, to: &writer)
             }),
         RPCMethod(
             "debug_traceBlock", "Like debug_traceBlockByHash, for a sealed block that is given as RLP.",
             [.required("block", .data), .optional("options", .traceOptions)],
             result: "array of objects: txHash, result",
             .reading { arguments, writer throws(RPCError) in
-                let block: LoadedBlock = try context.tracedBlock(.hash(arguments.read(0, hashOfEncodedBlock)))
-                writer.mayGrow(context.largeAnswers, smallerTrace)
-                try context.trace(block, TraceOptions(arguments, 1, context), to: &writer)
+                try context.trace(block: .hash(arguments.read(0, hashOfEncodedBlock)), arguments, to: &writer)
             }),
         RPCMethod(
             "debug_traceCall",
@@ -67,7 +62,7 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
                 try context.traceCall(arguments, options, to: &writer)
             }),
         .reading(DebugAPI.decodeConsoleLog) { ConsoleCall.message(of: $0) },
-    ]
+    ] + debugAccountMethods(context)
 }
 
 private func hashOfEncodedBlock(_ value: JSONValue) throws(JSONMismatch) -> Hash32 {
@@ -94,8 +89,8 @@ extension Height {
 
 extension RPCContext {
     /// The transaction that is to be traced.
-    func tracedTransaction(_ hash: Hash32) throws(RPCError) -> SealedTransaction {
-        guard let found = try sealed(hash) else { throw .server("transaction not found") }
+    func tracedTransaction(_ hash: Hash32, as tool: ToolProfile = .geth) throws(RPCError) -> SealedTransaction {
+        guard let found = try sealed(hash) else { throw tool.missing(.tracedTransactionNotFound) }
         return found
     }
 
@@ -107,16 +102,19 @@ extension RPCContext {
     }
 
     /// The block that is to be traced.
-    func tracedBlock(_ reference: BlockReference) throws(RPCError) -> LoadedBlock {
-        if reference == .pending { throw .server("pending block is not available") }
+    func tracedBlock(_ reference: BlockReference, as tool: ToolProfile = .geth) throws(RPCError) -> LoadedBlock {
+        if reference == .pending {
+            throw RPCError(
+                code: tool.hasResourceErrors ? -32602 : RPCError.serverCode, message: "pending block is not available")
+        }
         if let block = try block(reference) { return block }
-        throw .blockNotFound(reference)
+        throw tool.missing(.blockNotFound(reference))
     }
 
     fileprivate func trace(
         transaction hash: Hash32, _ options: TraceOptions, to writer: inout JSONWriter
     ) throws(RPCError) {
-        let found = try tracedTransaction(hash)
+        let found = try tracedTransaction(hash, as: options.tool)
         var replay = try replay(before: found)
         try replay.stage.trace(replay.message(found.index), options, limits, to: &writer)
     }
@@ -125,26 +123,50 @@ extension RPCContext {
     fileprivate func traceCall(
         _ arguments: Arguments, _ options: TraceOptions, to writer: inout JSONWriter
     ) throws(RPCError) {
-        let run = try run(
-            arguments.read(0, CallRequest.init), at: stateHeight(arguments.blockOrHash(1)),
-            supposing: options.stateOverrides, block: options.blockOverrides.checkedForCall())
-        let message = try tracedMessage(of: run)
-        var stage = TraceStage(run.state, fork: run.fork)
+        let (request, reference) = (try arguments.read(0, CallRequest.init), try arguments.blockOrHash(1))
+        let (height, state): (Height, CallState)
+        if let index = options.transactionIndex {
+            let block: LoadedBlock = try tracedBlock(reference, as: options.tool)
+            var replay = try replay(before: block.transaction(at: index, inArgument: 2))
+            (height, state) = (block.header.number, replay.stage.commit())
+        } else {
+            height = try stateHeight(reference)
+            state = tracedState(at: height)
+        }
+        let message: TracedMessage = try tracedMessage(
+            request, at: height, on: state, as: options.tool, supposing: options.stateOverrides,
+            block: options.blockOverrides.checkedForCall())
+        var stage = TraceStage(state, fork: message.context.block.fork)
         try stage.trace(message, options, limits, to: &writer)
     }
 
-    /// The message of a call that is to be traced, if the call can begin.
-    func tracedMessage(of run: CallRun) throws(RPCError) -> TracedMessage {
-        let gas = run.gas(atMost: limits.callGasMax)
-        let obstacle = try answering(limits) { () throws(CallError) in try run.obstacle(gas: gas) }
-        if let obstacle { throw .server("tracing failed: \(obstacle.gethMessage)", cause: obstacle.reason.cause) }
-        return run.message(gas: gas)
+    /// Traces a block with the options of argument 1.
+    fileprivate func trace(
+        block reference: BlockReference, _ arguments: Arguments, to writer: inout JSONWriter
+    ) throws(RPCError) {
+        writer.mayGrow(largeAnswers, smallerTrace)
+        let tool: ToolProfile = tool(arguments)
+        guard tool.reportsTraceErrorsPerTransaction else {
+            let (options, block) = (try TraceOptions(arguments, 1, self), try tracedBlock(reference))
+            return try trace(block, replay(block), options, to: &writer)
+        }
+        let block: LoadedBlock = try tracedBlock(reference, as: tool)
+        let options: TraceOptions
+        let replay: BlockReplay
+        do {
+            options = try TraceOptions(arguments, 1, self)
+            replay = try self.replay(block)
+        } catch {
+            return writer.array(block.block.transactions) { writer, transaction in
+                writer.value(["txHash": .string(transaction.hash.hex), "error": .string(error.message)])
+            }
+        }
+        try trace(block, replay, options, to: &writer)
     }
 
-    fileprivate func trace(
-        _ block: LoadedBlock, _ options: TraceOptions, to writer: inout JSONWriter
+    private func trace(
+        _ block: LoadedBlock, _ replay: consuming BlockReplay, _ options: TraceOptions, to writer: inout JSONWriter
     ) throws(RPCError) {
-        var replay = try replay(block)
         writer.beginArray()
         for (index, transaction) in block.block.transactions.enumerated() {
             writer.beginObject()
@@ -159,7 +181,20 @@ extension RPCContext {
     }
 }
 
+extension LoadedBlock {
+    /// The transaction at an index that a caller has given.
+    func transaction(at index: Int, inArgument argument: Int) throws(RPCError) -> SealedTransaction {
+        guard index < block.transactions.count else {
+            let count: String = block.transactions.count.counted("transaction")
+            throw .invalidArgument(argument, "index \(index) is out of bounds: block \(header.number) has \(count)")
+        }
+        return SealedTransaction(block: self, index: index)
+    }
+}
+
 extension RPCError {
+    static let tracedTransactionNotFound: RPCError = .server("transaction not found")
+
     /// geth's words for a block that is to be traced and is not there.
     static func blockNotFound(_ reference: BlockReference) -> RPCError {
         switch reference {

@@ -7,13 +7,17 @@ import JSON
 import NodeAPI
 import Primitives
 package import RPCServer
+import ToolProfiles
 
 /// trace_*: the flat call traces of Parity, anvil and reth, which indexers read.
 package func parityTraceMethods(_ context: RPCContext) -> [RPCMethod] {
-    listingMethods(context) + replayMethods(context)
+    listingMethods(context) + parityCallMethods(context) + parityReplayMethods(context) + opcodeGasMethods(context)
 }
 
 private let smallerRequest = "request fewer blocks, or one transaction at a time"
+private let traceBlock: String = "trace_block"
+/// The blocks before the chain's first one that a trace_filter covers. Each of them is a request to a fork's origin.
+private let earlierBlocksMax: UInt64 = 1_000
 
 private func listingMethods(_ context: RPCContext) -> [RPCMethod] {
     [
@@ -23,7 +27,7 @@ private func listingMethods(_ context: RPCContext) -> [RPCMethod] {
             .reading { arguments, writer throws(RPCError) in
                 guard let found = try context.sealed(arguments.hash(0)) else { return writer.null() }
                 writer.mayGrow(context.largeAnswers, "use trace_get to get one call at a time")
-                let (trace, outermost) = try context.flatTrace(of: found)
+                let (trace, outermost) = try context.flatTrace(of: found, as: context.tool(arguments))
                 try trace.write(outermost, to: &writer)
             }),
         RPCMethod(
@@ -34,20 +38,24 @@ private func listingMethods(_ context: RPCContext) -> [RPCMethod] {
                     try listArgument(value, countArgument)
                 }
                 guard let found = try context.sealed(arguments.hash(0)) else { return writer.null() }
-                let (trace, outermost) = try context.flatTrace(of: found)
+                let (trace, outermost) = try context.flatTrace(of: found, as: context.tool(arguments))
                 var match: FlatCallTrace.Entry?
                 try trace.forEach(in: outermost) { if $0.place == place { match = $0 } }
                 if let match { try trace.write(match, to: &writer) } else { writer.null() }
             }),
         RPCMethod(
-            "trace_block", "Returns the calls of all transactions in a block as a flat list.",
+            traceBlock, "Returns the calls of all transactions in a block as a flat list.",
             [.required("block", .looseBlock)], result: "array of objects or null",
             .reading { arguments, writer throws(RPCError) in
-                guard let block = try context.sealedBlock(arguments.looseBlock(0)) else { return writer.null() }
+                let (reference, tool) = (try arguments.looseBlock(0), context.tool(arguments))
+                guard let block = try context.sealedBlock(reference, as: tool) else {
+                    if tool.hasResourceErrors { throw tool.missing(.blockNotFound(reference)) }
+                    return writer.null()
+                }
                 writer.mayGrow(context.largeAnswers, smallerRequest)
                 var filter = TraceFilter()
                 writer.beginArray()
-                try context.writeCalls(in: block, &filter, to: &writer)
+                try context.writeCalls(in: block, &filter, as: tool, to: &writer)
                 writer.endArray()
             }),
         RPCMethod(
@@ -56,58 +64,14 @@ private func listingMethods(_ context: RPCContext) -> [RPCMethod] {
             .reading { arguments, writer throws(RPCError) in
                 writer.mayGrow(context.largeAnswers, smallerRequest)
                 try context.writeCalls(
-                    matching: arguments.read(0) { value throws(JSONMismatch) in try TraceFilter(value) }, to: &writer)
-            }),
-    ]
-}
-
-private func replayMethods(_ context: RPCContext) -> [RPCMethod] {
-    let result = "object: output, trace, stateDiff, vmTrace"
-    return [
-        RPCMethod(
-            "trace_call", "Executes a call on the state of a block and returns its calls, its state changes or both.",
-            [.required("transaction", .call), .required("traceTypes", .traceTypes), .optional("block", .looseBlock)],
-            result: result,
-            .asking { arguments, writer throws(RPCError) in
-                let (types, block) = (try arguments.read(1, ReplayTypes.init), try arguments.looseBlock(2))
-                let context = try await context.at(block)
-                writer.mayGrow(context.largeAnswers, smallerRequest)
-                let run = try context.run(arguments.read(0, CallRequest.init), at: context.stateHeight(block))
-                let message = try context.tracedMessage(of: run)
-                var stage = TraceStage(run.state, fork: run.fork)
-                try stage.replay(message, types, context.limits, to: &writer)
-            }),
-        RPCMethod(
-            "trace_replayTransaction",
-            "Re-executes a sealed transaction and returns its calls, its state changes or both.",
-            [.required("hash", .hash), .required("traceTypes", .traceTypes)], result: result,
-            .reading { arguments, writer throws(RPCError) in
-                let types = try arguments.read(1, ReplayTypes.init)
-                let found = try context.tracedTransaction(arguments.hash(0))
-                writer.mayGrow(context.largeAnswers, smallerRequest)
-                var replay = try context.replay(before: found)
-                try replay.stage.replay(replay.message(found.index), types, context.limits, to: &writer)
-            }),
-        RPCMethod(
-            "trace_replayBlockTransactions", "Same as trace_replayTransaction, for all transactions of a block.",
-            [.required("block", .looseBlock), .required("traceTypes", .traceTypes)], result: "array of objects or null",
-            .reading { arguments, writer throws(RPCError) in
-                let types = try arguments.read(1, ReplayTypes.init)
-                guard let block = try context.sealedBlock(arguments.looseBlock(0)) else { return writer.null() }
-                writer.mayGrow(context.largeAnswers, smallerRequest)
-                writer.beginArray()
-                try context.eachMessage(in: block) { message, stage throws(RPCError) in
-                    try stage.replay(message, types, context.limits, to: &writer)
-                }
-                writer.endArray()
+                    matching: arguments.read(0) { value throws(JSONMismatch) in try TraceFilter(value) },
+                    as: context.tool(arguments), to: &writer)
             }),
     ]
 }
 
 extension Parameter.Kind {
     fileprivate static let traceAddress = Self("array of call indices (hex or decimal); empty for the top-level call")
-    fileprivate static let traceTypes = Self(
-        "array of trace and stateDiff", schema: ["type": "array", "items": ["enum": ["trace", "stateDiff"]]])
     fileprivate static let traceFilter = Self("object: fromBlock, toBlock, fromAddress, toAddress, mode, after, count")
 }
 
@@ -121,18 +85,22 @@ func listArgument<Element>(
 
 extension RPCContext {
     /// Nil if there is no such block.
-    fileprivate func sealedBlock(_ reference: BlockReference) throws(RPCError) -> LoadedBlock? {
-        try reference == .pending ? tracedBlock(reference) : block(reference)
+    func sealedBlock(_ reference: BlockReference, as tool: ToolProfile) throws(RPCError) -> LoadedBlock? {
+        try reference == .pending ? tracedBlock(reference, as: tool) : block(reference)
     }
 
-    fileprivate func flatTrace(of found: SealedTransaction) throws(RPCError) -> (FlatCallTrace, CallTracer.Call) {
+    fileprivate func flatTrace(of found: SealedTransaction, as tool: ToolProfile) throws(RPCError) -> (
+        FlatCallTrace, CallTracer.Call
+    ) {
         var replay = try replay(before: found)
         let message = replay.message(found.index)
-        return (FlatCallTrace(parity: message, showsOrigin: true), try replay.stage.calls(of: message, limits))
+        return (
+            FlatCallTrace(parity: message, as: tool, showsOrigin: true), try replay.stage.calls(of: message, limits)
+        )
     }
 
     /// Hands each transaction to `execute`, which must run it. A block without any, such as genesis, needs no state.
-    fileprivate func eachMessage(
+    func eachMessage(
         in block: LoadedBlock, _ execute: (TracedMessage, inout TraceStage) throws(RPCError) -> Void
     ) throws(RPCError) {
         guard !block.block.transactions.isEmpty else { return }
@@ -144,22 +112,36 @@ extension RPCContext {
     }
 
     fileprivate func writeCalls(
-        in block: LoadedBlock, _ filter: inout TraceFilter, to writer: inout JSONWriter
+        in block: LoadedBlock, _ filter: inout TraceFilter, as tool: ToolProfile, to writer: inout JSONWriter
     ) throws(RPCError) {
         try eachMessage(in: block) { message, stage throws(RPCError) in
             guard !filter.isFull else { return }
-            let trace = FlatCallTrace(parity: message, showsOrigin: true)
+            let trace = FlatCallTrace(parity: message, as: tool, showsOrigin: true)
             try trace.forEach(in: stage.calls(of: message, limits)) { entry throws(RPCError) in
                 if filter.takes(entry.call) { try trace.write(entry, to: &writer) }
             }
         }
     }
 
-    fileprivate func writeCalls(matching filter: TraceFilter, to writer: inout JSONWriter) throws(RPCError) {
+    fileprivate func writeCalls(matching filter: TraceFilter, as tool: ToolProfile, to writer: inout JSONWriter)
+        throws(RPCError)
+    {
         var filter = filter
-        guard let first = try height(of: filter.fromBlock) else { throw .blockNotFound(filter.fromBlock) }
-        guard let last = try height(of: filter.toBlock) else { throw .blockNotFound(filter.toBlock) }
+        let history: (any ChainHistory)? = try history.current()
+        func bound(_ reference: BlockReference) throws(RPCError) -> Height {
+            if case .height(let height) = reference, let history, height <= history.lastBlock.number { return height }
+            guard let height = try height(of: reference) else { throw tool.missing(.blockNotFound(reference)) }
+            return height
+        }
+        let first: Height = try bound(filter.fromBlock ?? (tool.filtersTracesFromLatest ? .latest : .height(0)))
+        let last: Height = try bound(filter.toBlock)
         guard first <= last else { throw .invalidArgument(0, "fromBlock \(first) is after toBlock \(last)") }
+        if let end = history?.lastBlock.number, first <= end, min(last, end) - first >= earlierBlocksMax {
+            throw .invalidArgument(
+                0,
+                "the range has more than \(earlierBlocksMax.grouped) blocks up to block \(end), where this chain begins"
+            )
+        }
         let tooWide = RPCError.invalidArgument(
             0, "the range has more than \(limits.logBlocksMax.grouped) blocks (logBlocksMax)")
         // A run of derived blocks counts as one, which only reading the range can tell.
@@ -170,13 +152,31 @@ extension RPCContext {
         while case let height = next, height <= last, !filter.isFull {
             guard blocksLeft > 0 else { throw tooWide }
             guard !limit.isOver else { throw .server("execution timeout at block \(height): request fewer blocks") }
+            if let history, height <= history.lastBlock.number {
+                try history.writeCalls(at: height, &filter, to: &writer)
+                next += 1
+                continue
+            }
             guard let header = try reading({ () throws(ChainReadError) in try chain.header(at: height) }) else {
                 throw .blockNotFound(.height(height))
             }
             (next, blocksLeft) = (try heightWorthReading(after: header), blocksLeft - 1)
             guard header.transactionsRoot != Header.emptyTrieRoot else { continue }
-            try writeCalls(in: tracedBlock(.height(height)), &filter, to: &writer)
+            try writeCalls(in: tracedBlock(.height(height)), &filter, as: tool, to: &writer)
         }
         writer.endArray()
+    }
+}
+
+extension ChainHistory {
+    fileprivate func writeCalls(at height: Height, _ filter: inout TraceFilter, to writer: inout JSONWriter)
+        throws(RPCError)
+    {
+        let request = RawRequest(traceBlock, .string(height.quantity))
+        guard let traces = try result(of: request, about: .height(height)).array else {
+            throw .server("the traces of block \(height) are not available")
+        }
+        for trace in traces where filter.takes(listed: trace) { writer.value(trace) }
+        try writer.checkSize()
     }
 }

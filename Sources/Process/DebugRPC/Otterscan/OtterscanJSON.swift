@@ -7,6 +7,7 @@ import Governance
 import JSON
 package import Primitives
 package import RPCServer
+import ToolProfiles
 import Validation
 
 extension LoadedBlock {
@@ -72,11 +73,13 @@ extension JSONWriter {
     }
 
     /// A page of a block's transactions, counted from its end: Otterscan turns each page round and shows the last
-    /// transaction first.
-    mutating func otterscanPage(_ page: Int, of size: Int, in block: LoadedBlock) throws(RPCError) {
+    /// transaction first. anvil counts from the start.
+    mutating func otterscanPage(_ page: Int, of size: Int, in block: LoadedBlock, as tool: ToolProfile) throws(RPCError)
+    {
         let count = block.block.transactions.count
         let end = page > count ? 0 : max(0, count - page * size)
-        let places = max(0, end - size)..<end
+        let start: Int = max(0, end - size)
+        let places: Range<Int> = tool.pagesBlocksFromStart ? count - end..<count - start : start..<end
         beginObject()
         name("fullblock")
         try otterscanBlock(block, showing: places)
@@ -120,7 +123,9 @@ extension JSONWriter {
     }
 
     /// A call and those within it, one behind the other. They nest at most as deep as the machine lets them: 1,024.
-    mutating func otterscanCall(_ call: CallTracer.Call, depth: Int, _ fork: Fork) throws(RPCError) {
+    mutating func otterscanCall(_ call: CallTracer.Call, depth: Int, _ fork: Fork, as tool: ToolProfile)
+        throws(RPCError)
+    {
         beginObject()
         name("type")
         string(call.kind.rawValue)
@@ -132,29 +137,30 @@ extension JSONWriter {
         hex(call.to)
         name("value")
         // These two cannot send any.
-        if call.kind == .staticCall || call.kind == .delegateCall { null() } else { quantity(call.value) }
+        let sendsNothing: Bool = call.kind == .staticCall || call.kind == .delegateCall
+        if sendsNothing, !tool.tracesEveryCallValue { null() } else { quantity(call.value) }
         name("input")
         hex(call.input)
         name("output")
         hex(call.output)
         endObject()
         try checkSize()
-        for inner in call.calls where !inner.isPrecompiled(fork) { try otterscanCall(inner, depth: depth + 1, fork) }
+        for inner in call.calls where !inner.isPrecompiled(fork) {
+            try otterscanCall(inner, depth: depth + 1, fork, as: tool)
+        }
     }
 
-    /// What moved, came and went within a call.
-    mutating func otterscanOperations(within call: CallTracer.Call) throws(RPCError) {
+    /// The transfers, creations and self-destructs of a call that were not reverted.
+    mutating func otterscanOperations(of call: CallTracer.Call, includingItself: Bool) throws(RPCError) {
         guard call.status == .success else { return }
-        for inner in call.calls where inner.status == .success {
-            if let type = inner.otterscanType {
-                value([
-                    "type": .integer(type), "from": .string(inner.from.hex), "to": .string(inner.to.hex),
-                    "value": .string(inner.value.quantity),
-                ])
-                try checkSize()
-            }
-            try otterscanOperations(within: inner)
+        if includingItself, let type = call.otterscanType {
+            value([
+                "type": .integer(type), "from": .string(call.from.hex), "to": .string(call.to.hex),
+                "value": .string(call.value.quantity),
+            ])
+            try checkSize()
         }
+        for inner in call.calls { try otterscanOperations(of: inner, includingItself: true) }
     }
 }
 

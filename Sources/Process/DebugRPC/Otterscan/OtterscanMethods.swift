@@ -6,6 +6,7 @@ import JSON
 import NodeAPI
 import Primitives
 package import RPCServer
+import ToolProfiles
 
 /// What Otterscan asks beside eth_*: level 8 of its API, and the method by which it knows a node that will do.
 package func otterscanMethods(_ context: RPCContext) -> [RPCMethod] {
@@ -38,13 +39,14 @@ private func blockMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
         RPCMethod(
             "ots_getBlockTransactions",
-            "Returns a page of a block's transactions and receipts. Page 0 contains the last transactions.",
+            "Returns a page of a block's transactions and receipts. Page 0 contains the last transactions, or the "
+                + "first with --like anvil.",
             [.required("block", .looseBlock), .required("page", .count), .required("pageSize", .count)],
             result: "object or null",
             .reading { arguments, writer throws(RPCError) in
                 let (page, size) = (try arguments.read(1, countArgument), try arguments.pageSize(2, context.limits))
                 guard let block = try context.block(arguments.looseBlock(0)) else { return writer.null() }
-                try writer.otterscanPage(page, of: size, in: block)
+                try writer.otterscanPage(page, of: size, in: block, as: context.tool(arguments))
             }),
     ]
 }
@@ -59,7 +61,8 @@ private func transactionMethods(_ context: RPCContext) -> [RPCMethod] {
             .reading { arguments, writer throws(RPCError) in
                 let call = try context.outermostCall(of: context.tracedTransaction(arguments.hash(0)))
                 writer.beginArray()
-                try writer.otterscanOperations(within: call)
+                try writer.otterscanOperations(
+                    of: call, includingItself: context.tool(arguments).listsTopLevelOperation)
                 writer.endArray()
             }),
         RPCMethod(
@@ -80,7 +83,8 @@ private func transactionMethods(_ context: RPCContext) -> [RPCMethod] {
                     context.largeAnswers, "use debug_traceTransaction with onlyTopCall to get only the top-level call")
                 let call = try context.outermostCall(of: found)
                 writer.beginArray()
-                try writer.otterscanCall(call, depth: 0, context.profile.fork(of: found.block.header))
+                try writer.otterscanCall(
+                    call, depth: 0, context.profile.fork(of: found.block.header), as: context.tool(arguments))
                 writer.endArray()
             }),
     ]

@@ -5,6 +5,7 @@ import EthRPC
 import JSON
 import Primitives
 import RPCServer
+import ToolProfiles
 import Validation
 
 /// Writes calls one behind the other, each with its place in the tree, as geth's flatCallTracer and Parity do.
@@ -22,6 +23,7 @@ struct FlatCallTrace {
     /// The gas used by the transaction, which geth reports for the outermost call. Nil for the trace_ methods.
     private let gethGasUsed: Gas?
     private let showsOrigin: Bool
+    private var hidesDelegatedPrecompiles: Bool = false
 
     /// The format of geth's flatCallTracer.
     init(_ message: TracedMessage, _ options: TraceOptions.FlatCallOptions, gasUsed: Gas) {
@@ -31,9 +33,10 @@ struct FlatCallTrace {
     /// The format of the trace_ methods.
     ///
     /// - Parameter showsOrigin: Whether each entry names its block and transaction.
-    init(parity message: TracedMessage, showsOrigin: Bool) {
+    init(parity message: TracedMessage, as tool: ToolProfile, showsOrigin: Bool) {
         (self.message, self.showsOrigin, gethGasUsed) = (message, showsOrigin, nil)
         options = TraceOptions.FlatCallOptions(convertsErrors: true)
+        hidesDelegatedPrecompiles = tool.hidesDelegatedPrecompiles
     }
 
     private var isParity: Bool { gethGasUsed == nil }
@@ -77,7 +80,12 @@ struct FlatCallTrace {
 
     /// The trace_ methods show a call of a precompile if it moves value, because indexers derive balances from them.
     private func isShown(_ call: CallTracer.Call) -> Bool {
-        options.showsPrecompiles || !call.isPrecompiled(message.context.block.fork) || (isParity && !call.value.isZero)
+        if options.showsPrecompiles || (isParity && !call.value.isZero) { return true }
+        let fork: Fork = message.context.block.fork
+        if hidesDelegatedPrecompiles, call.kind == .delegateCall || call.kind == .callCode {
+            return !Precompiles.contains(call.to, of: fork)
+        }
+        return !call.isPrecompiled(fork)
     }
 
     private func action(of call: CallTracer.Call, gas: Gas, to writer: inout JSONWriter) {

@@ -3,6 +3,7 @@ import EthRPC
 import JSON
 import Primitives
 import RPCServer
+import ToolProfiles
 
 /// An answer that is written while the machine runs, from where nothing can be thrown.
 final class AnswerInTheMaking {
@@ -26,13 +27,12 @@ final class AnswerInTheMaking {
 
     /// Writes an opcode, of which nothing is kept but its JSON.
     ///
-    /// - Parameter wanted: For Hardhat's format. Nil for geth's.
     /// - Returns: Whether there is room for another one.
-    func write(_ entry: StructLogger.Entry, bareWith wanted: StructLogger.Options?) -> Bool {
+    func write(_ entry: StructLogger.Entry, _ wanted: StructLogger.Options, as tool: ToolProfile) -> Bool {
         guard failure == nil else { return false }
         writer.beginObject()
         writer.position(of: entry)
-        if let wanted { writeBareState(of: entry, wanted) } else { writer.state(of: entry) }
+        if tool.hasBareTraces { writeBareState(of: entry, wanted) } else { writer.state(of: entry, as: tool) }
         writer.endObject()
         do {
             try writer.checkSize()
@@ -77,7 +77,7 @@ extension JSONWriter {
         name("pc")
         number(entry.position)
         name("op")
-        string(entry.shownMnemonic)
+        string(Opcode.traceName(entry.opcode))
         name("gas")
         number(Int(clamping: entry.gas))
         name("gasCost")
@@ -86,7 +86,7 @@ extension JSONWriter {
         number(entry.depth + 1)
     }
 
-    fileprivate mutating func state(of entry: StructLogger.Entry) {
+    fileprivate mutating func state(of entry: StructLogger.Entry, as tool: ToolProfile) {
         if let error = entry.error {
             name("error")
             string(error.gethMessage(entry.haltPoint))
@@ -97,7 +97,7 @@ extension JSONWriter {
             for word in stack { quantity(word) }
             endArray()
         }
-        if let memory = entry.memory, !memory.isEmpty {
+        if let memory = entry.memory, !memory.isEmpty || tool.tracesEmptyMemory {
             name("memory")
             beginArray()
             for start in stride(from: 0, to: memory.count, by: 32) { hex(Bytes(memory[start..<start + 32])) }
@@ -123,7 +123,9 @@ extension JSONWriter {
     }
 }
 
-extension StructLogger.Entry {
+extension Opcode {
     /// geth keeps the name that 0x44 had before the merge.
-    fileprivate var shownMnemonic: String { opcode == 0x44 ? "DIFFICULTY" : mnemonic }
+    static func traceName(_ opcode: UInt8) -> String {
+        opcode == 0x44 ? "DIFFICULTY" : mnemonic(opcode) ?? undefined(opcode)
+    }
 }

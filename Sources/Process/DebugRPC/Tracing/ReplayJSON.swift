@@ -5,33 +5,43 @@ import EthRPC
 import JSON
 import Primitives
 import RPCServer
+import ToolProfiles
 
 /// What a caller of trace_call or trace_replay* asks for.
 struct ReplayTypes {
     let hasTrace: Bool
     let hasStateDiff: Bool
+    let hasVMTrace: Bool
+
+    static let names: [String] = ["trace", "stateDiff", "vmTrace"]
 
     init(_ value: JSONValue) throws(JSONMismatch) {
         let names = try listArgument(value, textArgument)
-        if names.contains("vmTrace") {
-            throw JSONMismatch("vmTrace is not supported: use debug_traceTransaction or debug_traceCall for opcodes")
-        }
-        if let unknown = names.first(where: { $0 != "trace" && $0 != "stateDiff" }) {
-            throw JSONMismatch("expected trace or stateDiff, found \"\(unknown.prefix(RPCError.echoedTextMax))\"")
+        if let unknown = names.first(where: { !Self.names.contains($0) }) {
+            throw JSONMismatch(
+                "expected trace, stateDiff or vmTrace, found \"\(unknown.prefix(RPCError.echoedTextMax))\"")
         }
         (hasTrace, hasStateDiff) = (names.contains("trace"), names.contains("stateDiff"))
+        hasVMTrace = names.contains("vmTrace")
     }
 }
 
 extension TraceStage {
     /// Runs `message` and writes Parity's trace results.
     mutating func replay(
-        _ message: TracedMessage, _ types: ReplayTypes, _ limits: RPCLimits, to writer: inout JSONWriter
+        _ message: TracedMessage, _ types: ReplayTypes, as tool: ToolProfile, _ limits: RPCLimits,
+        to writer: inout JSONWriter
     ) throws(RPCError) {
         var watchers: [TraceOptions.Watcher] = [.calls(CallTracer.Options(onlyOutermost: !types.hasTrace))]
         if types.hasStateDiff { watchers.append(.prestate(TraceOptions.PrestateOptions())) }
+        if types.hasVMTrace { watchers.append(.vm) }
         let (group, run) = try watch(message, by: watchers, limits, for: limits.traceTimeout)
         let outermost = try group.calls.outermostCall(limits)
+        if group.vm?.isTruncated == true {
+            throw .answerTooLarge(
+                limits.traceBytesMax, "bytes of opcodes", limit: "traceBytesMax",
+                "omit vmTrace, or use debug_traceTransaction")
+        }
         writer.beginObject()
         writer.name("output")
         if case .halted = outermost.status { writer.hex([]) } else { writer.hex(outermost.output) }
@@ -43,12 +53,12 @@ extension TraceStage {
         }
         writer.name("trace")
         if types.hasTrace {
-            try FlatCallTrace(parity: message, showsOrigin: false).write(outermost, to: &writer)
+            try FlatCallTrace(parity: message, as: tool, showsOrigin: false).write(outermost, to: &writer)
         } else {
             writer.value([])
         }
         writer.name("vmTrace")
-        writer.null()
+        if let vm = group.vm { try writer.vmTrace(vm.frames) } else { writer.null() }
         if message.blockHash != nil {
             writer.name("transactionHash")
             writer.hex(message.transaction.hash)

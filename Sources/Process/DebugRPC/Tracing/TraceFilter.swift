@@ -7,7 +7,8 @@ import RPCServer
 
 /// The argument of trace_filter. It counts the calls that it has matched, for `after` and `count`.
 struct TraceFilter {
-    private(set) var fromBlock = BlockReference.height(0)
+    /// The default depends on the tool.
+    private(set) var fromBlock: BlockReference?
     private(set) var toBlock = BlockReference.latest
     /// An empty set matches every address.
     private var senders: Set<Address> = []
@@ -30,7 +31,7 @@ struct TraceFilter {
                 "unknown field \(unknown.name.prefix(RPCError.echoedTextMax)): expected one of "
                     + Self.fields.joined(separator: ", "))
         }
-        fromBlock = try object.optional("fromBlock", .looseBlock) ?? .height(0)
+        fromBlock = try object.optional("fromBlock", .looseBlock)
         toBlock = try object.optional("toBlock", .looseBlock) ?? .latest
         senders = Set(try object.items("fromAddress", addressArgument) ?? [])
         recipients = Set(try object.items("toAddress", addressArgument) ?? [])
@@ -48,9 +49,21 @@ struct TraceFilter {
 
     /// Whether the result includes `call`, which is the next one of the chain.
     mutating func takes(_ call: CallTracer.Call) -> Bool {
-        let hasRecipient = !call.isCreation || call.status == .success
-        let isFrom = senders.isEmpty || senders.contains(call.from)
-        let isTo = recipients.isEmpty || (hasRecipient && recipients.contains(call.to))
+        takes(from: call.from, to: !call.isCreation || call.status == .success ? call.to : nil)
+    }
+
+    /// The same for an element of another node's trace_block.
+    mutating func takes(listed trace: JSONValue) -> Bool {
+        func address(_ value: JSONValue?) -> Address? { value.flatMap { try? addressArgument($0) } }
+        let action: JSONValue = trace["action"] ?? .null
+        let created: JSONValue? = trace["error"]?.string == nil ? trace["result"]?["address"] : nil
+        let recipient: JSONValue? = ["to", "refundAddress", "author"].compactMap { action[$0] }.first
+        return takes(from: address(action["from"] ?? action["address"]), to: address(recipient ?? created))
+    }
+
+    private mutating func takes(from sender: Address?, to recipient: Address?) -> Bool {
+        let isFrom: Bool = senders.isEmpty || sender.map(senders.contains) == true
+        let isTo: Bool = recipients.isEmpty || recipient.map(recipients.contains) == true
         guard !isFull, isUnion ? isFrom || isTo : isFrom && isTo else { return false }
         guard toSkip == 0 else {
             toSkip -= 1

@@ -17,6 +17,8 @@ struct TraceOptions {
         case prestate(PrestateOptions)
         case selectors
         case conduct(ERC7562Tracer.Options)
+        /// These two serve the trace_ methods, and have no name in debug_trace*.
+        case vm, opcodeGas
         case nobody
         /// Several of the named ones, each once: muxTracer.
         case together([Named])
@@ -56,8 +58,10 @@ struct TraceOptions {
     /// What debug_traceCall supposes; the others have no use for it.
     let stateOverrides: StateOverrides
     let blockOverrides: BlockOverrides
-    /// `ToolProfile.hasBareTraces`.
-    let isBare: Bool
+    /// The transaction of the block before which debug_traceCall runs. Nil for the end of the block.
+    let transactionIndex: Int?
+    /// The tool whose format the opcodes have.
+    let tool: ToolProfile
 
     /// - Throws: -32602 for what is no option, -32000 for a tracer that there is not.
     init(_ arguments: Arguments, _ index: Int, _ context: RPCContext) throws(RPCError) {
@@ -68,13 +72,14 @@ struct TraceOptions {
                     + "flatCallTracer, prestateTracer, 4byteTracer, erc7562Tracer, noopTracer or a muxTracer of "
                     + "these, or omit tracer for the struct logger")
         }
-        isBare = context.tool(arguments).hasBareTraces
-        if isBare, case .opcodes(var wanted) = watcher {
+        tool = context.tool(arguments)
+        if tool.hasBareTraces, case .opcodes(var wanted) = watcher {
             wanted.memory = arguments[index]?["disableMemory"]?.bool != true
             watcher = .opcodes(wanted)
         }
         self.watcher = watcher
         (stateOverrides, blockOverrides) = (given.stateOverrides, given.blockOverrides)
+        transactionIndex = given.transactionIndex
         guard !given.timeout.isEmpty else {
             timeout = limits.traceTimeout
             return
@@ -94,6 +99,7 @@ private struct Given {
     var watcher: TraceOptions.Watcher? = .opcodes(StructLogger.Options())
     var stateOverrides = StateOverrides.none
     var blockOverrides = BlockOverrides.none
+    var transactionIndex: Int?
 
     init() {}
 
@@ -103,6 +109,7 @@ private struct Given {
         timeout = try options.optional("timeout", .textArgument) ?? ""
         stateOverrides = try options.optional("stateOverrides", with: StateOverrides.init) ?? .none
         blockOverrides = try options.optional("blockOverrides", with: BlockOverrides.init) ?? .none
+        transactionIndex = try options.optional("txIndex", .countArgument)
         let details = try options.optional("tracerConfig", with: Self.object)
         switch tracer {
         case "": watcher = .opcodes(try Self.structLogger(options))
@@ -119,7 +126,9 @@ private struct Given {
         // The second is Klaytn's name.
         case "callTracer", "fastCallTracer":
             .calls(
-                CallTracer.Options(logs: try flag(details, "withLog"), onlyOutermost: try flag(details, "onlyTopCall")))
+                CallTracer.Options(
+                    logs: try flag(details, "withLog"),
+                    onlyOutermost: try flag(details, "onlyTopCall") ? true : flag(details, "onlyTopLevelCall")))
         case "flatCallTracer":
             .flatCalls(
                 TraceOptions.FlatCallOptions(

@@ -5,6 +5,7 @@ import EthRPC
 import JSON
 import Primitives
 import RPCServer
+import ToolProfiles
 import Validation
 
 extension TraceStage {
@@ -78,7 +79,7 @@ extension TraceStage {
                 (group.conduct?.calls).outermostCall(limits), gas: message.transaction.gasLimit,
                 gasUsed: run.outcome.gasUsed,
                 ConductReport(tracer, codeSizes: sizes))
-        case .opcodes, .nobody:
+        case .opcodes, .vm, .opcodeGas, .nobody:
             writer.beginObject()
             writer.endObject()
         case .together(let tracers):
@@ -105,7 +106,7 @@ extension TraceStage {
             let traced: (run: TracedRun, isTruncated: Bool)
             do throws(CallError) {
                 traced = try self.run(message, wanted, entryLimits, within: .after(options.timeout)) {
-                    answer.write($0, bareWith: options.isBare ? wanted : nil)
+                    answer.write($0, wanted, as: options.tool)
                 }
             } catch {
                 throw error.whileTracing
@@ -121,7 +122,7 @@ extension TraceStage {
         writer.name("returnValue")
         // What code that halted had returned before is nobody's.
         let output: Bytes = if case .halted = traced.outcome.status { [] } else { traced.output }
-        if options.isBare { writer.string(output.hex.bare) } else { writer.hex(output) }
+        if options.tool.hasBareTraces { writer.string(output.hex.bare) } else { writer.hex(output) }
         writer.endObject()
     }
 }
@@ -135,6 +136,8 @@ extension TracerGroup {
         var prestate: PrestateTracer?
         var selectors: SelectorTracer?
         var conduct: ERC7562Tracer?
+        var vm: VMTracer?
+        var opcodeGas: OpcodeGasTracer?
         for watcher in watchers {
             switch watcher {
             case .calls(let options): calls = CallTracer(options, limits: callLimits)
@@ -145,11 +148,14 @@ extension TracerGroup {
                     limits: .init(accountsMax: limits.traceAccountsMax, slotsMax: limits.traceSlotsMax))
             case .selectors: selectors = SelectorTracer(fork: fork, selectorsMax: limits.traceSelectorsMax)
             case .conduct(let options): conduct = ERC7562Tracer(options, limits: callLimits)
+            case .vm: vm = VMTracer(fork: fork, bytesMax: limits.traceBytesMax)
+            case .opcodeGas: opcodeGas = OpcodeGasTracer(fork: fork)
             case .opcodes, .nobody, .together: break
             }
         }
         self.init(
-            calls: calls, flatCalls: flatCalls, prestate: prestate, selectors: selectors, conduct: conduct)
+            calls: calls, flatCalls: flatCalls, prestate: prestate, selectors: selectors, conduct: conduct, vm: vm,
+            opcodeGas: opcodeGas)
     }
 }
 

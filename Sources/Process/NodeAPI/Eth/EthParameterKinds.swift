@@ -33,7 +33,8 @@ extension Parameter.Kind {
     package static let percentiles = Self(
         "array of numbers from 0 to 100, ascending", schema: JSONSchema.array(of: ["type": "number"]))
     package static let miningOptions = Self("Unix time in seconds (hex or decimal), or object: timestamp, blocks")
-    package static let subscription = Self("newHeads, logs, newPendingTransactions or syncing")
+    package static let subscription = Self("newHeads, logs, transactionReceipts, newPendingTransactions or syncing")
     package static let subscriptionOptions = Self(
-        "for logs: address and topics; for newPendingTransactions: true for full transactions")
+        "for logs: address and topics; for newPendingTransactions: true for full transactions; "
+            + "for transactionReceipts: transactionHashes")
 }
