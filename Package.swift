@@ -193,13 +193,6 @@ let process: [Target] = [
         ]),
     // Which of several nodes to use, and what their errors mean.
     pure("Providers", uses: ["Primitives"]),
-    // Goes over the chains of networks that others run, which it knows by their JSON-RPC alone.
-    shell(
-        "Follower",
-        uses: [
-            "Waiting", "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
-            "FaultProofs", "Storage", "NodeAPI", "EthJSON", "Providers",
-        ]),
     shell(
         "Configuration",
         uses: ["Platform", "EmbeddedFiles", "Primitives", "Crypto", "JSON", "Chain", "NativeCalls", "ToolProfiles"]),
@@ -210,6 +203,13 @@ let process: [Target] = [
             "Platform", "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess",
             "Coordination", "Network", "HTTPHeads", "NodeAPI", "Providers", "Configuration", .nio, .nioPosix, .nioHTTP1,
             .nioWebSocket,
+        ]),
+    // Goes over the chains of networks that others run, which it knows by their JSON-RPC alone.
+    shell(
+        "Follower",
+        uses: [
+            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
+            "FaultProofs", "Storage", "NodeAPI", "EthJSON", "Providers", "ChainClient",
         ]),
     // Asks all nodes about injections and heights.
     shell(
@@ -680,8 +680,8 @@ let processTests: [Target] = [
         "FollowerTests",
         uses: [
             "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
-            "FaultProofs", "SystemContracts", "Misconduct", "Storage", "NodeAPI", "EthRPC", "ChainRPC", "Follower",
-            "NodeHost", "ClientProfiles", "Commands", "SampleChain", "SealMaker", .nio, .nioPosix,
+            "FaultProofs", "SystemContracts", "Misconduct", "Storage", "NodeAPI", "EthRPC", "ChainRPC", "ChainClient",
+            "Follower", "NodeHost", "ClientProfiles", "Commands", "SampleChain", "SealMaker", .nio, .nioPosix,
         ]),
     tests(
         "ChainClientTests",

@@ -5,10 +5,14 @@ package import Primitives
 /// How a fork reaches its origin. A manifest's `fork` and a network's `origin.json` have these keys.
 public struct ForkSettings: Hashable, Sendable {
     /// It and the headers may hold keys, so they are stored nowhere but in `origin.json`.
-    public var url: String?
+    public var url: String? { didSet { if url != oldValue { fallbackURLs = [] } } }
+    /// Further URLs of the same chain. Another `url` may be another chain, so it clears them.
+    public var fallbackURLs: [String] = []
     public var headers: [String] = []
     /// Nil for the latest block. A negative number counts back from that.
     public var blockNumber: Int64?
+    /// The fork starts after this transaction. It applies only to the first start, so no file has it.
+    package var transactionHash: Hash32?
     public var isOffline: Bool = false
     /// Whether a start takes the pinned block from the cache, if it is there, without asking the origin.
     public var prefersCache: Bool = false
@@ -27,6 +31,7 @@ public struct ForkSettings: Hashable, Sendable {
     public var keepsHardfork: Bool = false
 
     public static let retriesMax: Int = 1_000
+    package static let urlsMax: Int = 32
     private static let headersMax: Int = 32
 
     /// The files in the directory of a network that is a fork.
@@ -38,7 +43,11 @@ public struct ForkSettings: Hashable, Sendable {
     /// A URL alone, or an object.
     static let format: JSONFormat<ForkSettings> = table.reading { json, object throws(JSONMismatch) in
         var settings: ForkSettings = json.string == nil ? try object.read(json) : .init()
-        if let text = json.string ?? settings.url { settings.setURL(text) }
+        if let text = json.string ?? settings.url {
+            let fallbacks: [String] = settings.fallbackURLs
+            settings.setURL(text)
+            settings.fallbackURLs = fallbacks
+        }
         return settings
     }
 
@@ -49,6 +58,7 @@ public struct ForkSettings: Hashable, Sendable {
             if let signed = json.int64 { signed } else { try unsigned.read(json) }
         }
         fields.optional("url", \.url, .string)
+        fields.defaulted("fallbackUrls", \.fallbackURLs, .array(.string, max: urlsMax - 1))
         fields.defaulted("headers", \.headers, .array(.string, max: headersMax))
         fields.optional("blockNumber", \.blockNumber, number)
         fields.defaulted("offline", \.isOffline, .bool)
@@ -94,6 +104,9 @@ public struct PinnedFork: Hashable, Sendable {
     /// For the user: what was pinned, and what differs from the origin.
     package var notes: [String] = []
     package var warnings: [String] = []
+    package var environment: InheritedEnvironment = .init()
+    /// What `--fork-transaction-hash` replays.
+    package var prefix: BlockPrefix?
 
     package init(_ origin: Origin, key: Hash32) { (self.origin, self.key) = (origin, key) }
 }
