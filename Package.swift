@@ -208,8 +208,8 @@ let process: [Target] = [
     shell(
         "Follower",
         uses: [
-            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
-            "FaultProofs", "Storage", "NodeAPI", "EthJSON", "Providers", "ChainClient",
+            "Waiting", "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
+            "FaultProofs", "Storage", "NodeAPI", "EthJSON", "Providers",
         ]),
     // Asks all nodes about injections and heights.
     shell(
@@ -680,8 +680,8 @@ let processTests: [Target] = [
         "FollowerTests",
         uses: [
             "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
-            "FaultProofs", "SystemContracts", "Misconduct", "Storage", "NodeAPI", "EthRPC", "ChainRPC", "ChainClient",
-            "Follower", "NodeHost", "ClientProfiles", "Commands", "SampleChain", "SealMaker", .nio, .nioPosix,
+            "FaultProofs", "SystemContracts", "Misconduct", "Storage", "NodeAPI", "EthRPC", "ChainRPC", "Follower",
+            "NodeHost", "ClientProfiles", "Commands", "SampleChain", "SealMaker", .nio, .nioPosix,
         ]),
     tests(
         "ChainClientTests",

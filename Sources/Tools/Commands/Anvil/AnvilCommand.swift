@@ -108,7 +108,7 @@ struct AnvilCommand: AsyncParsableCommand {
             "available_accounts": .texts(record.accounts.map(\.address.hex)),
             "private_keys": .texts(record.accounts.map(\.secret.hex)),
             "wallet": [
-                "derivation_path": .string(AnvilOptions.derivationPath + "/"), "mnemonic": .string(record.mnemonic),
+                "derivation_path": .string("\(record.wallet.path)/"), "mnemonic": .string(record.wallet.words),
             ],
             "base_fee": .string(genesis.baseFeePerGas.description), "gas_price": .string(price.description),
             "gas_limit": .string(String(genesis.gasLimit)),
@@ -128,7 +128,7 @@ struct AnvilCommand: AsyncParsableCommand {
         lines += section("Available Accounts", accounts.map { "(\($0)) \($1.address) (\($1.balance.formattedKLAY))" })
         lines += section("Private Keys", accounts.map { "(\($0)) \($1.secret.hex)" })
         lines += section(
-            "Wallet", ["Mnemonic:          \(record.mnemonic)", "Derivation path:   \(AnvilOptions.derivationPath)/"])
+            "Wallet", ["Mnemonic:          \(record.wallet.words)", "Derivation path:   \(record.wallet.path)/"])
         if let fork { lines += section("Fork", ["Block number:   \(fork.origin.pin.number)"] + fork.notes) }
         lines += ["Chain ID: \(record.chainID)", ""]
         let genesis: Genesis = try network.genesis()
