@@ -94,6 +94,9 @@ public struct PendingBlockDraft: ~Copyable {
         header.gasLimit = overridden.gasLimit ?? header.gasLimit
         header.baseFeePerGas = overridden.baseFee ?? header.baseFeePerGas
         header.prevRandao = overridden.prevRandao ?? header.prevRandao
+        if case .own(let spec) = profile.rules, spec.rules.hasExtendedOverrides, header.parentBeaconBlockRoot != nil {
+            header.parentBeaconBlockRoot = overridden.beaconRoot ?? .zero
+        }
         self.header = header
         execution = BlockExecution(
             in: profile.environment(of: header), policy: profile.policy(of: header), natives: profile.natives,
@@ -108,7 +111,9 @@ public struct PendingBlockDraft: ~Copyable {
     ) throws(CallState.Failure) -> PendingBlock {
         if case .own(let chain) = profile.rules {
             // Native contracts read the history of block hashes under every hardfork.
-            try execution.open(with: chain.opening(execution.block, header.parentHash))
+            try execution.open(
+                with: chain.opening(
+                    execution.block, header.parentHash, beaconRoot: header.parentBeaconBlockRoot ?? .zero))
         } else {
             try execution.open(parentHash: header.parentHash, beaconRoot: header.parentBeaconBlockRoot ?? .zero)
         }
