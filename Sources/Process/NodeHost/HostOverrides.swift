@@ -47,7 +47,9 @@ struct HostOverrides: OverrideService {
     func clock() async -> PendingClock {
         await host.moment { node in
             let cheats = BlockCheats(node.pendingOverrides, after: node.tail.extension.cheats, clockOffset: 0)
-            return PendingClock(offset: node.pendingClockOffset, timestampInterval: cheats.timestampInterval)
+            var clock = PendingClock(offset: node.pendingClockOffset, timestampInterval: cheats.timestampInterval)
+            (clock.coinbase, clock.headArrival) = (cheats.coinbase, node.headArrival)
+            return clock
         }.answer
     }
 

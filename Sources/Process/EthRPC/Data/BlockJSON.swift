@@ -13,8 +13,10 @@ extension JSONWriter {
     ///   - hydrated: Whole transactions instead of their hashes.
     ///   - asReceipts: Their receipts instead of either.
     ///   - further: Writes members behind Ethereum's, for methods that Ethereum does not have.
+    ///   - details: Writes further fields of the transaction with an index.
     package mutating func block(
-        _ loaded: LoadedBlock, hydrated: Bool, asReceipts: Bool = false, further: (inout JSONWriter) -> Void = { _ in }
+        _ loaded: LoadedBlock, hydrated: Bool, asReceipts: Bool = false, further: (inout JSONWriter) -> Void = { _ in },
+        details: (inout JSONWriter, Int) -> Void = { _, _ in }
     ) throws(RPCError) {
         beginObject()
         header(loaded.header, hash: loaded.hash)
@@ -22,7 +24,7 @@ extension JSONWriter {
         name("size")
         quantity(loaded.block.encodedBytes)
         name("transactions")
-        if asReceipts { try receipts(of: loaded) } else { try transactions(of: loaded, hydrated: hydrated) }
+        if asReceipts { try receipts(of: loaded) } else { try transactions(of: loaded, hydrated: hydrated, details) }
         if let klaytn { klaytnMembers(of: loaded.header, milliseconds: try klaytn.milliseconds(of: loaded)) }
         name("uncles")
         beginArray()
@@ -48,14 +50,19 @@ extension JSONWriter {
         quantity(height)
     }
 
-    private mutating func transactions(of loaded: LoadedBlock, hydrated: Bool) throws(RPCError) {
+    private mutating func transactions(
+        of loaded: LoadedBlock, hydrated: Bool, _ details: (inout JSONWriter, Int) -> Void
+    ) throws(RPCError) {
         let transactions = loaded.block.transactions
         beginArray()
         if hydrated {
             let inclusion = Inclusion(loaded)
             let senders = try loaded.senders()
             for (index, transaction) in transactions.enumerated() {
-                self.transaction(transaction, sender: senders[index], in: inclusion, at: index)
+                beginObject()
+                members(of: transaction, sender: senders[index], in: inclusion, at: index)
+                details(&self, index)
+                endObject()
                 try checkSize()
             }
         } else {

@@ -47,6 +47,10 @@ public struct PendingClock: Sendable {
     /// Milliseconds by which it is ahead of the wall clock.
     public let offset: Int64
     public let timestampInterval: UInt64?
+    /// Nil unless a cheat code has set it.
+    public var coinbase: Address?
+    /// The real time at which this node got its head, in Unix milliseconds.
+    public var headArrival: UInt64 = 0
 
     public init(offset: Int64, timestampInterval: UInt64?) {
         (self.offset, self.timestampInterval) = (offset, timestampInterval)
