@@ -90,7 +90,11 @@ struct SimulatedBlockRun: ~Copyable {
                 }
             }
         case .own(let chain):
-            // This chain has nothing to ask of a beacon chain, but calls of its own, such as to divide the reward.
+            // A fork would have to fetch the request contracts, which fails offline.
+            if followsAnvil, block.fork >= .prague, chain.fork == nil {
+                header.requestsHash = executionRequestsHash(of: try requests(on: &journal))
+            }
+            // This chain has calls of its own, such as to divide the reward.
             // anvil has no block reward. An economy still needs that call, because it pays out the fees.
             let paysReward: Bool = !followsAnvil || chain.rules.economy != nil
             try reading { () throws(CallState.Failure) in
@@ -104,6 +108,26 @@ struct SimulatedBlockRun: ~Copyable {
                 }
             }
         }
+    }
+
+    /// The block's deposits, withdrawal requests and consolidation requests (EIP-7685), each after its type.
+    private func requests(on journal: inout Journal<CallState>) throws(CallError) -> [Bytes] {
+        var byType: [Bytes]
+        do { byType = [try ExecutionRequests.deposits(in: receipts, to: ExecutionRequests.depositContract)] } catch {
+            throw .invalid(expected: error.expected, found: error.found)
+        }
+        let environment = Environment(block: block, origin: SystemAddress.caller, gasPrice: 0, natives: natives)
+        for contract in [SystemCalls.withdrawals, SystemCalls.consolidations] {
+            let outcome: Outcome = try reading { () throws(CallState.Failure) in
+                try journal.run(.bySystem(to: contract, []), in: environment, on: machine)
+            }
+            _ = journal.closeTransaction()
+            if let failure = CallFailure(outcome.status, output: machine.output, at: nil) {
+                throw .simulation(.requestContractFailed(contract, failure))
+            }
+            byType.append(machine.output)
+        }
+        return byType.enumerated().filter { !$0.element.isEmpty }.map { [UInt8($0.offset)] + $0.element }
     }
 
     // MARK: Calls

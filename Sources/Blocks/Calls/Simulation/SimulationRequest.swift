@@ -74,6 +74,8 @@ public enum SimulationFault: Hashable, Sendable {
     case blockIsFull(used: Gas, limit: Gas)
     /// The calls before have used all gas that there is for them together.
     case gasIsSpent(limit: Gas)
+    /// The system call that collects withdrawal or consolidation requests did not succeed.
+    case requestContractFailed(Address, CallFailure)
     case precompileMovedToItself(Address)
     /// Two precompiles are moved to this address.
     case sharedPrecompileDestination(Address)

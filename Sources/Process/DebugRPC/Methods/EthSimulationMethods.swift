@@ -79,7 +79,8 @@ extension RPCContext {
         }
         writer.beginArray()
         for block in blocks {
-            try writer.simulatedBlock(block, hydrated: simulation.showsTransactions, as: request.conventions)
+            try writer.simulatedBlock(
+                block, hydrated: simulation.showsTransactions, under: profile, as: request.conventions)
         }
         writer.endArray()
     }

@@ -9,11 +9,14 @@ import RPCServer
 
 extension JSONWriter {
     /// A simulated block: as a sealed one is shown, and what came of its calls.
-    mutating func simulatedBlock(_ block: SimulatedBlock, hydrated: Bool, as conventions: SimulationConventions)
+    mutating func simulatedBlock(
+        _ block: SimulatedBlock, hydrated: Bool, under profile: ChainProfile, as conventions: SimulationConventions
+    )
         throws(RPCError)
     {
         beginObject()
         header(block.header, hash: block.hash)
+        l1BlockNumber(profile.l1BlockNumber(of: block.header))
         name("size")
         quantity(block.encodedBytes)
         let inclusion = Inclusion(block.header, hash: block.hash, blobBaseFee: block.blobBaseFee)

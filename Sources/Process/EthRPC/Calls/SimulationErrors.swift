@@ -55,6 +55,8 @@ extension RPCError {
             .simulation(.blockGas, "block gas limit reached: \(used) >= \(limit)")
         case .gasIsSpent(let limit):
             .simulation(.clientLimit, "RPC gas cap exhausted: \(limit) for all calls together")
+        case .requestContractFailed(let address, let failure):
+            .simulation(.unnamed, "the call of the request contract \(address) failed: \(failure.inRPCTerms.message)")
         case .precompileMovedToItself(let address):
             .simulation(.precompileMovedToItself, "precompile \(address) cannot be moved to its own address")
         case .sharedPrecompileDestination(let address):
