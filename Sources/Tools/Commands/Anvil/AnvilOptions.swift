@@ -1,6 +1,7 @@
 import ArgumentParser
 import Chain
 import Configuration
+import Crypto
 import Launcher
 import Platform
 import Primitives
@@ -33,7 +34,9 @@ struct AnvilOptions: ParsableArguments {
     var fundAccounts: [String] = []
     @Option(defaultAsFlag: 12, help: ArgumentHelp("Use a random mnemonic.", valueName: "words"))
     var mnemonicRandom: Int? = nil
-    @Option(help: "Only the default is supported.")
+    @Option(help: ArgumentHelp("Derive the mnemonic from a number. Anybody can guess the keys.", valueName: "number"))
+    var mnemonicSeedUnsafe: UInt64?
+    @Option(help: "The BIP-32 path below which the accounts are numbered.")
     var derivationPath: String = Self.derivationPath
     @Option(help: ArgumentHelp("The time of block 0, from which the clock runs on.", valueName: "seconds"))
     var timestamp: UInt64?
@@ -49,7 +52,7 @@ struct AnvilOptions: ParsableArguments {
     var baseFee: UInt64?
     @Flag(name: [.long, .customLong("no-priority-fee")], help: "Suggest no tip.")
     var disableMinPriorityFee: Bool = false
-    @Flag(name: [.long, .customLong("disable-gas-limit")], help: "Use the highest gas limit, 2^53.")
+    @Flag(name: [.long, .customLong("disable-gas-limit")], help: "Use the highest block gas limit.")
     var disableBlockGasLimit: Bool = false
     @Flag(name: [.long, .customLong("tx-gas-limit")], help: "Limit a transaction to 16777216 gas (EIP-7825).")
     var enableTxGasLimit: Bool = false
@@ -88,8 +91,7 @@ struct AnvilOptions: ParsableArguments {
 
     @Flag(name: [.long, .customLong("tracing")], help: "No effect: traces are always available.")
     var stepsTracing: Bool = false
-    @Option(help: "No effect, as in anvil since EIP-1559.")
-    var gasPrice: UInt64?
+    @OptionGroup var pool: AnvilPoolOptions
     @Option(
         defaultAsFlag: HistoryLimit.usual,
         help: ArgumentHelp(
@@ -134,7 +136,7 @@ struct AnvilOptions: ParsableArguments {
         try checkOption(blockGasLimit, TestnetManifest.gasLimits, "block-gas-limit")
         try checkOption(timeout, 1...86_400_000, "timeout")
         try checkOption(chain, TestnetManifest.chainIDs, "chain")
-        try check(derivationPath, among: [Self.derivationPath, Self.derivationPath + "/"], "derivation-path")
+        _ = try walletPath()
         try check(order, among: ToolEmulation.TransactionOrder.allCases.map(\.rawValue), "order")
         try check(like, among: EmulatedTool.allCases.map(\.rawValue), "like")
         try check("\(mnemonicRandom ?? 12)", among: Mnemonic.lengths.map(String.init), "mnemonic-random")
@@ -142,8 +144,8 @@ struct AnvilOptions: ParsableArguments {
         let settings: SettingValues = try genesis.values()
         let conflicts: [(Bool, String)] = [
             (
-                !fork.arguments.isEmpty && (number != nil || genesisFile != nil),
-                "a fork conflicts with --number and --init"
+                mnemonicSeedUnsafe != nil && (mnemonicRandom != nil || settings[given: \.mnemonic] != nil),
+                "--mnemonic-seed-unsafe conflicts with --mnemonic and --mnemonic-random"
             ),
             (blockTime != nil && noMining, "--no-mining conflicts with --block-time"),
             (
@@ -161,6 +163,14 @@ struct AnvilOptions: ParsableArguments {
             ),
         ]
         if let (_, message) = conflicts.first(where: \.0) { throw ValidationError(message) }
+    }
+
+    private func walletPath() throws -> DerivationPath {
+        guard let path = DerivationPath(derivationPath) else {
+            throw ValidationError(
+                "--derivation-path: expected a path such as \(DerivationPath.ethereum), found \(derivationPath)")
+        }
+        return path
     }
 
     private func funded() throws -> [(address: Address, balance: UInt256)] {
@@ -181,6 +191,8 @@ struct AnvilOptions: ParsableArguments {
         plan.manifest.emulate(EmulatedTool(rawValue: like.lowercased()) ?? .anvil)
         if let genesisFile { (plan.height, plan.coinbase) = try plan.manifest.adopt(genesisFile: genesisFile) }
         plan.height = number ?? plan.height
+        // A fork continues with the height and the time of its pinned block.
+        if !fork.arguments.isEmpty { (plan.height, plan.manifest.timestamp) = (nil, nil) }
         try applyChainOptions(to: &plan.manifest)
         applyNodeOptions(to: &plan.manifest)
         return plan
@@ -193,8 +205,13 @@ struct AnvilOptions: ParsableArguments {
         if let timeout { manifest.fork?.timeout = .milliseconds(timeout) }
         manifest.apply(try genesis.values())
         if let mnemonicRandom { manifest.mnemonic = Mnemonic(randomWords: mnemonicRandom).text }
+        if let mnemonicSeedUnsafe { manifest.mnemonic = Mnemonic(unsafeSeed: mnemonicSeedUnsafe).text }
+        manifest.mnemonic = try walletPath().wallet(of: manifest.mnemonic)
         if let baseFee { manifest.choose(\.baseFeePerGas, UInt256(baseFee)) }
-        if disableBlockGasLimit { manifest.choose(\.gasLimit, TestnetManifest.gasLimits.upperBound) }
+        if disableBlockGasLimit {
+            // Hardhat's clients read the limit as a JavaScript number.
+            manifest.choose(\.gasLimit, manifest.tool == .anvil ? .max : TestnetManifest.transactionGasMax)
+        }
         manifest.timestamp = timestamp ?? manifest.timestamp
         (manifest.limitsTransactionGas, manifest.omitsCreate2Deployer) = (enableTxGasLimit, omitsCreate2Deployer)
         manifest.codeBytesMax = (disableCodeSizeLimit ? .max : codeSizeLimit).map {
@@ -224,6 +241,7 @@ struct AnvilOptions: ParsableArguments {
         manifest.pruneHistory = pruneHistory.map {
             min(max($0, HistoryLimit.range.lowerBound), HistoryLimit.range.upperBound)
         }
+        pool.apply(to: &manifest)
         if noMining { manifest.automine = false }
         if disableMinPriorityFee { manifest.suggestedTip = 0 }
         (manifest.autoImpersonate, manifest.mixedMining) = (autoImpersonate, mixedMining)

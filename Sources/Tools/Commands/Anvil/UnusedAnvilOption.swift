@@ -16,8 +16,8 @@ struct UnusedAnvilOption {
         ]),
         UnusedAnvilOption(
             names: [
-                "--max-persisted-states", "--cache-path", "--memory-limit", "--max-transactions",
-                "--transaction-coalescing-window", "--color", "-j", "--threads", "--jobs", "--compute-units-per-second",
+                "--max-persisted-states", "--cache-path", "--memory-limit",
+                "--color", "-j", "--threads", "--jobs", "--compute-units-per-second",
                 "--cups",
             ], hasValue: true),
         UnusedAnvilOption(names: ["--fork-transaction-hash"], refusal: "a fork starts at the end of a block"),
@@ -26,8 +26,6 @@ struct UnusedAnvilOption {
                 "-n", "--network", "--optimism", "--celo", "--tempo", "--monad", "--base", "--odyssey", "--alphanet",
                 "--tempo.fee-payer", "--base-activation-admin",
             ], refusal: "the chain has only Ethereum's and Klaytn's transactions"),
-        UnusedAnvilOption(names: ["--mnemonic-seed-unsafe"], refusal: "pass the words with --mnemonic instead"),
-        UnusedAnvilOption(names: ["--disable-pool-balance-checks"], refusal: "every node checks that a sender can pay"),
         UnusedAnvilOption(
             names: ["completions", "generate-fig-spec"], refusal: "use `firetower --generate-completion-script`"),
     ]
@@ -41,6 +39,12 @@ struct UnusedAnvilOption {
             let name: String = String(word.prefix { $0 != "=" })
             guard let option = all.first(where: { $0.names.contains(name) }) else {
                 throw ValidationError("\(word.hasPrefix("-") ? "Unknown option" : "Unexpected argument") '\(name)'")
+            }
+            // This network is the default.
+            if name == "-n" || name == "--network",
+                (name == word ? rest.popFirst() : String(word.dropFirst(name.count + 1))) == "ethereum"
+            {
+                continue
             }
             if let refusal = option.refusal { throw ValidationError("\(name) is not supported: \(refusal)") }
             if option.hasValue, name == word, rest.popFirst() == nil {
