@@ -98,7 +98,8 @@ private func checkGasLimit(_ header: Header, after parent: Header, under rules: 
         expected: "a gas limit that differs from \(parent.gasLimit.grouped) by less than \(bound.grouped)",
         found: header.gasLimit.grouped)
     try require(
-        .gasLimit, header.gasLimit >= rules.lowestGasLimit, expected: "at least \(rules.lowestGasLimit.grouped)",
+        .gasLimit, header.gasLimit >= rules.gasLimitMin || (change == 0 && rules.hasExtendedOverrides),
+        expected: "at least \(rules.gasLimitMin.grouped)",
         found: header.gasLimit.grouped)
 }
 

@@ -21,6 +21,8 @@ extension ChainRules {
             return "on a chain with an economy, the coinbase is the reward address of the proposer"
         case .gasLimit where hasBoundedBlocks:
             return "on a chain with an economy or a parent, only a vote of the council changes the gas limit"
+        // It keeps all transactions out of the blocks.
+        case .gasLimit(0) where hasExtendedOverrides: return nil
         case .gasLimit(let gas) where gas < lowestGasLimit || gas > Self.overriddenGasLimitMax:
             return "the gas limit must be from \(lowestGasLimit.grouped) to \(Self.overriddenGasLimitMax.grouped)"
         case .beaconRoot where !hasExtendedOverrides:
@@ -31,8 +33,8 @@ extension ChainRules {
         }
     }
 
-    /// The lowest gas limit of a block. Below the divisor, Ethereum's rules would allow no next block.
-    var lowestGasLimit: Gas { hasExtendedOverrides ? min(gasLimitMin, gasLimitBoundDivisor) : gasLimitMin }
+    /// The lowest gas limit besides 0. Below the divisor, Ethereum's rules would allow no next block.
+    private var lowestGasLimit: Gas { hasExtendedOverrides ? min(gasLimitMin, gasLimitBoundDivisor) : gasLimitMin }
 
     /// The highest gas limit that JSON numbers represent exactly.
     private static let overriddenGasLimitMax: Gas = 1 << 53

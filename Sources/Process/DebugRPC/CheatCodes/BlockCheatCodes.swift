@@ -1,5 +1,6 @@
 import Calls
 import Chain
+import EVM
 import EthRPC
 import EthereumChain
 import JSON
@@ -16,6 +17,9 @@ func blockCheatCodes(_ context: RPCContext) -> [RPCMethod] {
         trueFor: gasLimit
     ) { arguments throws(RPCError) in try await context.setGasLimit(arguments.read(0, looseQuantity)) }
     table += context.cheatCode(CheatCodeAPI.setNextBaseFee, prefixes: toolPrefixes) { fee throws(RPCError) in
+        guard try context.profile.fork(of: context.head().header) >= .london || fee.isZero else {
+            throw .invalidArgument(0, "a base fee is only supported when EIP-1559 is active")
+        }
         try await context.apply(.baseFee(fee))
     }
     table += context.cheatCode(CheatCodeAPI.setCoinbase, prefixes: toolPrefixes) { address throws(RPCError) in
@@ -25,6 +29,15 @@ func blockCheatCodes(_ context: RPCContext) -> [RPCMethod] {
         ["anvil_setNextBlockPrevRandao", "hardhat_setPrevRandao"], "Sets the prevRandao of the next block.",
         [.required("value", .hash)]
     ) { arguments throws(RPCError) in try await context.apply(.prevRandao(arguments.hash(0))) }
+    table += context.cheatCode(
+        ["anvil_setNextBlockParentBeaconBlockRoot"],
+        "Sets the parent beacon block root of the next block. It needs --like anvil.",
+        [.required("root", .hash)]
+    ) { arguments throws(RPCError) in
+        let root: Hash32 = try arguments.hash(0)
+        // Blocks before Cancun have no such field.
+        if try context.profile.fork(of: context.head().header) >= .cancun { try await context.apply(.beaconRoot(root)) }
+    }
     table += context.cheatCode(
         ["anvil_setBlockTimestampInterval"], "Makes each block's timestamp this many seconds later than its parent's.",
         [.required("seconds", .count)]

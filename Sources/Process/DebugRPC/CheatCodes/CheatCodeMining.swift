@@ -28,9 +28,11 @@ extension RPCContext {
     /// - Parameters:
     ///   - step: Seconds between the blocks. Nil for the usual timestamps.
     ///   - first: What applies to the first block.
+    ///   - sealedTail: See `MiningSchedule.sealedTail`.
     @discardableResult
     func mine(
-        _ blocks: UInt64, secondsBetween step: UInt64? = nil, after first: [Override.Change] = []
+        _ blocks: UInt64, secondsBetween step: UInt64? = nil, after first: [Override.Change] = [],
+        sealedTail: UInt64 = 0
     ) async throws(RPCError) -> Range<Height> {
         guard blocks > 0 else { return 0..<0 }
         guard let service = cheatCodes.overrides else {
@@ -38,8 +40,10 @@ extension RPCContext {
             return try await mineByTransaction(blocks, secondsBetween: step ?? 0)
         }
         try checkMining(blocks, secondsBetween: step)
+        try await checkRequestsOfNextBlock()
         let mode = try miningMode(at: chain.headHeight)
         var schedule: MiningSchedule = MiningSchedule(blocks: blocks, secondsBetween: step, after: first)
+        schedule.sealedTail = sealedTail
         var (last, chainLimit): (Height, UInt64) = (0, MiningSchedule.sealedBlocksMax)
         var serviceLimit: UInt64? = try await cheatCodes.barrier?.waitForServices()
         while schedule.remaining > 0 {

@@ -1,4 +1,6 @@
+import Calls
 import Chain
+import EVM
 import EthRPC
 import JSON
 import NodeAPI
@@ -31,6 +33,9 @@ func impersonationCheatCodes(_ context: RPCContext) -> [RPCMethod] {
         [.required("transaction", .call)], result: "transaction hash",
         .asking { arguments, writer throws(RPCError) in
             let argument = try context.transactionArgument(arguments)
+            if context.tool(arguments).tool == .anvil, arguments[0]?["from"]?.isNull != false {
+                throw .server("the transaction has no sender", cause: .unknownAccount)
+            }
             let sender = try arguments.read(0) { value throws(JSONMismatch) in
                 try JSONReader(value).required("from", .addressArgument)
             }
@@ -39,5 +44,25 @@ func impersonationCheatCodes(_ context: RPCContext) -> [RPCMethod] {
             }
             writer.hex(hash)
         })
+    table += context.cheatCode(
+        ["anvil_impersonateSignature"],
+        "Makes ecrecover and EIP-7702 take a signature for an account's. It needs --like anvil.",
+        [.required("signature", .data)] + address
+    ) { arguments throws(RPCError) in try await context.assign(arguments.data(0), to: arguments.address(1)) }
     return table + [unsigned]
+}
+
+extension RPCContext {
+    fileprivate func assign(_ signature: Bytes, to account: Address) async throws(RPCError) {
+        guard profile.natives.impersonatesSignatures else {
+            throw .server("this chain cannot impersonate signatures; create a new network with --like anvil")
+        }
+        guard signature.count == ImpersonatedSignatures.signatureBytes else {
+            throw .invalidArgument(
+                0, "expected the \(ImpersonatedSignatures.signatureBytes) bytes of r, s and v, found \(signature.count)"
+            )
+        }
+        let slot: UInt256 = ImpersonatedSignatures.slot(of: signature)
+        try await apply(.storage(ImpersonatedSignatures.address, slot: slot, value: UInt256(account)))
+    }
 }

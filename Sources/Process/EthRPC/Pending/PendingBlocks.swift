@@ -107,6 +107,8 @@ extension RPCContext {
 
     /// The pending block; nil where the node has no pool.
     func pendingBlock() async throws(RPCError) -> LoadedBlock? {
-        try await pending.view(over: self)?.head()
+        guard let block = try await pending.view(over: self)?.head() else { return nil }
+        try checkDeposits(in: block)
+        return block
     }
 }
