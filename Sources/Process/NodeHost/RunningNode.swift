@@ -314,10 +314,10 @@ package struct RunningNode: Sendable {
         }
         let stored: StoredChain = StoredChain(chain: chain, readers: readers, board: board) { board.head }
         let testnet: HostTestnet? = settings.allowFaultInjection ? HostTestnet(host: host, chain: stored) : nil
-        suspended?.resume(configuration, chain: stored, node: service, events: board.events, testnet: testnet)
+        let served: any ChainReader = extensions.compactMap(\.chainAdapter).reduce(stored) { $1($0) }
+        suspended?.resume(configuration, chain: served, node: service, events: board.events, testnet: testnet)
         if let suspended { return suspended }
-        return try await RPCServer.start(
-            configuration, chain: stored, node: service, events: board.events, testnet: testnet)
+        return try await .start(configuration, chain: served, node: service, events: board.events, testnet: testnet)
     }
 
     /// Ends everything, outside first, so that nothing is lost: clients, peers, decisions, disk.
