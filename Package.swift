@@ -180,8 +180,9 @@ let process: [Target] = [
     shell(
         "DebugRPC",
         uses: [
-            "Waiting", "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
-            "Calls", "Governance", "Coordination", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC",
+            "Waiting", "EmbeddedFiles", "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation",
+            "EthereumChain", "Calls", "Governance", "Coordination", "RPCServer", "NodeAPI", "CallDecoding",
+            "ToolProfiles", "EthRPC",
         ]),
     // council_, ranger_, klay_, testnet_. Assembles the method table and starts the server.
     shell(

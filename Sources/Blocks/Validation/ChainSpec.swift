@@ -145,7 +145,8 @@ public struct ChainSpec: Sendable {
     /// The base fee of the child of `parent`, in peb per gas: by EIP-1559, or always that of the genesis if so ruled, and
     /// between the bounds that the council has voted for.
     public func baseFee(after parent: Header) -> UInt256 {
-        baseFee(after: parent.baseFeePerGas, gasUsed: parent.gasUsed, gasLimit: parent.gasLimit)
+        if parent.number == 0, let first = genesis.start.baseFee { return first }
+        return baseFee(after: parent.baseFeePerGas, gasUsed: parent.gasUsed, gasLimit: parent.gasLimit)
     }
 
     /// The base fee after a block with the base fee `fee` that has used `gasUsed` of its `gasLimit`, in peb per gas.
