@@ -9,8 +9,6 @@ import ToolProfiles
 
 /// The options of anvil that have an effect, and those that earlier versions have listed.
 struct AnvilOptions: ParsableArguments {
-    static let derivationPath: String = "m/44'/60'/0'/0"
-
     @Option(name: .shortAndLong, help: "The port of the first node, for HTTP and WebSocket; 0 picks a free one.")
     var port: Int = 8545
     @Option(help: "The addresses to listen on, separated by commas (default: $ANVIL_IP_ADDR or 127.0.0.1).")
@@ -37,7 +35,7 @@ struct AnvilOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Derive the mnemonic from a number. Anybody can guess the keys.", valueName: "number"))
     var mnemonicSeedUnsafe: UInt64?
     @Option(help: "The BIP-32 path below which the accounts are numbered.")
-    var derivationPath: String = Self.derivationPath
+    var derivationPath: String = DerivationPath.ethereum.description
     @Option(help: ArgumentHelp("The time of block 0, from which the clock runs on.", valueName: "seconds"))
     var timestamp: UInt64?
     @Option(help: "The number of the latest block at the start.")
@@ -108,6 +106,10 @@ struct AnvilOptions: ParsableArguments {
     @OptionGroup(title: "Fork") var fork: ForkOptions
     @Option(help: ArgumentHelp("The timeout of a request to the origin (default: 45000).", valueName: "milliseconds"))
     var timeout: UInt64?
+    @Option(
+        help: ArgumentHelp("Fork after this transaction, by executing its block again up to it.", valueName: "hash"),
+        transform: { try Hash32(hex: $0) })
+    var forkTransactionHash: Hash32?
 
     /// The addresses to listen on.
     var hosts: [String] {
@@ -146,6 +148,11 @@ struct AnvilOptions: ParsableArguments {
             (
                 mnemonicSeedUnsafe != nil && (mnemonicRandom != nil || settings[given: \.mnemonic] != nil),
                 "--mnemonic-seed-unsafe conflicts with --mnemonic and --mnemonic-random"
+            ),
+            (forkTransactionHash != nil && fork.arguments.isEmpty, "--fork-transaction-hash needs --fork-url"),
+            (
+                forkTransactionHash != nil && fork.settings(over: nil)?.blockNumber != nil,
+                "--fork-transaction-hash conflicts with a fork's block number"
             ),
             (blockTime != nil && noMining, "--no-mining conflicts with --block-time"),
             (
@@ -202,6 +209,7 @@ struct AnvilOptions: ParsableArguments {
         if let id = chain ?? fork.chainID { manifest.choose(\.chainID, id) }
         if let blockGasLimit { manifest.choose(\.gasLimit, blockGasLimit) }
         manifest.fork = fork.settings(over: nil)
+        manifest.fork?.transactionHash = forkTransactionHash
         if let timeout { manifest.fork?.timeout = .milliseconds(timeout) }
         manifest.apply(try genesis.values())
         if let mnemonicRandom { manifest.mnemonic = Mnemonic(randomWords: mnemonicRandom).text }

@@ -10,7 +10,7 @@ struct UnusedAnvilOption {
 
     private static let all: [UnusedAnvilOption] = [
         UnusedAnvilOption(names: [
-            "--preserve-historical-states", "--no-cors", "--no-request-size-limit", "--disable-console-log",
+            "--no-cors", "--no-request-size-limit", "--disable-console-log",
             "--no-console-log", "--print-traces", "--enable-trace-printing", "--verbosity", "--json", "--format-json",
             "--md", "--markdown", "--no-rate-limit", "--no-rpc-rate-limit", "--no-fork-node-info", "--no-bal",
         ]),
@@ -20,7 +20,6 @@ struct UnusedAnvilOption {
                 "--color", "-j", "--threads", "--jobs", "--compute-units-per-second",
                 "--cups",
             ], hasValue: true),
-        UnusedAnvilOption(names: ["--fork-transaction-hash"], refusal: "a fork starts at the end of a block"),
         UnusedAnvilOption(
             names: [
                 "-n", "--network", "--optimism", "--celo", "--tempo", "--monad", "--base", "--odyssey", "--alphanet",
