@@ -17,11 +17,15 @@ func snapshotMethods(_ context: RPCContext, _ eras: any RollbackService) -> [RPC
         try await eras.prepareSnapshot()
         let moment: ChainMoment = try await context.takeSnapshot(serial: serial.next())
         await eras.holdState(at: moment.height)
+        if let block = try context.hash(at: moment.height) {
+            context.cheatCodes.session.addSnapshot(moment.id, height: moment.height, block: block)
+        }
         return moment.id
     }
     let revert: @Sendable (UInt256) async throws(RPCError) -> Bool = { id throws(RPCError) in
-        guard let snapshot = ChainMoment(id: id) else { return false }
-        return try await context.revert(to: snapshot, by: eras)
+        guard let snapshot = ChainMoment(id: id), try await context.revert(to: snapshot, by: eras) else { return false }
+        context.cheatCodes.session.reverted(to: id)
+        return true
     }
     let table: [RPCMethod] = [
         .asking(RollbackAPI.snapshot, snapshot), .asking(RollbackAPI.anvilSnapshot, snapshot),
@@ -117,7 +121,7 @@ extension RPCContext {
         return true
     }
 
-    private func hash(at height: Height) throws(RPCError) -> Hash32? {
+    fileprivate func hash(at height: Height) throws(RPCError) -> Hash32? {
         guard height <= chain.headHeight else { return nil }
         return try reading { () throws(ChainReadError) in try chain.hash(ofBlockAt: height) }
     }

@@ -68,7 +68,9 @@ extension RPCContext {
     }
 
     /// Submits the pending transactions of a snapshot again.
-    package func restoreTransactions(of work: PendingWork) async throws(RPCError) {
+    ///
+    /// - Parameter droppingInvalid: Whether the state may be another one, in which the pool rightly refuses some.
+    package func restoreTransactions(of work: PendingWork, droppingInvalid: Bool = false) async throws(RPCError) {
         guard !work.envelopes.isEmpty else { return }
         var sent: [SentTransaction] = []
         do throws(TransactionError) {
@@ -79,7 +81,7 @@ extension RPCContext {
         } catch {
             throw .internalError("the snapshot contains an invalid transaction: \(error)")
         }
-        for (entry, fate) in zip(sent, await node.submit(sent)) {
+        for (entry, fate) in zip(sent, await node.submit(sent)) where !droppingInvalid {
             let hash = entry.transaction.hash
             guard case .failure(let refusal) = fate, try await envelope(of: hash) == nil else { continue }
             // Another client may have used the nonce since the rollback.

@@ -2,6 +2,7 @@ import Calls
 import Chain
 import Crypto
 import EVM
+import EmbeddedFiles
 import EthRPC
 import EthereumChain
 import JSON
@@ -17,7 +18,13 @@ func metadataCheatCodes(_ context: RPCContext) -> [RPCMethod] {
             result: "object",
             .reading { _, writer throws(RPCError) in try writer.metadata(context, in: context.dialect(of: name)) })
     }
-    return metadata + [
+    let wallTime: RPCMethod? = context.cheatCodes.overrides.map { service in
+        RPCMethod(
+            "anvil_getLastBlockWallTime",
+            "Returns the real time at which this node got the latest block, in Unix milliseconds.",
+            result: "number", .asking { _, writer in writer.number(await service.clock().headArrival) })
+    }
+    return metadata + [wallTime].compactMap(\.self) + [
         RPCMethod(
             "anvil_nodeInfo",
             "Returns node information in anvil's format: currentBlockNumber, currentBlockTimestamp, "
@@ -30,6 +37,13 @@ func metadataCheatCodes(_ context: RPCContext) -> [RPCMethod] {
                 writer.number(genesis.header.timestamp)
             }),
     ]
+}
+
+extension ToolProfile {
+    /// Whether the metadata lists the snapshots, and has a new `instanceId` after each reset.
+    fileprivate var showsSession: Bool { tool != nil }
+    /// Whether `anvil_nodeInfo` has the fee and gas limit of the next block, and a capitalized hardfork.
+    fileprivate var describesNextBlock: Bool { tool == .anvil }
 }
 
 extension Origin {
@@ -50,7 +64,8 @@ extension JSONWriter {
         name("chainId")
         number(context.profile.chainID)
         name("instanceId")
-        hex(context.identity.map { keccak256($0.address) } ?? Hash32.zero)
+        let session: DevelopmentSession? = context.cheatCodes.tool.showsSession ? context.cheatCodes.session : nil
+        hex(session?.id ?? context.identity.map { keccak256($0.address) } ?? Hash32.zero)
         name("latestBlockNumber")
         number(head.header.number)
         name("latestBlockHash")
@@ -60,15 +75,24 @@ extension JSONWriter {
             value(context.origin?.pinned.json ?? .null)
         }
         if dialect.hasLongMetadata {
-            // A snapshot's id contains its block, so nodes keep no list of snapshots.
+            name("clientSemver")
+            let parts: [Substring] = context.clientVersion.split(separator: "/")
+            value(parts.first { $0.first?.isNumber == true }.map { .string(String($0)) } ?? .null)
+            name("clientCommitSha")
+            value(embeddedCommit().map { .string($0) } ?? .null)
             name("snapshots")
-            value([:])
+            let snapshots: [JSONObject.Member] = (session?.snapshots ?? []).map {
+                .init($0.id.quantity, .array([.number(String($0.height)), .string($0.block.hex)]))
+            }
+            value(.object(JSONObject(snapshots)))
         }
         endObject()
     }
 
     fileprivate mutating func nodeInfo(_ context: RPCContext) throws(RPCError) {
         let (head, gasPrice) = (try context.head(), try context.gasPrice(as: context.cheatCodes.tool))
+        let isNext: Bool = context.cheatCodes.tool.describesNextBlock
+        let hardfork: String = context.profile.fork(of: head.header).rawValue
         beginObject()
         name("currentBlockNumber")
         quantity(head.header.number)
@@ -77,20 +101,22 @@ extension JSONWriter {
         name("currentBlockHash")
         hex(head.hash)
         name("hardFork")
-        string(context.profile.fork(of: head.header).rawValue.uppercased())
+        string(isNext ? hardfork.prefix(1).uppercased() + hardfork.dropFirst() : hardfork.uppercased())
         name("transactionOrder")
         string(context.cheatCodes.tool.ordersByArrival ? "fifo" : "fees")
         name("environment")
         beginObject()
         name("baseFee")
-        quantity(head.header.baseFee)
+        quantity(isNext ? try context.nextBaseFee(after: head.header) : head.header.baseFee)
         name("chainId")
         number(context.profile.chainID)
         name("gasLimit")
-        quantity(head.header.gasLimit)
+        quantity(isNext ? try context.nextGasLimit(after: head.header) : head.header.gasLimit)
         name("gasPrice")
         quantity(gasPrice)
         endObject()
+        name("network")
+        string("ethereum")
         name("forkConfig")
         value([
             "forkUrl": context.origin.map { .string($0.name) } ?? .null,

@@ -1,5 +1,8 @@
+import Calls
 import Chain
+import EVM
 import EthRPC
+import EthereumChain
 import JSON
 import NodeAPI
 import Primitives
@@ -29,7 +32,7 @@ private func mineMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.beginArray()
                 for height in heights {
                     guard let block = try context.blocks.block(at: height) else { throw .headerNotFound }
-                    try writer.block(block, hydrated: true)
+                    try context.writeWithOutputs(block, to: &writer)
                 }
                 writer.endArray()
             })
@@ -44,7 +47,8 @@ private func mineMethods(_ context: RPCContext) -> [RPCMethod] {
                     first = [.timeIncrease(seconds: step)]
                 }
             }
-            try await context.mine(blocks ?? 1, secondsBetween: step, after: first)
+            let tail: UInt64 = min(context.dialect(of: "\(prefix)_").sealedTail, context.cheatCodes.tool.sealedTail)
+            try await context.mine(blocks ?? 1, secondsBetween: step, after: first, sealedTail: tail)
         }
     }
     return [one] + detailed + many
@@ -95,6 +99,12 @@ private func intervalMethods(_ context: RPCContext) -> [RPCMethod] {
 
 private let intervalMillisecondsMax: UInt64 = 366 * 86_400_000
 
+extension ToolProfile {
+    /// How many blocks at the end of a mining call are sealed, so that `anvil_reorg` can replace any number of them.
+    /// These are the blocks that anvil does not yet call finalized.
+    var sealedTail: UInt64 { tool == .anvil ? 64 : 0 }
+}
+
 extension RPCContext {
     fileprivate func isAutomining() throws(RPCError) -> Bool { try miningMode(at: chain.headHeight) == .onDemand }
 
@@ -102,7 +112,26 @@ extension RPCContext {
     fileprivate func mine(_ options: MiningOptions?, blocksMax: UInt64) async throws(RPCError) -> Range<Height> {
         let blocks: UInt64 = (options ?? MiningOptions()).blocks
         guard blocks <= blocksMax else { throw .invalidArgument(0, "expected at most \(blocksMax) blocks") }
-        guard let timestamp = options?.timestamp else { return try await mine(blocks) }
-        return try await mine(blocks, after: [nextTimestamp(timestamp, in: cheatCodes.tool)])
+        var first: [Override.Change] = []
+        if let timestamp = options?.timestamp { first = [try nextTimestamp(timestamp, in: cheatCodes.tool)] }
+        return try await mine(blocks, after: first, sealedTail: cheatCodes.tool.sealedTail)
+    }
+
+    /// Writes a block whose transactions also have `output`, and `revertReason` if they have given one.
+    fileprivate func writeWithOutputs(_ block: LoadedBlock, to writer: inout JSONWriter) throws(RPCError) {
+        guard !block.block.transactions.isEmpty else { return try writer.block(block, hydrated: true) }
+        let receipts: [Receipt] = try block.receipts()
+        var replay: BlockReplay = try replay(block)
+        let outputs: [Bytes?] = try tracing { () throws(CallError) in try replay.outputs(ofFirst: receipts.count) }
+        try writer.block(
+            block, hydrated: true,
+            details: { writer, index in
+                guard let output = outputs[index] else { return }
+                writer.name("output")
+                writer.hex(output)
+                guard !receipts[index].succeeded, let reason = RevertReason(output) else { return }
+                writer.name("revertReason")
+                writer.string(reason.description)
+            })
     }
 }

@@ -1,7 +1,6 @@
 import Calls
 import Chain
 import EthRPC
-import Governance
 import JSON
 import NodeAPI
 import Primitives
@@ -23,44 +22,9 @@ func rollbackCheatCodes(_ context: RPCContext, _ eras: any RollbackService) -> [
             }
             return request
         }
+        context.cheatCodes.session.reset()
     }
-    table += context.cheatCode(
-        ["anvil_rollback"], "Rolls the whole network back by a number of blocks, by default one.",
-        [.optional("depth", .count)]
-    ) { arguments throws(RPCError) in
-        let depth = try arguments.readOptional(0, looseQuantity) ?? 1
-        _ = try await eras.rollBack { () throws(RPCError) in
-            let request: RollbackRequest = try context.request(discarding: depth)
-            let height: Height = request.height
-            guard try context.clockWord(DevelopmentOrder.blocksDueSlot, at: height) == 0 else {
-                throw .server(
-                    "block \(height) is one of several that a single call has mined, so the others would be mined again: "
-                        + "roll back to before that call, or use evm_snapshot")
-            }
-            return request
-        }
-    }
-    table += context.cheatCode(
-        ["anvil_reorg"], "Replaces the latest blocks with as many new ones. The list of transactions must be empty.",
-        [.required("depth", .count), .optional("transactions", Parameter.Kind("empty array"))]
-    ) { arguments throws(RPCError) in
-        let depth = try arguments.read(0, looseQuantity)
-        guard arguments[1] == nil || arguments[1]?.array?.isEmpty == true else {
-            throw .invalidArgument(1, "transactions are not supported: call anvil_rollback and send them afterwards")
-        }
-        guard
-            let height = try await eras.rollBack({ () throws(RPCError) in try context.request(discarding: depth) })?
-                .height
-        else { throw .headerNotFound }
-        // The rest of an earlier mining call is mined again by itself.
-        let due = min(depth, try context.clockWord(DevelopmentOrder.blocksDueSlot, at: height))
-        try await context.waitForBlock(height + due)
-        guard context.cheatCodes.overrides != nil else {
-            for _ in due..<depth { try await context.mine(1) }
-            return
-        }
-        try await context.mine(depth - due)
-    }
+    table += reorgCheatCodes(context, eras)
     return table + (context.cheatCodes.overrides == nil ? [] : cheatCodeCopyMethods(context))
 }
 
@@ -81,7 +45,7 @@ extension RPCContext {
     }
 
     /// It restores the cheat codes that were used while the last kept block was the head.
-    fileprivate func request(discarding depth: UInt64) throws(RPCError) -> RollbackRequest {
+    func request(discarding depth: UInt64) throws(RPCError) -> RollbackRequest {
         let head: Height = chain.headHeight
         guard depth <= head - firstHeight else {
             throw .invalidArgument(0, "the depth exceeds the chain's \((head - firstHeight).counted("block"))")

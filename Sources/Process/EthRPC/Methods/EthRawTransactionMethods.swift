@@ -4,6 +4,7 @@ import JSON
 import NodeAPI
 import Primitives
 package import RPCServer
+import ToolProfiles
 
 /// eth_getRawTransaction*: transactions as they were sent. "0x" where there is none, as in geth.
 package func ethRawTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
@@ -12,7 +13,7 @@ package func ethRawTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
             "eth_getRawTransactionByHash", "Returns the encoding of a sealed or pending transaction, by hash.",
             [.required("hash", .hash)], result: "bytes",
             .asking { arguments, writer throws(RPCError) in
-                writer.hex(try await context.envelope(of: arguments.hash(0)) ?? [])
+                writer.envelope(try await context.envelope(of: arguments.hash(0)), as: context.tool(arguments))
             }),
         RPCMethod(
             "eth_getRawTransactionByBlockHashAndIndex",
@@ -20,17 +21,30 @@ package func ethRawTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
             [.required("hash", .hash), .required("index", .quantity)], result: "bytes",
             .reading { arguments, writer throws(RPCError) in
                 let index = try arguments.quantity(1)
-                writer.hex(try context.block(.hash(arguments.hash(0)))?.envelope(at: index) ?? [])
+                let block: LoadedBlock? = try context.block(.hash(arguments.hash(0)))
+                writer.envelope(block?.envelope(at: index), as: context.tool(arguments))
             }),
         RPCMethod(
             "eth_getRawTransactionByBlockNumberAndIndex",
             "Returns the encoding of a transaction, by block number and index.",
             [.required("block", .block), .required("index", .quantity)], result: "bytes",
-            .reading { arguments, writer throws(RPCError) in
-                let index = try arguments.quantity(1)
-                writer.hex(try context.block(arguments.block(0))?.envelope(at: index) ?? [])
+            .asking { arguments, writer throws(RPCError) in
+                let (index, reference) = try (arguments.quantity(1), arguments.block(0))
+                let block: LoadedBlock? = try await context.at(reference).block(reference)
+                writer.envelope(block?.envelope(at: index), as: context.tool(arguments))
             }),
     ]
+}
+
+extension ToolProfile {
+    /// Whether the encoding of an unknown transaction is null instead of empty.
+    fileprivate var hasNullEnvelopes: Bool { tool == .anvil }
+}
+
+extension JSONWriter {
+    fileprivate mutating func envelope(_ envelope: Bytes?, as tool: ToolProfile) {
+        if envelope == nil, tool.hasNullEnvelopes { null() } else { hex(envelope ?? []) }
+    }
 }
 
 extension LoadedBlock {

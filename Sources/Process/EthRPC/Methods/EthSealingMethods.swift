@@ -4,6 +4,7 @@ import JSON
 import NodeAPI
 import Primitives
 package import RPCServer
+import ToolProfiles
 
 /// eth_* from the time when blocks were mined and had uncles, which those of a council have not.
 package func ethSealingMethods(_ context: RPCContext) -> [RPCMethod] {
@@ -16,7 +17,12 @@ package func ethSealingMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
         RPCMethod(
             "eth_coinbase", "Returns the account that receives this node's block rewards.", result: "address",
-            .asking { _, writer throws(RPCError) in
+            .asking { arguments, writer throws(RPCError) in
+                if context.tool(arguments).showsOverriddenCoinbase,
+                    let coinbase = await context.cheatCodes.overrides?.clock().coinbase
+                {
+                    return writer.hex(coinbase)
+                }
                 guard let seat = await context.seat() else { throw .server("etherbase must be explicitly specified") }
                 writer.hex(seat.rewardAddress)
             }),
@@ -31,13 +37,13 @@ package func ethSealingMethods(_ context: RPCContext) -> [RPCMethod] {
             "eth_getUncleCountByBlockHash", "Returns the number of uncles in a block, by block hash.",
             [.required("hash", .hash)], result: "quantity or null",
             .reading { arguments, writer throws(RPCError) in
-                try writer.uncleCount(context.block(.hash(arguments.hash(0))))
+                try writer.uncleCount(context.block(.hash(arguments.hash(0))), as: context.tool(arguments))
             }),
         RPCMethod(
             "eth_getUncleCountByBlockNumber", "Returns the number of uncles in a block, by block number.",
             [.required("block", .block)], result: "quantity or null",
             .reading { arguments, writer throws(RPCError) in
-                try writer.uncleCount(context.block(arguments.block(0)))
+                try writer.uncleCount(context.block(arguments.block(0)), as: context.tool(arguments))
             }),
         RPCMethod(
             "eth_getUncleByBlockHashAndIndex", "Returns an uncle by block hash and index.",
@@ -64,8 +70,18 @@ extension RPCContext {
     }
 }
 
+extension ToolProfile {
+    /// Whether `eth_coinbase` returns the coinbase that a cheat code has set.
+    fileprivate var showsOverriddenCoinbase: Bool { tool != nil }
+    /// Whether the uncle count of an unknown block is an error instead of null.
+    fileprivate var uncleCountNeedsBlock: Bool { tool == .anvil }
+}
+
 extension JSONWriter {
-    fileprivate mutating func uncleCount(_ block: LoadedBlock?) {
+    fileprivate mutating func uncleCount(_ block: LoadedBlock?, as tool: ToolProfile) throws(RPCError) {
+        guard block != nil || !tool.uncleCountNeedsBlock else {
+            throw RPCError(code: -32001, message: "Resource not found")
+        }
         if let block { quantity(block.block.ommers.count) } else { null() }
     }
 
