@@ -13,12 +13,16 @@ extension ChainFeature {
 
     /// Entries without contracts that a chain has only if its manifest asks for them.
     static let options: [ChainFeature] =
-        [amendment(FeatureEntry.sendersWithCode.name), amendment(Origin.featureName) { $0.forkProblem }]
+        [
+            amendment(FeatureEntry.sendersWithCode.name), amendment(Origin.featureName) { $0.forkProblem },
+            amendment(ChainStart.featureName) { $0.startProblem },
+        ]
         + [
             amendment(InheritedEnvironment.featureName) {
                 $0.inheritedEnvironment == nil ? "its parameters are invalid" : nil
             }
         ]
+        + [amendment(FeatureEntry.extendedOverrides.name)]
         + Hardfork.allCases.compactMap(\.entry).map { entry in amendment(entry.name) { $0.hardforkProblem } }
 
     private static func amendment(

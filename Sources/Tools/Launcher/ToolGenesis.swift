@@ -9,8 +9,12 @@ internal import ToolProfiles
 extension TestnetManifest {
     /// The entries of the chain's rules. A parent accepts no child with an entry that it lacks, so a child has no tool's.
     var options: [FeatureEntry] {
+        let isAnvil: Bool = emulation.tool == .anvil && self.parent == nil
         let allowsCode: Bool = emulation.profile.allowsSendersWithCode && self.parent == nil
-        return [self.hardfork.entry, allowsCode ? .sendersWithCode : nil, pinned?.origin.entry].compactMap(\.self)
+        return [
+            self.hardfork.entry, allowsCode ? .sendersWithCode : nil, isAnvil ? .extendedOverrides : nil,
+            pinned?.origin.entry,
+        ].compactMap(\.self)
     }
 
     /// A child chain has the CREATE2 deployer anyway.

@@ -84,7 +84,8 @@ public struct ChainProfile: Sendable {
     public func baseFee(after parent: EthereumHeader) -> UInt256 {
         switch rules {
         case .own(let chain):
-            chain.baseFee(after: parent.baseFee, gasUsed: parent.gasUsed, gasLimit: parent.gasLimit)
+            (parent.number == chain.genesis.height ? chain.genesis.start.baseFee : nil)
+                ?? chain.baseFee(after: parent.baseFee, gasUsed: parent.gasUsed, gasLimit: parent.gasLimit)
         case .ethereum(let rules): rules.baseFee(after: parent)
         }
     }

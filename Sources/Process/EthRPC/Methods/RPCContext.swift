@@ -125,7 +125,8 @@ extension RPCContext {
     package func nextGasLimit(after parent: EthereumHeader) throws(RPCError) -> Gas {
         if let gas = try overridden(above: parent.number).gasLimit { return gas }
         guard case .own(let spec) = try profile(above: parent.number).rules else { return parent.gasLimit }
-        return spec.gasLimit(after: parent.gasLimit)
+        // The last block of a state file may have another gas limit than the genesis.
+        return spec.gasLimit(after: parent.number == spec.genesis.height ? spec.genesis.gasLimit : parent.gasLimit)
     }
 
     /// What overrides set in the block above `height`.
