@@ -68,14 +68,6 @@ package struct LogFilter: Sendable {
         return start.height <= last ? (start, last) : nil
     }
 
-    /// The same filter, with a range that does not end after `head`.
-    func ending(by head: Height) -> LogFilter {
-        guard case .range(let from, .height(let last)) = span, last > head else { return self }
-        var filter: LogFilter = self
-        filter.span = .range(from: from, to: .latest)
-        return filter
-    }
-
     /// Refuses what can never tell anything new, in geth's words: a range that goes backwards.
     func checkRange() throws(RPCError) {
         switch span {

@@ -63,9 +63,7 @@ package func ethFilterMethods(_ context: RPCContext) -> [RPCMethod] {
             "eth_getFilterLogs", "Returns all logs that match a log filter.", id, result: "array of logs",
             .reading { arguments, writer throws(RPCError) in
                 let filter = try context.filters.logFilter(try arguments.read(0, wideQuantityArgument))
-                try context.logs(
-                    of: context.tool(arguments).clampsLogRange ? filter.ending(by: context.chain.headHeight) : filter,
-                    to: &writer)
+                try context.logs(of: filter, as: context.tool(arguments), to: &writer)
             }),
     ]
 }

@@ -13,18 +13,21 @@ package func ethLogMethods(_ context: RPCContext) -> [RPCMethod] {
         RPCMethod(
             EthAPI.logs.description,
             .reading { arguments, writer throws(RPCError) in
-                var filter: LogFilter = try arguments.read(0, LogFilter.init)
-                if context.tool(arguments).clampsLogRange, case .range(let from, .height(let to)) = filter.span,
-                    to > context.chain.headHeight
-                {
-                    filter.span = .range(from: from, to: .latest)
-                }
-                try context.logs(of: filter, to: &writer)
+                try context.logs(of: arguments.read(0, LogFilter.init), as: context.tool(arguments), to: &writer)
             })
     ]
 }
 
 extension RPCContext {
+    /// Like `logs(of:to:)`, but a tool may allow a range that ends after the head.
+    func logs(of filter: LogFilter, as tool: ToolProfile, to writer: inout JSONWriter) throws(RPCError) {
+        var filter: LogFilter = filter
+        if tool.clampsLogRange, case .range(let from, .height(let to)) = filter.span, to > chain.headHeight {
+            filter.span = .range(from: from, to: .latest)
+        }
+        try logs(of: filter, to: &writer)
+    }
+
     /// All logs that `filter` means, as an array: of one block all there are, since nobody can ask for less.
     package func logs(of filter: LogFilter, to writer: inout JSONWriter) throws(RPCError) {
         guard var heights = try heights(filter.span) else {
