@@ -130,7 +130,12 @@ extension Gateway {
             if handling == .reorder { blocks = Self.reordered(blocks, &generator) }
             if handling == .delay || handling == .drop { blocks = blocks.map { _ in [] } }
             let cheatCodes: [Height: [Override.Change]] = try await cheatCodes(after: head - depth + 1...head)
-            _ = try await upstreams.call(RawRequest("anvil_rollback", .integer(Int(depth))))
+            // anvil's rollback keeps the pool, whose transactions would get into the rebuilt blocks.
+            if !pending.isEmpty { _ = try await upstreams.call(RawRequest("anvil_dropAllTransactions")) }
+            do { _ = try await upstreams.call(RawRequest("anvil_rollback", .integer(Int(depth)))) } catch {
+                _ = try await resend(pending)
+                throw error
+            }
             refused = try await rebuild(blocks, cheatCodes: cheatCodes, after: head - depth)
             let unmined: [SavedTransaction] = pending.filter { entry in !mined.contains { $0.raw == entry.raw } }
             refused += try await resend((handling == .delay ? mined : []) + unmined)
