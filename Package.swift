@@ -209,8 +209,8 @@ let process: [Target] = [
     shell(
         "Follower",
         uses: [
-            "Waiting", "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
-            "FaultProofs", "Storage", "NodeAPI", "EthJSON", "Providers",
+            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
+            "FaultProofs", "Storage", "NodeAPI", "EthJSON", "Providers", "ChainClient",
         ]),
     // Asks all nodes about injections and heights.
     shell(
@@ -634,7 +634,12 @@ let featuresTests: [Target] = [
             "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain", "PlasmaAgents", "Configuration",
             "ServiceHost", "PlasmaService", "Simulator", "PlasmaSimulator",
         ]),
-    tests("GatewayTests", uses: ["Primitives", "Chain", "GatewayAgents", "Providers"]),
+    tests(
+        "GatewayTests",
+        uses: [
+            "Primitives", "JSON", "Chain", "GatewayAgents", "RPCServer", "EthRPC", "Providers", "ChainClient",
+            "GatewayService", .nio, .nioPosix,
+        ]),
     tests(
         "ShardTests",
         uses: [
@@ -681,8 +686,8 @@ let processTests: [Target] = [
         "FollowerTests",
         uses: [
             "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
-            "FaultProofs", "SystemContracts", "Misconduct", "Storage", "NodeAPI", "EthRPC", "ChainRPC", "Follower",
-            "NodeHost", "ClientProfiles", "Commands", "SampleChain", "SealMaker", .nio, .nioPosix,
+            "FaultProofs", "SystemContracts", "Misconduct", "Storage", "NodeAPI", "EthRPC", "ChainRPC", "ChainClient",
+            "Follower", "NodeHost", "ClientProfiles", "Commands", "SampleChain", "SealMaker", .nio, .nioPosix,
         ]),
     tests(
         "ChainClientTests",

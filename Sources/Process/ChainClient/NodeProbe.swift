@@ -18,9 +18,9 @@ package struct NodeProbe: Sendable {
     >] {
         let tasks: [Task<Result<NodeProbe, ProviderError>, Never>] = nodes.map { client, forGenesis in
             Task {
-                do throws(RPCClientError) { return .success(try await NodeProbe(client, forGenesis: forGenesis)) } catch
+                do throws(ProviderError) { return .success(try await NodeProbe(client, forGenesis: forGenesis)) } catch
                 {
-                    return .failure(ProviderError(error))
+                    return .failure(error)
                 }
             }
         }
@@ -29,31 +29,26 @@ package struct NodeProbe: Sendable {
         return results
     }
 
-    private init(_ client: RPCClient, forGenesis: Bool) async throws(RPCClientError) {
+    private init(_ client: RPCClient, forGenesis: Bool) async throws(ProviderError) {
         let (id, height, first) = (EthAPI.chainID(), EthAPI.blockNumber(), EthAPI.blockHash(at: 0))
         let (recovery, status) = (CouncilAPI.latestRecovery, CouncilAPI.status())
         let calls: [RawRequest] = [id.raw, height.raw, recovery.raw, status.raw] + (forGenesis ? [first.raw] : [])
-        var answers: [Result<JSONValue, RPCRefusal>] = []
-        do { answers = try await client.batch(calls) } catch {
-            // Some free plans take no batches.
-            guard [.unsupported, .other].contains(ProviderError(error).cause) else { throw error }
-            for call in calls {
-                do { answers.append(.success(try await client.call(call))) } catch {
-                    guard case .refused(let refusal) = error else { throw error }
-                    answers.append(.failure(refusal))
-                }
-            }
-        }
-        // Only Firetower has the third and fourth method, so other refusals of those mean nothing.
-        for case .failure(let refusal) in answers where ProviderError(refusal).cause == .throttled {
-            throw .refused(refusal)
+        let answers: [RPCClient.Outcome] = await client.sendInBatches(calls)
+        // Only Firetower has the third and fourth method, and a node may lack block 0, so those may be refused.
+        for case (let index, .failure(let error)) in answers.enumerated()
+        where index < 2 || error.refusal == nil || error.cause == .throttled {
+            throw error
         }
         let results: [JSONValue] = answers.map { (try? $0.get()) ?? .null }
-        chainID = try client.read(results[0], as: id)
-        health = NodeHealth(
-            era: try client.read(results[2], as: recovery)?.recovery.era ?? 0,
-            height: try client.read(results[1], as: height),
-            hasProvenFault: results[3].isNull ? false : try client.read(results[3], as: status).stopped != nil)
+        do throws(RPCClientError) {
+            chainID = try client.read(results[0], as: id)
+            health = NodeHealth(
+                era: try client.read(results[2], as: recovery)?.recovery.era ?? 0,
+                height: try client.read(results[1], as: height),
+                hasProvenFault: results[3].isNull ? false : try client.read(results[3], as: status).stopped != nil)
+        } catch {
+            throw ProviderError(error)
+        }
         if forGenesis { genesis = (try? first.value(of: results[4])) ?? .zero }
     }
 }

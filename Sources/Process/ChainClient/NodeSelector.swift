@@ -24,7 +24,8 @@ package final class NodeSelector: Sendable {
 
     private let state: Mutex<State>
     private let timeout: Duration
-    private let start = ContinuousClock.now
+    private let clock: any UpstreamClock
+    private let start: ContinuousClock.Instant
 
     static let nodesMax = 256
     /// Nodes that are probed at once.
@@ -35,10 +36,13 @@ package final class NodeSelector: Sendable {
     /// How long a node is left alone that throttles without saying for how long.
     package static let restTime: Duration = .seconds(1)
 
-    package init(_ nodes: [Clients], _ choice: NodeChoice, chainID: UInt64?, timeout: Duration) {
+    init(
+        _ nodes: [Clients], _ choice: NodeChoice, chainID: UInt64?, timeout: Duration,
+        clock: any UpstreamClock = RealUpstreamClock()
+    ) {
         precondition(nodes.indices.contains(choice.current), "a client has a node")
         state = Mutex(State(nodes: nodes, choice: choice, chainID: chainID))
-        self.timeout = timeout
+        (self.timeout, self.clock, start) = (timeout, clock, clock.now)
     }
 
     convenience init(_ addresses: [RPCAddress], chainID: UInt64, current: Int, timeout: Duration) {
@@ -50,7 +54,7 @@ package final class NodeSelector: Sendable {
         (client(address, timeout: timeout), client(address, timeout: min(timeout, probeTimeout), repeatsLost: true))
     }
 
-    package var now: Duration { .now - start }
+    package var now: Duration { clock.now - start }
     var current: RPCClient { state.withLock { $0.nodes[$0.choice.current].client } }
     var addresses: [RPCAddress] { state.withLock { $0.nodes.map(\.client.address) } }
 

@@ -6,14 +6,18 @@ public import Primitives
 /// Paths, queries and headers hold keys that cost money, so nothing but scheme, host and port is ever shown.
 public struct RPCAddress: Hashable, Sendable {
     public let endpoint: Endpoint
-    /// https
+    /// https or wss
     public let isSecure: Bool
     /// Path and query, as they are sent.
     let target: String
     /// What is sent beside the headers that every request has.
-    private(set) var headers: [Header] = []
+    var headers: [Header] = []
     /// All that nobody may read in an error.
-    private var secrets: [String] = []
+    var secrets: [String] = []
+    /// Whether the user has named it as an upstream. See `init(provider:)`.
+    package internal(set) var isProvider: Bool = false
+    var isWebSocket: Bool = false
+    var proxy: HTTPProxy?
 
     /// The node to which the server passes each request on. Nil if it responds itself.
     package var relayTarget: RelayTarget?
@@ -139,7 +143,8 @@ package struct RelayTarget: Hashable, Sendable {
 }
 
 extension RPCAddress: CustomStringConvertible, CustomReflectable {
-    public var description: String { "\(isSecure ? "https" : "http")://\(endpoint)" }
+    var scheme: String { (isWebSocket ? "ws" : "http") + (isSecure ? "s" : "") }
+    public var description: String { "\(scheme)://\(endpoint)" }
     public var customMirror: Mirror { Mirror(self, children: []) }
 }
 
@@ -149,6 +154,9 @@ public enum RPCAddressError: Error, Hashable, Sendable, CustomStringConvertible 
     case unknownScheme
     case badHost
     case badHeader
+    case unknownProviderScheme
+    case badProxy(variable: String)
+    case badRedirect(String)
 
     public var description: String {
         switch self {
@@ -156,6 +164,10 @@ public enum RPCAddressError: Error, Hashable, Sendable, CustomStringConvertible 
         case .unknownScheme: "the URL must begin with http:// or https://"
         case .badHost: "invalid host or port; expected a URL such as http://host:8545/path"
         case .badHeader: "expected a header such as 'Authorization: Bearer TOKEN'"
+        case .unknownProviderScheme: "the URL must begin with http://, https://, ws:// or wss://"
+        case .badProxy(let variable):
+            "\(variable) must be a URL such as http://host:3128; to connect directly, list the provider in NO_PROXY"
+        case .badRedirect(let problem): "it redirects \(problem)"
         }
     }
 }

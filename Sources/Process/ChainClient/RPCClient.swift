@@ -1,9 +1,12 @@
 internal import Compression
 public import JSON
 package import NIOCore
+internal import NIOHTTP1
 internal import NIOPosix
 internal import NodeAPI
 public import Primitives
+internal import Providers
+internal import Synchronization
 
 /// How a client treats its server.
 public struct RPCClientOptions: Sendable {
@@ -20,6 +23,11 @@ public struct RPCClientOptions: Sendable {
     public var repeatsLost = false
     /// A PEM file of the certificates that https may go by, in place of the system's.
     public var authorities: String?
+    /// The most calls that `sendInBatches` puts into a batch. Most free plans accept the default.
+    package var batchMax: Int = 10
+    /// Whether `sendInBatches` asks a node that emulates anvil or Hardhat to answer as geth does.
+    package var asksForGethDialect: Bool = true
+    var transport: (any UpstreamTransport)?
 
     public init() {}
 }
@@ -31,9 +39,10 @@ public struct RPCClientOptions: Sendable {
 /// order.
 public final class RPCClient: Sendable {
     public let address: RPCAddress
-    private let options: RPCClientOptions
+    let options: RPCClientOptions
+    let traits: Mutex<ServerTraits>
     private let loop: any EventLoop
-    private let connections: NIOLoopBoundBox<HTTPConnections>
+    private let connections: NIOLoopBoundBox<HTTPRoute>
 
     public var endpoint: Endpoint { address.relayTarget?.endpoint ?? address.endpoint }
 
@@ -43,7 +52,9 @@ public final class RPCClient: Sendable {
 
     package init(_ address: RPCAddress, _ options: RPCClientOptions, on loop: any EventLoop) {
         (self.address, self.options, self.loop) = (address, options, loop)
-        connections = NIOLoopBoundBox.makeBoxSendingValue(HTTPConnections(address, options, on: loop), eventLoop: loop)
+        connections = NIOLoopBoundBox.makeBoxSendingValue(HTTPRoute(address, options, on: loop), eventLoop: loop)
+        let sendsDialect: Bool? = options.asksForGethDialect && address.isProvider ? nil : options.asksForGethDialect
+        traits = Mutex(ServerTraits(batch: LearnedLimit(atMost: UInt64(options.batchMax)), sendsDialect: sendsDialect))
     }
 
     /// A node of ours, nearby: one connection, nothing packed.
@@ -142,7 +153,7 @@ public final class RPCClient: Sendable {
     /// Sends `body` as it is and gives back the body of the answer.
     public func post(_ body: Bytes) async throws(RPCClientError) -> Bytes {
         let answer = try await exchange(ServerQuestion(body: body))
-        guard answer.isGood else { throw failure(of: answer) }
+        guard answer.isGood else { throw failure(status: answer.status, retryAfter: answer.retryAfter) }
         return try content(of: answer)
     }
 
@@ -163,9 +174,18 @@ public final class RPCClient: Sendable {
     }
 
     private func relayed(_ answer: ServerAnswer) throws(RPCClientError) -> Relayed {
-        guard !answer.isGood else { return (answer.status, try content(of: answer), nil) }
+        guard !answer.isGood else { return (answer.status, redactingErrors(in: try content(of: answer)), nil) }
         let text: String = address.redacting(String(decoding: try content(of: answer), as: UTF8.self))
         return (answer.status, Bytes(text.utf8), answer.retryAfter)
+    }
+
+    /// Some providers repeat a key that they refuse, with HTTP status 200.
+    private func redactingErrors(in body: Bytes) -> Bytes {
+        guard address.isProvider, !address.secrets.isEmpty,
+            let document = JSONValue(responseWithErrors: body, status: 200),
+            case let redacted = address.redactingErrors(in: document), redacted != document
+        else { return body }
+        return redacted.json()
     }
 
     /// Why the node is no good for clients now: it is behind, say, or the chain stands still. Empty where it is ready.
@@ -184,7 +204,7 @@ public final class RPCClient: Sendable {
         return (answer.status, try document(try content(of: answer)))
     }
 
-    private func document(answering request: ByteBuffer) async throws(RPCClientError) -> JSONValue {
+    func document(answering request: ByteBuffer) async throws(RPCClientError) -> JSONValue {
         guard let target = address.relayTarget else { return try await directDocument(answering: request) }
         return try await response(to: document(Bytes(request.readableBytesView)), of: target, timeout: options.timeout)
     }
@@ -193,17 +213,18 @@ public final class RPCClient: Sendable {
     func directDocument(answering request: ByteBuffer) async throws(RPCClientError) -> JSONValue {
         let answer = try await exchange(ServerQuestion(body: Bytes(request.readableBytesView)))
         if answer.isGood { return try document(try content(of: answer)) }
-        let failure = failure(of: answer)
+        let failure = failure(status: answer.status, retryAfter: answer.retryAfter)
         guard case .httpStatus = failure, let told = try? document(try content(of: answer)),
             told.array != nil || told["error"]?.isNull == false
         else { throw failure }
         return told
     }
 
-    private func failure(of answer: ServerAnswer) -> RPCClientError {
-        [429, 503].contains(answer.status)
-            ? .busy(address.endpoint, code: answer.status, retryAfter: answer.retryAfter)
-            : .httpStatus(address.endpoint, code: answer.status)
+    func failure(status: Int, retryAfter: Duration?) -> RPCClientError {
+        // Only a proxy sends 407.
+        [429, 503].contains(status)
+            ? .busy(address.endpoint, code: status, retryAfter: retryAfter)
+            : .httpStatus(status == 407 ? address.firstHop : address.endpoint, code: status)
     }
 
     private func content(of answer: ServerAnswer) throws(RPCClientError) -> Bytes {
@@ -216,7 +237,7 @@ public final class RPCClient: Sendable {
         }
     }
 
-    private func document(_ bytes: Bytes) throws(RPCClientError) -> JSONValue {
+    func document(_ bytes: Bytes) throws(RPCClientError) -> JSONValue {
         var limits = JSONLimits()
         // A block of many small transactions has some eight bytes for each value.
         limits.valuesMax = max(limits.valuesMax, options.answerBytesMax / 8)
@@ -228,6 +249,12 @@ public final class RPCClient: Sendable {
     }
 
     private func exchange(_ question: ServerQuestion) async throws(RPCClientError) -> ServerAnswer {
+        if let transport = options.transport {
+            let (status, body, retryAfter): Relayed = try await transport.post(question.body)
+            let headers: HTTPHeaders = retryAfter.map { ["Retry-After": String($0.components.seconds)] } ?? [:]
+            return ServerAnswer(
+                head: .init(version: .http1_1, status: .init(statusCode: status), headers: headers), body: body)
+        }
         let outcome: HTTPExchange.Outcome = await withCheckedContinuation { continuation in
             loop.execute { [connections] in connections.value.send(question) { continuation.resume(returning: $0) } }
         }

@@ -2,13 +2,15 @@ internal import JSON
 
 extension JSONWriter {
     /// One call, as JSON-RPC 2.0 writes it.
-    mutating func request(_ call: RawRequest, id: Int) {
+    mutating func request(_ call: RawRequest, id: Int, withDialect: Bool = true) {
         object { writer in
             writer.name("jsonrpc")
             writer.string("2.0")
             // A node that emulates anvil or Hardhat answers as geth does all the same.
-            writer.name("dialect")
-            writer.string("geth")
+            if withDialect {
+                writer.name("dialect")
+                writer.string("geth")
+            }
             writer.name("id")
             writer.number(id)
             writer.name("method")

@@ -18,7 +18,7 @@ struct Difference: Hashable {
 
 /// Compares what a block led to with a node's answers about it.
 struct AnswerComparison {
-    let node: any RemoteNode
+    let node: RemoteNode
     let block: EthereumBlock
     let result: BlockConsequences
 
@@ -125,9 +125,9 @@ struct AnswerComparison {
 
     /// Nil where the node has no way to tell them.
     private func receipts() async throws(RemoteFailure) -> [JSONValue]? {
-        let calls = block.transactions.map { RemoteCall("eth_getTransactionReceipt", "\"\($0.hash)\"") }
+        let calls = block.transactions.map { RemoteCall("eth_getTransactionReceipt", .string("\($0.hash)")) }
         do throws(RemoteFailure) {
-            let whole = try await node.ask(RemoteCall("eth_getBlockReceipts", block.header.number.quoted))
+            let whole = try await node.ask(RemoteCall("eth_getBlockReceipts", .quantity(block.header.number)))
             // A node that is still writing them has none of a block that it gives.
             guard whole.array?.isEmpty != true else { return nil }
             if let receipts = whole.array { return receipts }
@@ -158,7 +158,9 @@ struct AnswerComparison {
         var answers: [JSONValue?] = []
         for start in stride(from: 0, to: calls.count, by: Self.batchMax) {
             let batch = Array(calls[start..<min(start + Self.batchMax, calls.count)])
-            answers += try await node.ask(batch).map { try? $0.get() }
+            let found: [Result<JSONValue, RemoteFailure>] = await node.ask(batch)
+            if case .failure(let failure) = found[0], failure.kind == .silent { throw failure }
+            answers += found.map { try? $0.get() }
         }
         if !calls.isEmpty, answers.allSatisfy({ $0?.isNull ?? true }) {
             throw RemoteFailure(.absent, "it does not answer \(calls[0].method)")
@@ -181,12 +183,12 @@ struct AnswerComparison {
     }
 
     private func accountDifference(noting gap: inout String?) async throws(RemoteFailure) -> Difference? {
-        let height = block.header.number.quoted
+        let height: JSONValue = .quantity(block.header.number)
         let accounts = result.changes.accounts.prefix(Self.changesMax)
         let calls = accounts.flatMap {
             [
-                RemoteCall("eth_getBalance", "\"\($0.address)\"", height),
-                RemoteCall("eth_getTransactionCount", "\"\($0.address)\"", height),
+                RemoteCall("eth_getBalance", .string("\($0.address)"), height),
+                RemoteCall("eth_getTransactionCount", .string("\($0.address)"), height),
             ]
         }
         let answers = try await answers(to: calls)
@@ -212,7 +214,8 @@ struct AnswerComparison {
         let slots = result.changes.storage.prefix(Self.changesMax)
         let calls = slots.map {
             RemoteCall(
-                "eth_getStorageAt", "\"\($0.address)\"", "\"\($0.slot.hash)\"", block.header.number.quoted)
+                "eth_getStorageAt", .string("\($0.address)"), .string("\($0.slot.hash)"), .quantity(block.header.number)
+            )
         }
         for (change, answer) in zip(slots, try await answers(to: calls)) {
             guard let text = answer?.string, let found = try? UInt256(hex: text) else {

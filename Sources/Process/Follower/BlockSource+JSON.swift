@@ -11,11 +11,12 @@ extension BlockSource {
     func written(
         _ heights: Range<Height>, of network: EthereumNetwork
     ) async throws(RemoteFailure) -> [PreparedBlock] {
-        let answers = try await node.ask(heights.map { RemoteCall("eth_getBlockByNumber", $0.quoted, "true") })
+        let answers = try await node.leadingResults(
+            of: heights.map { RemoteCall("eth_getBlockByNumber", .quantity($0), .bool(true)) })
         var blocks: [PreparedBlock] = []
         for (height, answer) in zip(heights, answers) {
             do throws(RemoteFailure) {
-                blocks.append(try await block(from: try answer.get(), at: height, of: network))
+                blocks.append(try await block(from: answer, at: height, of: network))
             } catch {
                 return try Self.keeping(blocks, before: error)
             }
@@ -44,7 +45,7 @@ extension BlockSource {
         var ommers: [EthereumHeader] = []
         for index in 0..<Height(count) {
             let answer = try await node.ask(
-                RemoteCall("eth_getUncleByBlockNumberAndIndex", height.quoted, index.quoted))
+                RemoteCall("eth_getUncleByBlockNumberAndIndex", .quantity(height), .quantity(index)))
             do throws(JSONMismatch) {
                 ommers.append(try EthereumHeader(json: answer))
             } catch {

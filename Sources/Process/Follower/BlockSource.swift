@@ -1,4 +1,5 @@
 import Chain
+import ChainClient
 import EthereumChain
 import JSON
 import NodeAPI
@@ -13,17 +14,17 @@ final class BlockSource: Sendable {
         var batch = 16
     }
 
-    let node: any RemoteNode
-    let clock: any FollowClock
+    let node: RemoteNode
+    let clock: any UpstreamClock
     private let network: FollowedNetwork
     private let manner = Mutex(Manner())
 
-    /// Blocks in one request. More gains nothing, and some nodes refuse it.
+    /// Blocks that are fetched together. The client splits them further if the node has a limit.
     static let batchMax = 256
     /// A request whose answer takes longer was too large.
     private static let answerTime = Duration.seconds(2)
 
-    init(_ node: any RemoteNode, of network: FollowedNetwork, clock: any FollowClock) {
+    init(_ node: RemoteNode, of network: FollowedNetwork, clock: any UpstreamClock) {
         (self.node, self.network, self.clock) = (node, network, clock)
     }
 
@@ -37,21 +38,11 @@ final class BlockSource: Sendable {
         return height
     }
 
-    /// The hash that the node has for the block at `height`.
-    func hash(at height: Height) async throws(RemoteFailure) -> Hash32 {
-        let answer = try await node.ask(RemoteCall("eth_getBlockByNumber", height.quoted, "false"))
-        guard !answer.isNull else { throw Self.absent(height) }
-        guard let hash = answer["hash"]?.string.flatMap({ try? Hash32(hex: $0) }) else {
-            throw RemoteFailure(.malformed, "block \(height) has no hash")
-        }
-        return hash
-    }
-
     /// Which block the one at `height` follows, and when it came; nil where there is none yet.
     func link(ofBlockAt height: Height) async throws(RemoteFailure) -> (parent: Hash32, timestamp: UInt64?)? {
         let answer: JSONValue
         do throws(RemoteFailure) {
-            answer = try await node.ask(RemoteCall("eth_getBlockByNumber", height.quoted, "false"))
+            answer = try await node.ask(RemoteCall("eth_getBlockByNumber", .quantity(height), .bool(false)))
         } catch {
             // Some nodes answer with an error where others have null.
             guard error.kind == .absent else { throw error }
@@ -61,15 +52,15 @@ final class BlockSource: Sendable {
         return (parent, answer["timestamp"]?.string.flatMap { try? UInt256(hex: $0) }?.asUInt64)
     }
 
-    /// The blocks at `heights`, each checked against its own hash. If one cannot be decoded, those before it are
-    /// returned, so that the failure comes when it is the first of a batch and is reported at its own height.
+    /// The blocks at `heights`, each checked against its own hash. If one is missing or cannot be decoded, those before
+    /// it are returned, so that the failure comes when it is the first of a batch and is reported at its own height.
     func blocks(_ heights: Range<Height>) async throws(RemoteFailure) -> [PreparedBlock] {
         let start = clock.now
         do throws(RemoteFailure) {
             let blocks = try await fetch(heights)
             let took = clock.now - start
             manner.withLock { manner in
-                if took > Self.answerTime {
+                if took > Self.answerTime || blocks.count < heights.count {
                     manner.batch = max(1, manner.batch / 2)
                 } else if heights.count >= manner.batch {
                     manner.batch = min(Self.batchMax, manner.batch * 2)
@@ -77,19 +68,11 @@ final class BlockSource: Sendable {
             }
             return blocks
         } catch {
-            // A node that is asked for too much says so in many ways: what it seems to lack may come in a smaller batch,
-            // and what its limit of calls a second forbids, in a smaller one later.
-            guard !error.isUndecodable, heights.count > 1 else { throw error }
-            manner.withLock { $0.batch = max(1, min($0.batch, heights.count / 2)) }
-            guard error.kind == .tooMuch || error.kind == .absent else { throw error }
-            let middle = heights.lowerBound + Height(heights.count / 2)
-            let first = try await blocks(heights.lowerBound..<middle)
-            guard first.count == heights.count / 2 else { return first }
-            do throws(RemoteFailure) {
-                return first + (try await blocks(middle..<heights.upperBound))
-            } catch {
-                return try Self.keeping(first, before: error)
+            // A timeout may come from blocks that are too large to fetch so many of.
+            if !error.isUndecodable, heights.count > 1 {
+                manner.withLock { $0.batch = min($0.batch, heights.count / 2) }
             }
+            throw error
         }
     }
 
@@ -100,18 +83,17 @@ final class BlockSource: Sendable {
         case .ethereum(let found): network = found
         }
         guard manner.withLock(\.isRaw) else { return try await written(heights, of: network) }
-        let answers = try await node.ask(heights.map { RemoteCall("debug_getRawBlock", $0.quoted) })
+        let values: [JSONValue]
+        do throws(RemoteFailure) {
+            values = try await node.leadingResults(of: heights.map { RemoteCall("debug_getRawBlock", .quantity($0)) })
+        } catch {
+            // Some refuse a method that they keep to themselves by an error of any other kind.
+            guard error.kind == .unknownMethod || error.kind == .absent else { throw error }
+            manner.withLock { $0.isRaw = false }
+            return try await written(heights, of: network)
+        }
         var blocks: [PreparedBlock] = []
-        for (height, answer) in zip(heights, answers) {
-            let value: JSONValue
-            do throws(RemoteFailure) {
-                value = try answer.get()
-            } catch {
-                // Some refuse a method that they keep to themselves by an error of any other kind.
-                guard error.kind == .unknownMethod || (error.kind == .absent && blocks.isEmpty) else { throw error }
-                manner.withLock { $0.isRaw = false }
-                return try await written(heights, of: network)
-            }
+        for (height, value) in zip(heights, values) {
             do throws(RemoteFailure) {
                 blocks.append(
                     try Self.prepared(try Self.decoded(value, at: height), at: height, of: network, named: nil))
@@ -133,17 +115,16 @@ final class BlockSource: Sendable {
     /// Blocks of this project's own, each with its extension and its certificate.
     private func sealed(_ heights: Range<Height>) async throws(RemoteFailure) -> [PreparedBlock] {
         let requests: [RPCRequest<CertifiedBlock?>] = heights.map { CouncilAPI.sealedBlock(.height($0)) }
-        let answers = try await node.ask(requests.map(\.remoteCall))
+        let values: [JSONValue]
+        do throws(RemoteFailure) {
+            values = try await node.leadingResults(of: requests.map(\.raw))
+        } catch {
+            guard error.kind == .unknownMethod else { throw error }
+            throw RemoteFailure(
+                .unknownMethod, "it does not serve sealed blocks: it is not a Firetower node, or an older version")
+        }
         var blocks: [PreparedBlock] = []
-        for (height, (request, answer)) in zip(heights, zip(requests, answers)) {
-            let value: JSONValue
-            do throws(RemoteFailure) {
-                value = try answer.get()
-            } catch {
-                guard error.kind == .unknownMethod else { throw error }
-                throw RemoteFailure(
-                    .unknownMethod, "it does not serve sealed blocks: it is not a Firetower node, or an older version")
-            }
+        for (height, (request, value)) in zip(heights, zip(requests, values)) {
             guard let certified = try request.value(of: value, at: height) else { throw Self.absent(height) }
             try Self.check(certified.block.number, isFor: height)
             guard certified.block.lastHeight == height else {
@@ -169,7 +150,7 @@ final class BlockSource: Sendable {
         let request: RPCRequest<Decision?> = CouncilAPI.decision(.height(height))
         let answer: JSONValue
         do throws(RemoteFailure) {
-            answer = try await node.ask(request.remoteCall)
+            answer = try await node.ask(request.raw)
         } catch {
             // Older nodes never go back.
             guard error.kind == .unknownMethod else { throw error }
@@ -211,10 +192,6 @@ final class BlockSource: Sendable {
 }
 
 extension RPCRequest {
-    fileprivate var remoteCall: RemoteCall {
-        RemoteCall(raw.method, raw.parameters.map { String(decoding: $0.json(), as: UTF8.self) }.joined(separator: ","))
-    }
-
     fileprivate func value(of answer: JSONValue, at height: Height) throws(RemoteFailure) -> Value {
         do { return try value(of: answer) } catch {
             throw RemoteFailure(.malformed, "block \(height) cannot be decoded: \(error)")

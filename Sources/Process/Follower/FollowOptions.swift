@@ -1,3 +1,4 @@
+import ChainClient
 public import NodeAPI
 public import Primitives
 
@@ -22,7 +23,7 @@ public struct FollowOptions: Sendable {
     /// Batches of blocks that are fetched, or wait to be executed. The nodes themselves limit how many they are asked for
     /// at once.
     public var batchesMax = 8
-    var clock: any FollowClock = RealFollowClock()
+    var clock: any UpstreamClock = RealUpstreamClock()
 
     public init() {}
 }

@@ -75,25 +75,14 @@ extension Follower {
     private static func answer(
         of source: BlockSource, about block: ExecutedBlock, isOrigin: Bool, within patience: Duration
     ) async -> Answer {
-        let comparison = AnswerComparison(node: source.node, block: block.block, result: block.result)
-        let end = source.clock.now + patience
-        var pause = Duration.milliseconds(50)
-        while true {
-            do throws(RemoteFailure) {
-                if !isOrigin, try await source.hash(at: block.block.header.number) != block.block.hash {
-                    return .success(.untold("it has a different block"))
-                }
-                return .success(try await comparison.outcome())
-            } catch {
-                let rest = error.pause ?? pause
-                guard error.kind == .silent || error.kind == .tooMuch, source.clock.now + rest < end,
-                    !Task.isCancelled
-                else {
-                    return .failure(error)
-                }
-                await source.clock.wait(rest)
-                pause = min(pause * 2, .seconds(5))
+        let node: RemoteNode = source.node.retrying(within: patience)
+        do throws(RemoteFailure) {
+            if !isOrigin, try await node.hash(at: block.block.header.number) != block.block.hash {
+                return .success(.untold("it has a different block"))
             }
+            return .success(try await AnswerComparison(node: node, block: block.block, result: block.result).outcome())
+        } catch {
+            return .failure(error)
         }
     }
 

@@ -78,7 +78,8 @@ extension Follower {
     /// Returns to the last valid block if the node has replaced the invalid one after it, as a recovery does.
     private func resumeAfterRecovery(_ source: BlockSource) async throws(Setback) -> Bool {
         guard let (height, hash) = invalid else { return false }
-        let current = try await asking(source) { source throws(RemoteFailure) in try await source.hash(at: height) }
+        let current = try await asking(source) { source throws(RemoteFailure) in try await source.node.hash(at: height)
+        }
         guard current != hash else { return false }
         do throws(StorageError) {
             (audit, invalid) = (try network.audit(keeping: store), nil)
@@ -95,7 +96,7 @@ extension Follower {
         if isSealed { return true }
         if let parent { return parent == block.block.hash }
         return try await asking(source) { source throws(RemoteFailure) in
-            try await source.hash(at: block.height) == block.block.hash
+            try await source.node.hash(at: block.height) == block.block.hash
         }
     }
 
@@ -164,7 +165,7 @@ extension Follower {
         } catch {
             throw .disk(error)
         }
-        let theirs = try await asking(source) { source throws(RemoteFailure) in try await source.hash(at: height) }
+        let theirs = try await asking(source) { source throws(RemoteFailure) in try await source.node.hash(at: height) }
         guard let ours, ours != theirs else { return nil }
         return (ours, theirs)
     }

@@ -1,4 +1,5 @@
 import Chain
+import ChainClient
 import EthereumChain
 import NodeAPI
 public import Primitives
@@ -48,8 +49,8 @@ public actor Follower {
     ///   - migrating: Receives progress while the file of an earlier version is migrated.
     ///   - tell: Called in order, on this actor.
     /// - Throws: Where the file is damaged, or of another chain.
-    public init(
-        _ network: FollowedNetwork, from nodes: [any RemoteNode], keeping path: String, _ options: FollowOptions,
+    package init(
+        _ network: FollowedNetwork, from nodes: [RemoteNode], keeping path: String, _ options: FollowOptions,
         on executor: any SerialExecutor, migrating: @escaping @Sendable (String) -> Void = { _ in },
         tell: @escaping @Sendable (FollowEvent) -> Void
     ) throws(StorageError) {
@@ -204,7 +205,7 @@ public actor Follower {
             tell(.reached(progress))
             if Task.isCancelled || findings.count >= Self.findingsMax { return }
             guard audit.next < end else { continue }
-            // The batch ended before a block that cannot be decoded: that one is asked for next.
+            // The batch ended before a block that is missing or cannot be decoded: that one is asked for next.
             for batch in waiting { batch.task.cancel() }
             (waiting, start) = ([], audit.next)
         }

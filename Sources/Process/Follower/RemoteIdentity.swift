@@ -14,7 +14,7 @@ public struct RemoteIdentity: Sendable {
 
     /// Asks each question once. A node that does not answer is not waited for here: the audit reports it, and compares
     /// its block 0 when it does answer.
-    public init(of node: any RemoteNode) async {
+    package init(of node: RemoteNode) async {
         name = node.name
         var isSilent = false
         func ask(_ call: RemoteCall) async -> JSONValue? {
@@ -30,7 +30,7 @@ public struct RemoteIdentity: Sendable {
         // Old versions of geth answer 0 until their head has passed EIP-155.
         let reported = await ask(RemoteCall("eth_chainId"))?.string.flatMap { try? UInt256(hex: $0) }?.asUInt64
         chainID = reported == 0 ? nil : reported
-        let first = await ask(RemoteCall("eth_getBlockByNumber", Height(0).quoted, "false"))
+        let first = await ask(RemoteCall("eth_getBlockByNumber", .quantity(0), .bool(false)))
         genesisHash = first?["hash"]?.string.flatMap { try? Hash32(hex: $0) }
     }
 }

@@ -1,13 +1,62 @@
+package import ChainClient
 import JSON
-public import Primitives
+import Primitives
 import Providers
 
-/// A node of another network that answers JSON-RPC.
-public protocol RemoteNode: Sendable {
+/// A node of another network. Its client has no other URL to fail over to, because a finding names who has answered.
+package struct RemoteNode: Sendable {
+    private let client: UpstreamClient
+    private var retries: RetryPolicy = .never
+
+    private static let backoff: Duration = .milliseconds(50)
+
+    /// - Parameter requestsMax: Requests under way at once.
+    package init(
+        _ upstream: Upstream, timeout: Duration, requestsMax: Int, clock: any UpstreamClock = RealUpstreamClock()
+    ) {
+        var options: UpstreamClient.Options = .init()
+        (options.connection.timeout, options.connection.connectionsMax) = (timeout, requestsMax)
+        (options.connection.repeatsLost, options.connection.asksForGethDialect) = (true, false)
+        (options.connection.batchMax, options.clock) = (BlockSource.batchMax, clock)
+        client = UpstreamClient([upstream], options)
+    }
+
     /// Its address for people, without what is secret in it.
-    var name: String { get }
-    /// Sends the body of a request, and gives back that of the answer.
-    func post(_ request: Bytes) async throws(RemoteFailure) -> Bytes
+    var name: String { client.upstreams[0].name }
+
+    /// Ends what is under way.
+    package func close() { client.close() }
+
+    /// The same node, for questions that no other can answer in its place.
+    func retrying(within timeout: Duration) -> RemoteNode {
+        var node: RemoteNode = self
+        node.retries = RetryPolicy(within: timeout, backoff: Self.backoff)
+        node.retries.causes = [.throttled, .temporary]
+        return node
+    }
+
+    func ask(_ call: RemoteCall) async throws(RemoteFailure) -> JSONValue { try await ask([call])[0].get() }
+
+    /// The answers to several calls, in their order.
+    func ask(_ calls: [RemoteCall]) async -> [Result<JSONValue, RemoteFailure>] {
+        await client.ask(calls, retrying: retries).map { $0.mapError(RemoteFailure.init) }
+    }
+
+    /// The results before the first error or null. Only the first call throws its error, or returns its null.
+    func leadingResults(of calls: [RemoteCall]) async throws(RemoteFailure) -> [JSONValue] {
+        let answers: [Result<JSONValue, RemoteFailure>] = await ask(calls)
+        return [try answers[0].get()] + answers.dropFirst().map { (try? $0.get()) ?? .null }.prefix { !$0.isNull }
+    }
+
+    /// The hash that the node has for the block at `height`.
+    func hash(at height: Height) async throws(RemoteFailure) -> Hash32 {
+        let answer: JSONValue = try await ask(RemoteCall("eth_getBlockByNumber", .quantity(height), .bool(false)))
+        guard !answer.isNull else { throw BlockSource.absent(height) }
+        guard let hash = answer["hash"]?.string.flatMap({ try? Hash32(hex: $0) }) else {
+            throw RemoteFailure(.malformed, "block \(height) has no hash")
+        }
+        return hash
+    }
 }
 
 /// Why a node gave no answer.
@@ -15,8 +64,6 @@ public struct RemoteFailure: Error, Hashable, Sendable, CustomStringConvertible 
     public enum Kind: Hashable, Sendable {
         /// It may answer later.
         case silent
-        /// It may answer a smaller request.
-        case tooMuch
         /// It does not know the method, or keeps it to itself.
         case unknownMethod
         /// It has no such block: not yet, or no more.
@@ -42,90 +89,22 @@ public struct RemoteFailure: Error, Hashable, Sendable, CustomStringConvertible 
     var isUndecodable: Bool { kind == .malformed || kind == .unexpected }
 }
 
-/// A call of JSON-RPC.
-struct RemoteCall {
-    let method: String
-    /// A JSON array.
-    let parameters: String
+/// A call to another program, whose result the audit judges as it is, and so does not read by a declaration.
+typealias RemoteCall = RawRequest
 
-    /// - Parameter parameters: Hex and numbers, each a JSON value.
-    init(_ method: String, _ parameters: String...) {
-        (self.method, self.parameters) = (method, "[\(parameters.joined(separator: ","))]")
-    }
+extension RemoteFailure {
+    private static let invalidRequestCodes: Set<Int64> = [-32600, -32602]
+    /// geth's code for a response that is too large.
+    private static let oversizeCode: Int64 = -32003
 
-    func text(_ id: Int) -> String {
-        #"{"jsonrpc":"2.0","id":\#(id),"method":"\#(method)","params":\#(parameters)}"#
-    }
-}
-
-extension Height {
-    /// As a parameter of JSON-RPC.
-    var quoted: String { "\"0x\(String(self, radix: 16))\"" }
-}
-
-extension RemoteNode {
-    /// The answer to one call.
-    func ask(_ call: RemoteCall) async throws(RemoteFailure) -> JSONValue {
-        try await ask([call])[0].get()
-    }
-
-    /// The answers to several calls in one request, in their order. A node that refuses the first refuses them all.
-    func ask(_ calls: [RemoteCall]) async throws(RemoteFailure) -> [Result<JSONValue, RemoteFailure>] {
-        guard calls.count > 1 else {
-            let answer = try Self.parse(try await post(Bytes(calls[0].text(0).utf8)))
-            return [Self.result(answer)]
-        }
-        let request = calls.enumerated().map { $1.text($0) }.joined(separator: ",")
-        let answer = try Self.parse(try await post(Bytes("[\(request)]".utf8)))
-        guard let answers = answer.array else {
-            // The batch as a whole is refused: it is too long, or none is allowed.
-            throw RemoteFailure(.tooMuch, Self.refusal(answer)?.reason ?? "expected an array, found \(answer.kind)")
-        }
-        var results = [Result<JSONValue, RemoteFailure>?](repeating: nil, count: calls.count)
-        for answer in answers {
-            guard let id = answer["id"]?.int64, results.indices.contains(Int(id)) else { continue }
-            results[Int(id)] = Self.result(answer)
-        }
-        return results.map {
-            $0
-                ?? .failure(
-                    RemoteFailure(.tooMuch, "the response omits part of a batch of \(calls.count.counted("call"))"))
-        }
-    }
-
-    private static func parse(_ answer: Bytes) throws(RemoteFailure) -> JSONValue {
-        var limits = JSONLimits()
-        limits.valuesMax = .max  // Its bytes are limited already.
-        do throws(JSONError) {
-            return try JSONParser.parse(answer, limits: limits)
-        } catch {
-            // It may have been cut off on the way.
-            throw RemoteFailure(.silent, "the response is not JSON: \(error)")
-        }
-    }
-
-    private static func result(_ answer: JSONValue) -> Result<JSONValue, RemoteFailure> {
-        if let refusal = refusal(answer) { return .failure(refusal) }
-        guard let result = answer["result"] else {
-            return .failure(RemoteFailure(.malformed, "the response has neither a result nor an error"))
-        }
-        return .success(result)
-    }
-
-    private static func refusal(_ answer: JSONValue) -> RemoteFailure? {
-        guard let error = answer["error"], !error.isNull else { return nil }
-        let text = error["message"]?.string ?? "an error without a message"
-        let code = error["code"]?.int64 ?? 0
-        let kind: RemoteFailure.Kind =
-            switch ProviderTrouble(code: code, message: text) {
-            case .unsupported where ![-32600, -32602].contains(code): .unknownMethod
-            // geth: the answers of a batch would be too long. The calls before this one are answered.
-            case _ where code == -32003: .tooMuch
-            case .other where code == -32005: .tooMuch
-            case .throttled, .unauthorized: .silent
-            case .temporary where text != "header not found": .silent
-            default: .absent
+    fileprivate init(_ error: ProviderError) {
+        let kind: Kind =
+            switch (error.cause, error.refusal?.code) {
+            case (.malformed, _): .malformed
+            case (.unsupported, let code?) where !Self.invalidRequestCodes.contains(code): .unknownMethod
+            case (_, nil), (_, Self.oversizeCode), (.throttled, _), (.temporary, _), (.unauthorized, _): .silent
+            default: error.isLimit || error.status ?? 0 >= 500 ? .silent : .absent
             }
-        return RemoteFailure(kind, "\(text) (code \(code))")
+        self.init(kind, error.description, pause: error.retryAfter)
     }
 }

@@ -204,7 +204,7 @@ struct FollowTests {
         (options.last, options.clock) = (9, VirtualClock())
         let served = try recovered.served()
         let end = try await Follower(
-            chain.network, from: [node], keeping: "\(folder.path)/chain.sqlite", options,
+            chain.network, from: [node.remote()], keeping: "\(folder.path)/chain.sqlite", options,
             on: MultiThreadedEventLoopGroup.singleton.next().executor
         ) { if case .found = $0 { node.replace(with: served) } }.run()
         #expect(end.isComplete && end.executed == 9 && end.findings.map(\.block) == [wrong.hash], "\(end)")

@@ -1,5 +1,6 @@
 import Calls
 import Chain
+import ChainClient
 import ChainRPC
 import ClientProfiles
 import Crypto
@@ -130,8 +131,36 @@ extension MadeChain {
     }
 }
 
+/// Takes the place of a node's sockets, below the client that `follow` uses.
+protocol ScriptedNode: UpstreamTransport {
+    var name: String { get }
+    func answer(_ request: Bytes) async throws -> Bytes
+}
+
+extension ScriptedNode {
+    private var endpoint: Endpoint { Endpoint(host: "127.0.0.1", port: 1) }
+
+    func post(_ request: Bytes) async throws(RPCClientError) -> RPCClient.Relayed {
+        do { return (200, try await answer(request), nil) } catch {
+            Issue.record(error)
+            throw .closed(endpoint)
+        }
+    }
+
+    func remote(clock: VirtualClock = VirtualClock()) -> RemoteNode {
+        RemoteNode(
+            Upstream(name: name, address: RPCAddress(endpoint), transport: self), timeout: .seconds(1), requestsMax: 1,
+            clock: clock)
+    }
+}
+
+extension Height {
+    /// As JSON.
+    var quoted: String { "\"\(quantity)\"" }
+}
+
 /// A node of the network, in this process. What it answers may be changed on the way.
-final class NearbyNode: RemoteNode {
+final class NearbyNode: ScriptedNode {
     let name: String
     private let state: Mutex<State>
 
@@ -159,15 +188,11 @@ final class NearbyNode: RemoteNode {
 
     func change(_ change: @escaping Change) { state.withLock { $0.change = change } }
 
-    func post(_ request: Bytes) async throws(RemoteFailure) -> Bytes {
+    func answer(_ request: Bytes) async throws -> Bytes {
         let (chain, change) = state.withLock { ($0.chain, $0.change) }
         let answer = await chain.answer(request)
         guard let change else { return answer }
-        do {
-            return try Self.changed(answer, to: request, by: change)
-        } catch {
-            throw RemoteFailure(.malformed, "\(error)")
-        }
+        return try Self.changed(answer, to: request, by: change)
     }
 
     private static func changed(_ answer: Bytes, to request: Bytes, by change: Change) throws -> Bytes {
@@ -212,7 +237,7 @@ extension JSONValue {
 
 /// Follows `nodes` up to `last`.
 func follow(
-    _ network: FollowedNetwork, _ nodes: [any RemoteNode], in folder: TemporaryFolder, until last: Height,
+    _ network: FollowedNetwork, _ nodes: [any ScriptedNode], in folder: TemporaryFolder, until last: Height,
     _ compares: FollowOptions.Comparison = .all, patience: Duration = .zero, clock: VirtualClock = VirtualClock()
 ) async throws -> FollowEnd {
     var options = FollowOptions()
@@ -220,6 +245,7 @@ func follow(
     (options.patience, options.clock) = (patience, clock)
     let thread = MultiThreadedEventLoopGroup.singleton.next()
     return try await Follower(
-        network, from: nodes, keeping: "\(folder.path)/chain.sqlite", options, on: thread.executor
+        network, from: nodes.map { $0.remote(clock: clock) }, keeping: "\(folder.path)/chain.sqlite", options,
+        on: thread.executor
     ) { _ in }.run()
 }

@@ -66,15 +66,15 @@ struct Recording: Sendable {
     }
 
     /// Replays the recording.
-    struct Node: RemoteNode {
+    struct Node: ScriptedNode {
         let name = "recorded node"
         let recording: Recording
         var state: LocalRPC?
         /// Gets the call and the result as JSON, and returns the result to give.
         var alter: @Sendable (JSONValue, String) -> String = { $1 }
 
-        func post(_ request: Bytes) async throws(RemoteFailure) -> Bytes {
-            guard let parsed = try? JSONParser.parse(request) else { throw RemoteFailure(.malformed, "not JSON") }
+        func answer(_ request: Bytes) async throws -> Bytes {
+            let parsed = try JSONParser.parse(request)
             var replies: [String] = []
             for call in parsed.array ?? [parsed] {
                 let outcome = await result(of: call).map { "\"result\":\(alter(call, $0))" }

@@ -16,7 +16,7 @@ struct RecordingTests {
     private func network(of recording: Recording, as client: String? = nil, genesis: String? = nil) async throws
         -> FollowedNetwork
     {
-        let identity = await RemoteIdentity(of: Recording.Node(recording: recording))
+        let identity = await RemoteIdentity(of: Recording.Node(recording: recording).remote())
         return try AuditSubject(
             genesis: try genesis ?? recording.genesis, as: client.flatMap { ClientProfile($0) }, servedBy: [identity]
         ).network

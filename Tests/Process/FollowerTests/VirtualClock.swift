@@ -1,9 +1,8 @@
+import ChainClient
 import Synchronization
 
-@testable import Follower
-
 /// A clock that advances only when the follower waits.
-final class VirtualClock: FollowClock {
+final class VirtualClock: UpstreamClock {
     private let start = ContinuousClock.now
     private let waited = Mutex(Duration.zero)
 

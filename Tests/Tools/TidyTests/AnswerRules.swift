@@ -15,9 +15,9 @@ enum AnswerRules {
         advice: "wait for an event: ChangeSignal, ChainFollower or a barrier",
         allowed: [
             "Bench": 2, "ChainSubscription": 1, "ChangeSignal": 1, "ChannelDemo": 1, "ChannelHost": 1,
-            "ChildProcess": 1, "DiskPatience": 1, "File": 1, "FollowClock": 1, "Gateway+Requests": 3,
+            "ChildProcess": 1, "DiskPatience": 1, "File": 1, "Gateway+Requests": 3,
             "LabClients": 2, "LabHands+Chain": 1, "LabWatch": 1, "LatencyProbe": 1, "LoadObserver": 2, "LoadSender": 2,
-            "NetworkRollbacks": 1, "OriginClient": 1, "Poll": 2, "ShardLoad": 1, "Snapshots": 1, "TaskWorkers": 1,
+            "NetworkRollbacks": 1, "Poll": 2, "ShardLoad": 1, "Snapshots": 1, "TaskWorkers": 1, "UpstreamClock": 1,
         ])
 
     /// Shutdowns, optional work, and probes whose result is that there was no response.
@@ -25,11 +25,11 @@ enum AnswerRules {
         phrases: ["try? await"], advice: "handle the error, or pass it on",
         allowed: [
             "ChainClient+Parent": 2, "ChainClient+Waiting": 1, "EventFeed": 1, "FamilySurvey": 3,
-            "FollowedFolder": 1, "Follower": 1, "Gateway+Answers": 2, "Gateway+Requests": 1,
+            "FollowedFolder": 1, "Follower": 1, "Gateway+Answers": 2, "Gateway+Forwarding": 1,
             "HostileLink": 1, "LabHands+Chain": 1, "LabTraffic": 2, "LoadSender": 1, "LoadSenders": 2,
             "NodeSelector": 1, "ParentLink": 1, "PeerNetwork": 1,
             "RPCServer": 7, "RootMonitor": 1, "ServiceClient": 1, "ServiceFolder": 1, "ShardFeature": 1,
-            "ShardNetwork": 1, "ShardRouter+Following": 1, "ShardSimulation": 1, "UpstreamPool": 1, "Watch": 1,
+            "ShardNetwork": 1, "ShardRouter+Following": 1, "ShardSimulation": 1, "Watch": 1,
         ])
 
     /// Responses that the gateway only passes on.

@@ -28,7 +28,8 @@ final class OriginFetcher: Sendable {
     init(
         _ pin: Origin.Pin, cache: OriginCache, client: @escaping @Sendable () throws(OriginUnavailable) -> OriginClient?
     ) {
-        (self.pin, self.cache, self.client) = (pin, cache, client)
+        (self.pin, self.cache) = (pin, cache)
+        self.client = { () throws(OriginUnavailable) in try client()?.pinned(to: pin) }
     }
 
     // MARK: The cache

@@ -90,9 +90,10 @@ enum OriginHistory {
     private static func remember(_ refusal: RPCRefusal, as name: String, in cache: OriginCache)
         throws(OriginUnavailable)
     {
-        let isRevert: Bool = refusal.code == 3 || refusal.message.lowercased().contains("reverted")
+        let isExecution: Bool = ProviderError(refusal).cause == .execution
+        let isRevert: Bool = isExecution && (refusal.code == 3 || refusal.message.lowercased().contains("revert"))
         let isRepeatable: Bool = refusal.code == RPCRefusal.unknownMethod || ErrorCause(origin: refusal) != nil
-        guard isRevert || isRepeatable else { return }
+        guard isExecution || isRepeatable else { return }
         let json: JSONValue = [
             "code": .number(String(refusal.code)), "message": .string(refusal.message),
             "data": refusal.data.map(JSONValue.string) ?? .null,
@@ -125,7 +126,7 @@ enum OriginHistory {
             switch outcome {
             case .success(let result): try fetcher.cache.add([(result.isNull ? absence : name, result.encoded)])
             case .failure(let error):
-                guard let refusal = error.refusal, [.other, .unsupported].contains(error.cause) else {
+                guard let refusal = error.refusal, error.isAnswer else {
                     throw client.failure(request.method, error)
                 }
                 try remember(refusal, as: name, in: fetcher.cache)

@@ -83,12 +83,17 @@ struct GatewayRunCommand: AsyncParsableCommand {
             throw ValidationError("--upstream: expected at most \(Self.upstreamsMax)")
         }
         guard upstream.isEmpty || !entry.router else { throw ValidationError("--router conflicts with --upstream") }
-        var addresses: [RPCAddress] = try upstream.map { url in
-            do { return try RPCAddress(parsing: url) } catch { throw ValidationError("--upstream: \(error)") }
+        // An alias may stand for several URLs, which all get the headers of its position.
+        var (addresses, positions): ([RPCAddress], [Int]) = ([], [])
+        for (position, text) in zip(1..., upstream) {
+            do { addresses += try FoundryAliases().urls(for: text).map { try RPCAddress(provider: $0) } } catch {
+                throw ValidationError("--upstream: \(error)")
+            }
+            positions += repeatElement(position, count: addresses.count - positions.count)
         }
         for line in header {
             let number: Int? = line.firstIndex(of: "=").flatMap { Int(line[..<$0]) }
-            let chosen: [Int] = addresses.indices.filter { number == nil || number == $0 + 1 }
+            let chosen: [Int] = addresses.indices.filter { number == nil || number == positions[$0] }
             guard !chosen.isEmpty else { throw ValidationError("--header: there is no such --upstream") }
             let text: Substring = number == nil ? line[...] : line.drop { $0 != "=" }.dropFirst()
             do { for index in chosen { addresses[index] = try addresses[index].sending(String(text)) } } catch {
@@ -97,7 +102,7 @@ struct GatewayRunCommand: AsyncParsableCommand {
         }
         let (listen, given) = (
             Endpoint(host: host, port: port),
-            addresses.map { Upstream(name: $0.description, address: $0, isPreferred: false) }
+            addresses.map { Upstream(address: $0) }
         )
         var settings: Gateway.Settings =
             given.isEmpty
@@ -223,7 +228,8 @@ struct GatewayFaultsCommand: ResultCommand {
         }
         var table = Table("FAULT", "DEFAULTS", "EFFECT")
         for fault in GatewayFault.allCases { table.add(fault.rawValue, fault.defaults, fault.summary) }
-        let common: String = "Further settings: rate=30% methods=eth_call,eth_get* after=5s duration=10s at=3,17"
+        let common: String =
+            "Further settings: rate=30% methods=eth_call,eth_get* after=5s duration=10s at=3,17 per=request"
         say((table.lines + ["", common, "Profiles: \(names)"]).joined(separator: "\n"))
         return .array(
             GatewayFault.allCases.map {

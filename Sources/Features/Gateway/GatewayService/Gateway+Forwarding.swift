@@ -1,7 +1,9 @@
 import ChainClient
+import GatewayAgents
 import JSON
 import NodeAPI
 import Primitives
+import Providers
 import RPCServer
 
 // Requests that reach an upstream unchanged.
@@ -20,11 +22,11 @@ extension Gateway {
         }
         guard schedule.rules.isEmpty, !chain.isReorganizing, request.calls.allSatisfy(isPlainRead) else { return false }
         chain.requestCount += 1
-        let hasBegun: Bool = upstreams.begin(request.body) { [self] attempt in
+        let hasBegun: Bool = upstreams.client.begin(request.body) { [self] attempt in
             if let reply = upstreams.reply(of: attempt) { return finish(reply) }
             Task {
                 do throws(RPCError) {
-                    finish(try await upstreams.post(request.body, isRepeatable: true, after: attempt).reply)
+                    finish(try await upstreams.post(request, after: attempt).reply)
                 } catch {
                     finish(self.reply(to: request, after: error))
                 }
@@ -36,8 +38,7 @@ extension Gateway {
 
     /// Passes a request on unchanged, and makes sure that no single node's death loses its transactions.
     func forward(_ request: GatewayRequest) async throws(RPCError) -> GatewayReply {
-        let isRepeatable: Bool = request.calls.allSatisfy(\.isRepeatable)
-        var (reply, isRepeated) = try await upstreams.post(request.body, isRepeatable: isRepeatable)
+        var (reply, isRepeated) = try await upstreams.post(request)
         guard upstreams.hasSeveral || isRepeated, request.calls.contains(where: \.mustSurviveFailover) else {
             return reply
         }
@@ -49,7 +50,7 @@ extension Gateway {
                 continue
             }
             let result: JSONValue? = responses[index]["result"]
-            if let result { upstreams.observe(result, of: call, in: reply) }
+            if let result { upstreams.observe(result, of: call, at: reply.source?.index) }
             guard call.sendsTransaction else { continue }
             if let result {
                 let isSigned: Bool = call.name == "eth_sendRawTransaction"
@@ -57,7 +58,8 @@ extension Gateway {
                 let raw: JSONValue? =
                     isSigned ? call[0] : try? await upstreams.call(RawRequest("eth_getRawTransactionByHash", result))
                 if let raw, !raw.isNull { accepted.append(raw) }
-            } else if isRepeated, let hash = call.transactionHash,
+            } else if isRepeated, let hash = call.transactionHash, let error = responses[index]["error"],
+                ProviderError(json: error).cause != .execution,
                 try await !upstreams.call(EthAPI.transaction(hash).raw).isNull
             {
                 // The node that has failed had passed it on, so this one calls it known.

@@ -1,4 +1,4 @@
-import ChainClient
+package import ChainClient
 import Configuration
 import EthRPC
 package import GatewayAgents

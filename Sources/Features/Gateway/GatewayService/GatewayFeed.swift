@@ -127,12 +127,12 @@ final class GatewayFeed {
     }
 
     private func followChain(wantsLogs: Bool) async throws(RPCError) {
-        let head: Tracker.Block = try Self.block(await upstreams.call(EthAPI.block(.latest).raw))
+        let head: Tracker.Block = try await fetchBlock(.latest)
         tracker.see(head: head, mayShrink: !upstreams.isHosted)
         while let step = tracker.next(wantsLogs: wantsLogs) {
             switch step {
             case .fetchBlock(let hash):
-                guard tracker.add(try Self.block(await upstreams.call(EthAPI.block(.hash(hash)).raw))) else {
+                guard tracker.add(try await fetchBlock(.hash(hash))) else {
                     throw .server("the upstream has returned another block than \(hash.hex)")
                 }
             case .fetchLogs(let hash): try await fetchLogs(of: hash)
@@ -159,9 +159,14 @@ final class GatewayFeed {
         if logs.count == found.count, tracker.accept(logs, indexes: found.compactMap { $0["logIndex"]?.unsigned }) {
             return
         }
-        let problem: String = "the logs of block \(block.hex) do not match its bloom filter"
-        if let index = upstreams.current { _ = await upstreams.leave(index, because: problem) }
-        throw RPCError(code: RPCError.busy.code, message: problem)
+        throw await upstreams.lagging("the logs of block \(block.hex) do not match its bloom filter")
+    }
+
+    /// Null comes from a server that lags, or follows a rollback. The next round starts from the head again.
+    private func fetchBlock(_ block: BlockReference) async throws(RPCError) -> Tracker.Block {
+        let found: JSONValue = try await upstreams.call(EthAPI.block(block).raw)
+        guard !found.isNull else { throw RPCError(code: RPCError.busy.code, message: "a block is gone") }
+        return try Self.block(found)
     }
 
     private static func block(_ json: JSONValue) throws(RPCError) -> Tracker.Block {
@@ -169,7 +174,7 @@ final class GatewayFeed {
             let hash = try? Hash32(hex: json["hash"]?.string ?? ""),
             let parent = try? Hash32(hex: json["parentHash"]?.string ?? ""),
             let bloom = try? Bytes(hex: json["logsBloom"]?.string ?? ""), bloom.count == LogsBloom.byteCount
-        else { throw .server(json.isNull ? "a block is gone" : "the upstream has returned an invalid block") }
+        else { throw .server("the upstream has returned an invalid block") }
         return Tracker.Block(
             height: height, hash: hash, parent: parent, bloom: LogsBloom(bloom),
             content: .object(fields.dictionary.filter { !bodyFields.contains($0.key) }))

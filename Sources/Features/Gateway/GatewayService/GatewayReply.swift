@@ -1,9 +1,9 @@
+import ChainClient
 import Configuration
 import JSON
 import NIOCore
 import NIOHTTP1
 import Primitives
-import Providers
 import RPCServer
 
 struct GatewayReply: Sendable {
@@ -11,39 +11,16 @@ struct GatewayReply: Sendable {
     var body: Bytes
     var retryAfter: Duration?
     var isTruncated: Bool = false
-    /// The index of the upstream that has sent it.
-    var source: Int?
+    /// Nil if the gateway has made it.
+    var source: UpstreamAttempt?
     var place: LargeAnswers.Place?
 
     /// A WebSocket gets no message for it.
     static let timedOut = GatewayReply(status: 504, body: Bytes("Gateway Timeout\n".utf8))
 
-    /// Errors are short, so longer responses are not searched for one.
-    private static let errorBytesMax: Int = 16 << 10
-    private static let errorKey: Bytes = Bytes("\"error\"".utf8)
-
-    /// Some providers throttle with HTTP status 200.
-    var isThrottled: Bool { status == 429 || errors.contains(where: Self.isThrottling) }
-
-    /// Whether another node may do better. Hardhat also gives reverts the code of internal errors, but with data.
-    var isNodesFailure: Bool {
-        status == 429 || status >= 500
-            || errors.contains {
-                Self.isThrottling($0) || ($0.code == RPCError.internalError("").code && $0.data == nil)
-            }
-    }
-
-    private var errors: [RPCError] {
-        // The library's search for a subsequence would take a third of the gateway's time.
-        let mayHaveError: Bool =
-            body.count <= Self.errorBytesMax
-            && body.indices.contains { body[$0] == UInt8(ascii: "\"") && body[$0...].starts(with: Self.errorKey) }
-        return mayHaveError ? responses.compactMap(\.error) : []
-    }
-
-    private static func isThrottling(_ error: RPCError) -> Bool {
-        ProviderTrouble(code: Int64(error.code), message: error.message) == .throttled
-    }
+    var isThrottled: Bool { source?.isThrottled == true }
+    /// Whether another node may do better.
+    var isNodesFailure: Bool { source?.isUpstreamsFailure == true }
 
     func answer(overWebSocket: Bool) -> HTTPAnswer {
         let isJSON: Bool = body.first == UInt8(ascii: "{") || body.first == UInt8(ascii: "[") || body.isEmpty
@@ -63,6 +40,14 @@ struct GatewayReply: Sendable {
         var limits = JSONLimits()
         limits.valuesMax = .max
         return (try? JSONParser.parse(body, limits: limits)).map { $0.array ?? [$0] } ?? []
+    }
+}
+
+extension GatewayReply {
+    /// Nil if the upstream has not responded.
+    init?(_ attempt: UpstreamAttempt) {
+        guard case .success(let (status, body, retryAfter)) = attempt.outcome else { return nil }
+        self.init(status: status, body: body, retryAfter: retryAfter, source: attempt)
     }
 }
 

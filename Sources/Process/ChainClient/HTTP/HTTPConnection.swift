@@ -1,5 +1,6 @@
 internal import NIOCore
 internal import NIOHTTP1
+internal import NIOWebSocket
 internal import Network
 internal import Primitives
 
@@ -22,12 +23,17 @@ final class HTTPConnection: ChannelInboundHandler {
     /// Whether the server is there, and is who it should be.
     private(set) var isOpen = false
     private var isEnding = false
+    /// What the server has sent instead of opening a WebSocket.
+    private(set) var handshakeResponse: HTTPResponseHead?
+    /// When a handshake that has not ended is given up.
+    let openingDeadline: NIODeadline
     /// Whether it has carried an exchange. Then the server may have closed it since, unheard by us.
     private var isUsed = false
 
     init(_ address: RPCAddress, _ options: RPCClientOptions, of connections: HTTPConnections) {
         (self.address, self.connections) = (address, connections)
         answerBytesMax = options.answerBytesMax
+        openingDeadline = .now() + TimeAmount(options.timeout)
         headers = HTTPHeaders(asking: address, packed: options.takesPacked)
     }
 
@@ -37,7 +43,7 @@ final class HTTPConnection: ChannelInboundHandler {
     func handlerRemoved(context: ChannelHandlerContext) { self.context = nil }
 
     func channelActive(context: ChannelHandlerContext) {
-        if !address.isSecure { open() }
+        if !address.isSecure || address.isWebSocket { open() }
         context.fireChannelActive()
     }
 
@@ -54,6 +60,12 @@ final class HTTPConnection: ChannelInboundHandler {
     func close() {
         isEnding = true
         context?.close(promise: nil)
+    }
+
+    func closeUnlessOpen(_ error: RPCClientError) {
+        guard !isOpen else { return }
+        failure = failure ?? error
+        close()
     }
 
     /// Gives up the exchange that it carries. Answers come in order, so nothing else can follow.
@@ -80,8 +92,14 @@ final class HTTPConnection: ChannelInboundHandler {
         var headers = headers
         headers.add(name: "Content-Length", value: String(question.body.count))
         let method: HTTPMethod = question.report != nil && question.body.isEmpty ? .GET : .POST
-        return HTTPRequestHead(
-            version: .http1_1, method: method, uri: question.report ?? address.target, headers: headers)
+        var uri: String = question.report ?? address.target
+        if let proxy = address.proxy, !address.needsTunnel {
+            uri = "http://\(address.host)\(uri)"
+            if let authorization = proxy.authorization {
+                headers.add(name: "Proxy-Authorization", value: authorization)
+            }
+        }
+        return HTTPRequestHead(version: .http1_1, method: method, uri: uri, headers: headers)
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -125,6 +143,11 @@ final class HTTPConnection: ChannelInboundHandler {
         case is HTTPParserError: failure = .malformed(address.endpoint, reason: error.readableDescription)
         case let reason as DisconnectReason where !isOpen:
             failure = .unreachable(address.endpoint, reason: reason.description)
+        case let refusal as HTTPHandshake.HandshakeRefusal where !isEnding:
+            failure = .unreachable(address.endpoint, reason: refusal.reason)
+            handshakeResponse = refusal.response
+        case NIOWebSocketError.invalidFrameLength, is NIOWebSocketFrameAggregator.Error:
+            failure = .answerTooLarge(address.endpoint, limit: answerBytesMax)
         default: break
         }
         close()
@@ -135,10 +158,11 @@ final class HTTPConnection: ChannelInboundHandler {
         let mayRepeat = isUsed && head == nil && failure == nil
         exchange = nil
         isEnding = true
+        let handshake: String = address.isSecure ? "TLS" : "WebSocket"
         let silence: RPCClientError =
             isOpen
             ? .closed(endpoint)
-            : .unreachable(endpoint, reason: "the server closed the connection during the TLS handshake")
+            : .unreachable(endpoint, reason: "the server closed the connection during the \(handshake) handshake")
         connections.hasEnded(self, failure ?? silence, lost, mayRepeat: mayRepeat)
         context.fireChannelInactive()
     }

@@ -74,20 +74,25 @@ final class HTTPConnections {
         }
         openingCount += 1
         ClientBootstrap(group: loop)
-            .resolver(HostLookup(sharing: address.endpoint, on: loop))
+            .resolver(HostLookup(sharing: address.firstHop, on: loop))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .connectTimeout(TimeAmount(options.timeout))
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
                     let connection = HTTPConnection(address, options, of: bound.value)
-                    try pipeline.addHandler(connection.shortcut)
-                    try pipeline.addHTTPClientHandlers()
-                    try bound.value.tls?.addHandler(to: pipeline)
+                    if address.isWebSocket {
+                        try WebSocketMessages.add(to: pipeline, for: address, bytesMax: options.answerBytesMax)
+                        try pipeline.addHandler(WebSocketExchange())
+                    } else {
+                        try pipeline.addHandler(connection.shortcut)
+                        try pipeline.addHTTPClientHandlers()
+                    }
+                    try HTTPHandshake.addTunnel(to: pipeline, for: address, tls: bound.value.tls)
                     try pipeline.addHandler(connection)
                 }
             }
-            .connect(host: address.endpoint.host, port: address.endpoint.port)
+            .connect(host: address.firstHop.host, port: address.firstHop.port)
             .assumeIsolated().whenComplete { outcome in self.hasConnected(outcome, age) }
     }
 
@@ -98,12 +103,22 @@ final class HTTPConnections {
             guard age == self.age else { return channel.close(promise: nil) }
             if let connection = try? channel.pipeline.syncOperations.handler(type: HTTPConnection.self) {
                 connections.append(connection)
+                if address.needsTunnel { limitHandshake(of: connection) }
             }
             serve()
         case .failure(let error):
             // Others may still serve those who wait.
             guard age == self.age, connections.isEmpty, openingCount == 0 else { return }
-            failWaiting(.unreachable(address.endpoint, reason: error.readableDescription))
+            let hop: String = address.proxy.map { "the proxy \($0.endpoint): " } ?? ""
+            failWaiting(.unreachable(address.endpoint, reason: hop + error.readableDescription))
+        }
+    }
+
+    /// A connection whose handshake hangs would otherwise keep its place for ever.
+    private func limitHandshake(of connection: HTTPConnection) {
+        let error: RPCClientError = .timedOut(address.endpoint, after: options.timeout)
+        loop.assumeIsolated().scheduleTask(deadline: connection.openingDeadline) { [weak connection] in
+            connection?.closeUnlessOpen(error)
         }
     }
 
@@ -121,16 +136,21 @@ final class HTTPConnections {
             } else {
                 lost.completion(.failure(error))
             }
-        } else if case .unreachable = error, connections.isEmpty, openingCount == 0 {
-            failWaiting(error)
+        } else if case .unreachable = error {
+            // The other connections serve those who wait. Another one now would be refused in the same way.
+            guard connections.isEmpty, openingCount == 0 else { return }
+            endWaiting(
+                connection.handshakeResponse.map { .success(ServerAnswer(head: $0, body: [])) } ?? .failure(error))
         }
         serve()
     }
 
-    private func failWaiting(_ error: RPCClientError) {
-        let failed = waiting
+    private func failWaiting(_ error: RPCClientError) { endWaiting(.failure(error)) }
+
+    private func endWaiting(_ outcome: HTTPExchange.Outcome) {
+        let ended = waiting
         waiting.removeAll()
-        for exchange in failed { exchange.completion(.failure(error)) }
+        for exchange in ended { exchange.completion(outcome) }
     }
 
     /// Ends all connections, and what they carry. The next exchange opens another.

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Chain
+import ChainClient
 package import Configuration
 import Platform
 import Primitives
@@ -9,8 +10,9 @@ package struct ForkOptions: ParsableArguments {
     @Option(
         name: [.customShort("f"), .customLong("fork-url"), .customLong("rpc-url")],
         help: ArgumentHelp(
-            "Continue from a block of the chain at this URL. URL@NUMBER names the block.", valueName: "url"))
-    var url: String?
+            "Continue from a block of the chain at this URL, or alias of foundry.toml. URL@NUMBER names the block. Repeat it for failover.",
+            valueName: "url"), transform: OriginArgument.init)
+    var origins: [OriginArgument] = []
     @Option(
         name: .customLong("fork-block-number"), parsing: .unconditional,
         help: ArgumentHelp(
@@ -42,14 +44,38 @@ package struct ForkOptions: ParsableArguments {
         help: ArgumentHelp("The delay before the first retry (default: 100).", valueName: "milliseconds"))
     var retryBackoff: UInt64?
 
+    /// One `--fork-url`.
+    struct OriginArgument: Sendable {
+        /// As it was written, so that an alias keeps its key out of other command lines.
+        let text: String
+        let urls: [String]
+        let blockNumber: Int64?
+
+        init(_ text: String) throws {
+            var parsed: ForkSettings = .init()
+            parsed.setURL(text)
+            (self.text, urls, blockNumber) = (
+                text, try FoundryAliases().urls(for: parsed.url ?? text), parsed.blockNumber
+            )
+        }
+    }
+
     package init() {}
+
+    private var urls: [String] { origins.flatMap(\.urls) }
 
     package func validate() throws {
         try checkOption(chainID, TestnetManifest.chainIDs, "fork-chain-id")
         try checkOption(retries, 0...ForkSettings.retriesMax, "retries")
         try checkOption(retryBackoff, 0...60_000, "fork-retry-backoff")
         // As a shell leaves it of a variable that is not set.
-        guard url != "" else { throw ValidationError("--fork-url: expected a URL, found an empty string") }
+        guard !urls.contains("") else { throw ValidationError("--fork-url: expected a URL, found an empty string") }
+        guard urls.count <= ForkSettings.urlsMax else {
+            throw ValidationError("--fork-url: expected at most \(ForkSettings.urlsMax) URLs")
+        }
+        guard Set(origins.compactMap(\.blockNumber)).count <= 1 else {
+            throw ValidationError("--fork-url: the URLs name different blocks")
+        }
         guard !cachesLocally || cacheFile == nil else {
             throw ValidationError("--no-storage-caching conflicts with --fork-cache")
         }
@@ -59,10 +85,10 @@ package struct ForkOptions: ParsableArguments {
     package var arguments: [String] {
         let values: [(String, String?)] =
             [
-                ("fork-url", url), ("fork-block-number", blockNumber.map(String.init)),
+                ("fork-block-number", blockNumber.map(String.init)),
                 ("fork-chain-id", chainID.map(String.init)), ("fork-cache", cacheFile),
                 ("retries", retries.map(String.init)), ("fork-retry-backoff", retryBackoff.map(String.init)),
-            ] + headers.map { ("fork-header", $0) }
+            ] + origins.map { ("fork-url", $0.text) } + headers.map { ("fork-header", $0) }
         let flags: [(String, Bool)] = [
             ("offline", isOffline), ("no-storage-caching", cachesLocally), ("fork-state-by-number", readsByNumber),
         ]
@@ -74,8 +100,11 @@ package struct ForkOptions: ParsableArguments {
     package func settings(over base: ForkSettings?) -> ForkSettings? {
         guard base != nil || !arguments.isEmpty else { return nil }
         var settings: ForkSettings = base ?? ForkSettings()
-        if let url { settings.setURL(url) }
-        settings.blockNumber = blockNumber ?? settings.blockNumber
+        if let first = urls.first {
+            settings.url = first
+            settings.fallbackURLs = Array(urls.dropFirst())
+        }
+        settings.blockNumber = blockNumber ?? origins.compactMap(\.blockNumber).first ?? settings.blockNumber
         settings.headers += headers
         (settings.cacheFile, settings.retries) = (cacheFile ?? settings.cacheFile, retries ?? settings.retries)
         settings.retryBackoff = retryBackoff.map { .milliseconds($0) } ?? settings.retryBackoff

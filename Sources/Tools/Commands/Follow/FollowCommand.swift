@@ -90,7 +90,9 @@ struct FollowCommand: AsyncParsableCommand {
         guard rpc == "none" || (try? Endpoint(parsing: rpc)) != nil else {
             throw ValidationError("--listen: expected host:port or none, found \(rpc)")
         }
-        for (number, url) in urls.enumerated() { try check(url, named: "URL \(number + 1)") }
+        for (number, url) in urls.enumerated() {
+            do { _ = try addresses(url, headers: []) } catch { throw ValidationError("URL \(number + 1): \(error)") }
+        }
         if let webhook { try check(webhook, named: "--webhook") }
         for header in headers {
             do { _ = try RPCAddress(parsing: "127.0.0.1:1").sending(header) } catch {
@@ -103,10 +105,18 @@ struct FollowCommand: AsyncParsableCommand {
         do { _ = try RPCAddress(parsing: url) } catch { throw ValidationError("\(name): \(error)") }
     }
 
-    private func address(_ url: String) throws(RPCAddressError) -> RPCAddress {
-        var address = try RPCAddress(parsing: url)
-        for header in headers { address = try address.sending(header) }
-        return address
+    /// Each URL of an alias counts as a node of its own.
+    private func addresses(_ text: String, headers: [String]) throws -> [RPCAddress] {
+        try FoundryAliases().urls(for: text).map { try RPCAddress(provider: $0, headers: headers) }
+    }
+
+    /// A name omits the URL's path, so nodes behind one host are told apart by their position.
+    private func upstreams() throws -> [Upstream] {
+        let all: [RPCAddress] = try urls.flatMap { try addresses($0, headers: headers) }
+        return zip(1..., all).map { position, address in
+            let isAmbiguous: Bool = all.contains { $0 != address && $0.description == address.description }
+            return Upstream(name: isAmbiguous ? "\(address) (URL \(position))" : nil, address: address)
+        }
     }
 
     func run() async throws {
@@ -114,7 +124,7 @@ struct FollowCommand: AsyncParsableCommand {
         let log = Logger(label: "follow")
         let signals = StopSignals()
         let timeout = min(patience.duration, .seconds(30))
-        let nodes = try urls.map { RemoteEndpoint(try address($0), timeout: timeout, requestsMax: requestsMax) }
+        let nodes = try upstreams().map { RemoteNode($0, timeout: timeout, requestsMax: requestsMax) }
         let auditing = Task { try await audit(nodes, log) }
         let stopping = Task {
             let signal = await signals.first()
@@ -139,7 +149,7 @@ struct FollowCommand: AsyncParsableCommand {
         guard report.unverified == nil else { throw ExitCode(2) }
     }
 
-    private func audit(_ nodes: [RemoteEndpoint], _ log: Logger) async throws -> AuditReport {
+    private func audit(_ nodes: [RemoteNode], _ log: Logger) async throws -> AuditReport {
         try requireDigests()
         var options = FollowOptions()
         (options.last, options.compares) = (last, compare)

@@ -42,7 +42,7 @@ actor FollowRun {
 
     /// - Parameter state: A file with all accounts after some block, from which on blocks are executed.
     init(
-        _ subject: AuditSubject, startingFrom state: String?, from nodes: [RemoteEndpoint], in folder: String?,
+        _ subject: AuditSubject, startingFrom state: String?, from nodes: [RemoteNode], in folder: String?,
         _ options: FollowOptions, _ log: Logger
     ) throws {
         self.folder = folder ?? "follow-\(subject.network.chainID)"

@@ -1,0 +1,132 @@
+import JSON
+package import Primitives
+import Providers
+
+/// A request that one upstream was given as it is.
+package struct UpstreamAttempt: Sendable {
+    package let index: Int
+    package let outcome: Result<RPCClient.Relayed, RPCClientError>
+    /// Whether an upstream that has failed may have run the request before.
+    package fileprivate(set) var isRepeated: Bool = false
+
+    private static let internalErrorCode: Int64 = -32603
+
+    fileprivate init(index: Int, outcome: Result<RPCClient.Relayed, RPCClientError>) {
+        (self.index, self.outcome) = (index, outcome)
+    }
+
+    /// The JSON-RPC errors in the response.
+    private var errors: [ProviderError] {
+        guard case .success(let response) = outcome,
+            let document = JSONValue(responseWithErrors: response.body, status: response.status)
+        else { return [] }
+        return (document.array ?? [document]).compactMap { $0["error"] }.filter { !$0.isNull }.map {
+            ProviderError(json: $0, status: response.status)
+        }
+    }
+
+    private var status: Int? { (try? outcome.get())?.status }
+
+    /// Some providers throttle with HTTP status 200.
+    package var isThrottled: Bool { status == 429 || errors.contains { $0.cause == .throttled } }
+    package var isLagging: Bool { errors.contains { $0.cause == .lagging } }
+    /// Whether smaller batches or ranges may succeed.
+    package var exceedsLimit: Bool { status == 413 || errors.contains { $0.isLimit || $0.isUnnamedLimit } }
+
+    /// Whether another upstream may do better. A failed execution would come back from there as a known transaction.
+    package var isUpstreamsFailure: Bool {
+        guard case .success(let response) = outcome else { return true }
+        let errors: [ProviderError] = errors
+        guard !errors.contains(where: { $0.cause == .execution }) else { return false }
+        return response.status == 429 || (response.status >= 500 && !errors.contains(where: \.isLimit))
+            || errors.contains {
+                $0.cause == .throttled || ($0.refusal?.code == Self.internalErrorCode && $0.json?["data"] == nil)
+            }
+    }
+}
+
+// Requests of the gateway's clients, which may change the chain.
+extension UpstreamClient {
+    /// Makes the first attempt of `relay` without a task, on the client's event loop.
+    ///
+    /// - Returns: False during a failover, and then nothing is sent.
+    package func begin(_ body: Bytes, completion: @escaping (UpstreamAttempt) -> Void) -> Bool {
+        guard let index = current, upstreams[index].transport == nil else { return false }
+        nodes[index].client.relay(body) { completion(UpstreamAttempt(index: index, outcome: $0)) }
+        return true
+    }
+
+    /// False if the upstream has not responded, or if another should be tried.
+    package func isFinal(_ attempt: UpstreamAttempt) -> Bool {
+        switch attempt.outcome {
+        case .success: !hasSeveral || !attempt.isUpstreamsFailure
+        case .failure(.answerTooLarge): true
+        case .failure: false
+        }
+    }
+
+    /// Returns the final attempt. If all upstreams throttle or report an error of their own, it is the last of those.
+    ///
+    /// - Parameter first: An attempt of `begin`.
+    package func relay(_ body: Bytes, isRepeatable: Bool, after first: UpstreamAttempt? = nil)
+        async throws(ProviderError) -> UpstreamAttempt
+    {
+        var (made, answered): (UpstreamAttempt?, UpstreamAttempt?) = (first, nil)
+        var (isRepeated, problem): (Bool, String) = (false, "")
+        try await failingOver(from: first?.index) { index in
+            let attempt: UpstreamAttempt = if let made = made.take() { made } else { await send(body, to: index) }
+            guard !isFinal(attempt) else {
+                answered = attempt
+                return nil
+            }
+            var (failure, mayHaveRun): (AttemptFailure, Bool)
+            switch attempt.outcome {
+            case .success(let (status, _, retryAfter)):
+                failure = .init(reason: "HTTP status \(status)", isDown: 502...504 ~= status, retryAfter: retryAfter)
+                (answered, mayHaveRun) = (attempt, status != 429)
+            case .failure(let error):
+                failure = .init(reason: error.description, isDown: true)
+                mayHaveRun = if case .unreachable = error { false } else { true }
+                problem = "no upstream node has responded: \(error)"
+                if mayHaveRun, !isRepeatable {
+                    (answered, problem) = (
+                        nil, "the node failed during the call, which may or may not have run: \(error)"
+                    )
+                }
+            }
+            (failure.mayRepeat, isRepeated) = (isRepeatable || !mayHaveRun, isRepeated || mayHaveRun)
+            return failure
+        }
+        guard var answered else { throw ProviderError(.temporary, problem) }
+        answered.isRepeated = isRepeated && isFinal(answered)
+        return answered
+    }
+
+    /// One attempt, without failover.
+    package func send(_ body: Bytes, to index: Int) async -> UpstreamAttempt {
+        do { return UpstreamAttempt(index: index, outcome: .success(try await nodes[index].client.relay(body))) } catch
+        {
+            return UpstreamAttempt(index: index, outcome: .failure(error))
+        }
+    }
+}
+
+extension JSONValue {
+    /// Errors are short, so only this much of a response is searched for one.
+    private static let errorSearchBytesMax: Int = 16 << 10
+    private static let errorKey: Bytes = Bytes("\"error\"".utf8)
+    private static let errorResponseBytesMax: Int = 1 << 20
+
+    /// Parses a response only if it may contain an error.
+    init?(responseWithErrors body: Bytes, status: Int) {
+        // The library's search for a subsequence would take a third of the gateway's time.
+        guard body.count <= Self.errorResponseBytesMax,
+            status != 200
+                || body.indices.prefix(Self.errorSearchBytesMax).contains(where: {
+                    body[$0] == UInt8(ascii: "\"") && body[$0...].starts(with: Self.errorKey)
+                }),
+            let document = try? JSONParser.parse(body)
+        else { return nil }
+        self = document
+    }
+}

@@ -1,0 +1,112 @@
+import ChainClient
+import Fixtures
+import JSON
+import Primitives
+import Providers
+import Testing
+
+@Suite struct UpstreamClientTests {
+    private static let chain = ProvidedBlock.chain(of: 40, logCount: 2)
+    private static let blocks = (0..<40).map { RawRequest("eth_getBlockByNumber", .quantity($0), false) }
+    private static let logs = RawRequest("eth_getLogs", ["fromBlock": "0x0", "toBlock": .quantity(39)])
+    private static let retries = RetryPolicy(retries: 5, backoff: .milliseconds(100))
+    private let clock = ProviderClock()
+
+    private func client(_ providers: [SimulatedProvider], followsHead: Bool = false) throws -> UpstreamClient {
+        var options = UpstreamClient.Options()
+        (options.clock, options.followsHead) = (clock, followsHead)
+        let client = UpstreamClient(try providers.map { try $0.upstream() }, options)
+        if !followsHead { client.pin(Self.chain[39].hash, at: 39) }
+        return client
+    }
+
+    @Test func `a fork reads exactly its own chain from providers that lag, throttle, die and have limits`()
+        async throws
+    {
+        let other = ProvidedBlock.chain(of: 50, from: 100, logCount: 1)
+        var counts: [String: Int] = [:]
+        for seed in 0..<SearchSize.of(UInt64(300)) {
+            var random = SeededGenerator(seed: seed)
+            let sound = (0..<random.pick(1...3)).map { _ in SimulatedProvider(Self.chain, seed: random.next()) }
+            let client = try client(random.shuffled(sound + (seed % 2 == 0 ? [SimulatedProvider(other)] : [])))
+            for _ in 0..<3 {
+                let survivor = random.oneOf(sound)
+                for provider in sound {
+                    provider.change {
+                        ($0.isDown, $0.throttling) = (
+                            provider !== survivor && random.pick(0...1) == 0, random.pick(0...20)
+                        )
+                        ($0.rangeMax, $0.logsMax) = (random.oneOf([7, 100]), random.oneOf([9, 100]))
+                        // Lag shows only if the logs and the pinned block come in one batch, so these seeds keep batches.
+                        guard seed % 3 != 0 else { return ($0.lagging, $0.throttling) = (20, 0) }
+                        ($0.batchMax, $0.batchRefusal) = (
+                            random.oneOf([1, 3, 100]), random.oneOf(SimulatedProvider.BatchRefusal.allCases)
+                        )
+                    }
+                }
+                let found = await client.ask(
+                    [Self.logs] + Self.blocks, retrying: .init(retries: 20, backoff: .seconds(1)))
+                let isRight =
+                    found.map { try? $0.get() } == [.array(Self.chain.flatMap(\.logs))] + Self.chain.map(\.header)
+                #expect(isRight, "seed \(seed): \(found.compactMap(\.failure).prefix(1))")
+            }
+            for provider in sound { counts.merge(provider.counts, uniquingKeysWith: +) }
+        }
+        let troubles = ["failures", "throttled", "lagged", "batches", "ranges", "results"]
+        #expect(troubles.allSatisfy { counts[$0, default: 0] > 10 }, "\(counts)")
+    }
+
+    @Test(arguments: SimulatedProvider.BatchRefusal.allCases)
+    func `a batch limit is learned, however it is reported`(refusal: SimulatedProvider.BatchRefusal) async throws {
+        let provider = SimulatedProvider(Self.chain)
+        provider.change { ($0.batchMax, $0.batchRefusal) = (3, refusal) }
+        let client = try client([provider])
+        for _ in 0..<40 {
+            let found = await client.ask(Array(Self.blocks.prefix(10)), retrying: Self.retries)
+            #expect(try found.map { try $0.get() } == Self.chain.prefix(10).map(\.header))
+        }
+        #expect(provider.counts["batches", default: 0] < 25)
+        #expect((clock.elapsed > .zero) == [.bareStatus500, .rate].contains(refusal))
+    }
+
+    @Test func `a query that needs too many requests gets the provider's refusal`() async throws {
+        let provider = SimulatedProvider(Self.chain)
+        provider.change { $0.rangeMax = 10 }
+        let client = try client([provider])
+        let wide = RawRequest("eth_getLogs", ["fromBlock": "0x0", "toBlock": .quantity(20_000_000)])
+        for _ in 0..<2 { #expect(await client.ask([wide], retrying: Self.retries)[0].failure?.cause == .rangeLimit) }
+        #expect(provider.counts["eth_getLogs", default: 0] < 20)
+    }
+
+    @Test func `logs of a server that never has the pinned block are not returned`() async throws {
+        let provider = SimulatedProvider(Self.chain)
+        provider.change { $0.lagging = 100 }
+        #expect(try await client([provider]).ask([Self.logs], retrying: Self.retries)[0].failure?.cause == .lagging)
+        #expect(provider.counts["eth_getLogs"] == 6 && clock.elapsed == .milliseconds(3_100))
+    }
+
+    @Test(
+        arguments: ["Mint limit reached", "rate limit", "batch too large", "try again", "header not found", "archive"],
+        [200, 500])
+    func `an execution error is never repeated, whatever its text`(reason: String, status: Int) async throws {
+        let errors: [JSONValue] = [
+            ["code": 3, "message": .string(reason)],
+            ["code": -32000, "message": .string("execution reverted: \(reason)")],
+            ["code": -32603, "message": .string("VM Exception while processing transaction: \(reason)")],
+            ["code": -32603, "message": .string(reason), "data": ["data": "0x08c379a0"]],
+            ["code": -32005, "message": .string(reason), "data": "0x"],
+        ]
+        for error in errors {
+            let providers = [SimulatedProvider(Self.chain), SimulatedProvider(Self.chain)]
+            for provider in providers { provider.change { $0.execution = (status, error) } }
+            #expect(
+                try await client(providers).ask([RawRequest("eth_call")], retrying: Self.retries)[0].failure?.json
+                    == error)
+            let send: JSONValue = ["id": 1, "method": "eth_sendRawTransaction"]
+            #expect(try await !client(providers, followsHead: true).relay(send.json(), isRepeatable: true).isRepeated)
+            for method in ["eth_call", "eth_sendRawTransaction"] {
+                #expect(providers.map { $0.counts[method] } == [1, nil])
+            }
+        }
+    }
+}
