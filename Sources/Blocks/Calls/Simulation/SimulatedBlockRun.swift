@@ -7,6 +7,9 @@ import Validation
 
 /// One block of a simulation on its way: the chain's own calls, the caller's, and what closes a block.
 struct SimulatedBlockRun: ~Copyable {
+    /// What anvil gives all calls together. A call that names its gas may still have up to `gasMax`.
+    private static let anvilGasBudget: Gas = 50_000_000
+
     private var header: EthereumHeader
     private let request: SimulationRequest.BlockRequest
     private let simulation: SimulationRequest
@@ -201,7 +204,9 @@ struct SimulatedBlockRun: ~Copyable {
         content.kind = call.kind(unpriced: .dynamicFee)
         content.nonce = call.nonce ?? account?.nonce ?? 0
         let blockGasLeft = header.gasLimit > gasUsed ? header.gasLimit - gasUsed : 0
-        let gas = call.gas ?? blockGasLeft
+        let used: Gas = gasMax - gasLeft
+        let budget: Gas = followsAnvil && used < Self.anvilGasBudget ? Self.anvilGasBudget - used : .max
+        let gas = call.gas ?? min(blockGasLeft, budget)
         guard gas <= blockGasLeft else {
             throw .simulation(.blockIsFull(used: gasUsed, limit: header.gasLimit))
         }
