@@ -1,4 +1,5 @@
 internal import Chain
+internal import Crypto
 internal import EVM
 internal import Primitives
 internal import Synchronization
@@ -12,6 +13,8 @@ final class RecentBlock: Sendable {
     let lastHeight: Height
     let stateRoot: Hash32
     let changes: StateChanges
+    /// Includes the code of its overrides, which the parent's state shows even if a transaction has removed it again.
+    let newCode: [StateChanges.NewCode]
     /// Its `indexEntries`, ascending.
     let transactions: [(prefix: UInt64, position: Int)]
     let logAddresses: Set<Address>
@@ -22,14 +25,20 @@ final class RecentBlock: Sendable {
         self.init(
             block.number, block.block.transactions, block.receipts, block.storedChanges,
             Settlement(accountTrie: block.accountTrie, storageTries: block.storageTries),
-            runLength: block.block.extension.runLength)
+            runLength: block.block.extension.runLength, overrides: block.block.extension.cheats.overrides)
     }
 
     init(
         _ height: Height, _ transactions: [Transaction], _ receipts: [Receipt], _ changes: StateChanges,
         _ settlement: Settlement,
-        runLength: UInt64 = 0
+        runLength: UInt64 = 0, overrides: [Override] = []
     ) {
+        newCode =
+            changes.code
+            + overrides.compactMap { entry in
+                guard case .code(_, let code) = entry.change, !code.isEmpty else { return nil }
+                return StateChanges.NewCode(hash: keccak256(code), code: code)
+            }
         (lastHeight, logAddresses) = (height + runLength, receipts.logAddresses)
         (self.height, stateRoot, self.changes) = (height, settlement.stateRoot, changes)
         self.transactions = transactions.indexEntries.sorted { ($0.prefix, $0.position) < ($1.prefix, $1.position) }
@@ -47,7 +56,7 @@ final class RecentBlock: Sendable {
         }
         return nodes + MemoryLayout<StateChanges.AccountChange>.stride * changes.accounts.count
             + MemoryLayout<StateChanges.StorageChange>.stride * changes.storage.count
-            + changes.code.reduce(0) { $0 + $1.code.count } + 16 * transactions.count + 32 * logAddresses.count
+            + newCode.reduce(0) { $0 + $1.code.count } + 16 * transactions.count + 32 * logAddresses.count
     }
 
     /// Calls `visit` for each trie node that the block wrote or, with nil, removed.
@@ -79,7 +88,7 @@ final class RecentBlock: Sendable {
     }
 
     func code(_ hash: Hash32) -> Bytes? {
-        changes.code.first { $0.hash == hash }?.code
+        newCode.first { $0.hash == hash }?.code
     }
 
     /// The positions of transactions whose hash starts like `hash`.

@@ -179,7 +179,7 @@ final class StateStore {
         for block in blocks {
             for change in block.changes.accounts { try tables.history.write(change, at: block.height) }
             for change in block.changes.storage { try tables.history.write(change, at: block.height) }
-            for new in block.changes.code { try tables.state.write(new.code, of: new.hash) }
+            for new in block.newCode { try tables.state.write(new.code, of: new.hash) }
             try tables.logs.insert(block.logAddresses, at: block.height)
             places += block.transactions.map { ($0.prefix, block.height, $0.position) }
         }
