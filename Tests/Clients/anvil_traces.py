@@ -309,6 +309,17 @@ class Debugging(SharedNode):
                 (0, "PUSH1", []), (2, "PUSH0", ["0x9"]), (3, "MSTORE", ["0x9", "0x0"]), (4, "STOP", [])])
         self.assertIs(self.rpc("debug_traceCall", {"to": self.install(DESTRUCTOR)}, "latest", {})["failed"], False)
 
+    def test_a_prestate_has_what_was_read_and_the_proposer(self):
+        rpc, sender, register = self.rpc, self.rpc("eth_accounts")[6].lower(), deploy(self.rpc, REGISTER)
+        self.send(to=register, data=word(2))
+        rpc("anvil_addBalance", sender, hex(2**256 - 1))
+        call, options = {"from": sender, "to": register, "data": word(3)}, {"tracer": "prestateTracer"}
+        before = rpc("debug_traceCall", call, "latest", options)
+        self.assertEqual(rpc("debug_traceTransaction", self.send(**call), options), before)
+        self.assertEqual(set(before), {sender, register, rpc("eth_getBlockByNumber", "latest", False)["miner"]})
+        self.assertEqual(before[sender], {"balance": hex(2**256 - 1)})
+        self.assertEqual((before[register]["nonce"], before[register]["storage"]), (1, {word(0): word(2)}))
+
     def test_the_state_in_the_middle_of_a_block_can_be_read(self):
         rpc, register = self.rpc, self.install(REGISTER)
         receipt, *_ = self.mine_together(*[{"to": register, "data": word(number), "value": "0x1"} for number in (1, 2, 3)])

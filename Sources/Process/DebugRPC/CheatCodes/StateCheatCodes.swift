@@ -43,10 +43,16 @@ func stateCheatCodes(_ context: RPCContext) -> [RPCMethod] {
         .storage(address, slot: try arguments.read(1, looseWord), value: try arguments.read(2, looseWord))
     }
     table += context.cheatCode(CheatCodeAPI.addBalance, prefixes: toolPrefixes) { address, amount throws(RPCError) in
-        guard try context.account(address, at: context.chain.headHeight)?.balance ?? 0 <= .max - amount else {
+        let room: UInt256 = try .max - (context.account(address, at: context.chain.headHeight)?.balance ?? 0)
+        guard amount <= room || context.cheatCodes.tool.saturatesBalances else {
             throw .server("that is more than an account can have")
         }
-        try await context.apply(.addedBalance(address, amount))
+        try await context.apply(.addedBalance(address, min(amount, room)))
     }
     return table
+}
+
+extension ToolProfile {
+    /// Whether adding too much to a balance gives the maximum instead of an error.
+    fileprivate var saturatesBalances: Bool { tool == .anvil }
 }
