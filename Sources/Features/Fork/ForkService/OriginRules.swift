@@ -56,7 +56,8 @@ extension PinnedBlock {
             ),
             (
                 Self.arbitrumChains.contains(chainID) || fields["l1BlockNumber"] != nil,
-                "Arbitrum: its precompiled contracts are missing, and block.number is not the L1 height."
+                "Arbitrum: its precompiled contracts are missing. Only in anvil's place is block.number the L1 "
+                    + "height, and ArbSys.arbBlockNumber available."
             ),
             (
                 Self.kaiaChains.contains(chainID) || client.hasPrefix("klaytn") || client.hasPrefix("kaia"),
