@@ -35,7 +35,9 @@ FEATURES = {
         "EconomyTests", "SimulatorTests.ClaimTests", "ProcessTests.Processes/`A network with an economy`",
         "economy-clients",
     ],
-    "evm": ["EVMTests", "ValidationTests", "EthereumChainTests", "CallsTests", "ConformanceTests", "specification"],
+    "evm": [
+        "EVMTests", "ValidationTests", "EthereumChainTests", "CallsTests", "ConformanceTests", "specification", "old-hardforks",
+    ],
     "exits": ["forced-exits"],
     "faults": [
         "FaultProofsTests", "MisconductTests", "LabTests", "ProcessTests.Processes/`A fault`",

@@ -262,6 +262,7 @@ class Plan:
             client("mining-modes", *with_program("Tests/Clients/mining_modes.py")),
             client("specification", *with_program("Tests/Clients/specification.py", "--count", str(transactions))),
             client("overrides", *with_program("Tests/Clients/overrides.py")),
+            client("old-hardforks", *with_program("Tests/Clients/old_hardforks.py")),
             client("brownie", *with_program(frameworks, "brownie")),
             client("ape", *with_program(frameworks, "ape")),
             client("wake", *with_program(frameworks, "wake")),

@@ -1,0 +1,48 @@
+#!/usr/bin/env python3
+"""Tests the commands, the rangers and the proofs on chains from Istanbul to Paris. specification.py tests their EVM.
+
+    old_hardforks.py --program PATH [TEST ...]
+"""
+
+import unittest
+
+from anvil import STRANGER
+from network import Network, main
+
+# Returns the hash of the previous block.
+PARENT_HASH = "0x600143034060005260206000f3"
+
+
+class OldHardforks(unittest.TestCase):
+    def test_commands_send_the_type_that_the_chain_takes(self):
+        for hardfork, kind in ("istanbul", "0x0"), ("london", "0x2"):
+            with self.subTest(hardfork), Network(council=1, rangers=1, hardfork=hardfork, development=False, blockTime="250ms") as network:
+                rpc = network.clients[0]
+                network.run("fund", STRANGER, 2)
+                network.run("load", "--tps", 20, "--duration", "1s")
+                blocks = [rpc("eth_getBlockByNumber", hex(height), True) for height in range(rpc.head("number") + 1)]
+                self.assertEqual({sent["type"] for block in blocks for sent in block["transactions"]}, {kind})
+                self.assertEqual({"baseFeePerGas" in block for block in blocks}, {hardfork == "london"})
+                self.assertEqual(rpc("eth_call", {"data": PARENT_HASH}, blocks[-1]["number"]), blocks[-2]["hash"])
+                self.assertIn("error", rpc.answer("eth_call", {"data": "0x5f"}, "latest"))
+                self.assertEqual(network.faults(), [])
+
+    def test_a_fault_is_proven_for_its_own_rule_after_a_restart(self):
+        with Network(rangers=1, hardfork="berlin") as network:
+            network.run("down")
+            network.run("up", "--manifest", "manifest.json")
+            network.run("inject", "overspend", "--level", "S", "--wait", "60s", "--require", "ranger")
+            fault = network.clients[-1]("ranger_getFaults")[-1]
+            self.assertEqual(fault["rule"], "balance")
+            network.run("faults", "save", fault["id"], "proof", "--bundle")
+            network.run("verify-fault", "proof", "--genesis", network.folder / "genesis.json")
+
+    def test_an_audit_finds_nothing(self):
+        with Network(council=1, rangers=0, hardfork="berlin") as network:
+            rpc = network.clients[0]
+            height = int(rpc("eth_sendTransactionSync", {"from": rpc("eth_accounts")[0], "data": PARENT_HASH})["blockNumber"], 16)
+            network.run("follow", network.url, "--until", height, "--compare", "all", "--genesis", network.folder / "genesis.json", "--listen", "none")
+
+
+if __name__ == "__main__":
+    main(__doc__)
