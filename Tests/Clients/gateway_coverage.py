@@ -60,7 +60,7 @@ class Coverage(unittest.TestCase):
         head, shown, count = self.emit()["blockNumber"], [], 0
         self.faults("lag blocks=1")
         for method in self.node("rpc.discover")["methods"]:
-            places = [index for index, parameter in enumerate(method["params"]) if "latest" in parameter["description"]]
+            places = [index for index, parameter in enumerate(method["params"]) if "BlockNumberOrTag" in str(parameter["schema"])]
             if places and re.match("(eth|klay|kaia|debug|trace|ots|erigon)_(?!setHead)", method["name"]):
                 response = self.rpc.answer(method["name"], *[head] * (places[-1] + 1))
                 count += 1
@@ -141,6 +141,16 @@ class Coverage(unittest.TestCase):
             yield key.address, (method, [raw] if method.endswith("s") else raw, *[50] * method.endswith("Sync"))
         for method in ("klay_sendTransaction", "eth_sendUnsignedTransaction"):
             yield DEV1, (method, {"from": DEV1, "to": DEV0})
+        yield DEV1, ("kaia_sendTransaction", {"from": DEV1, "to": DEV0, "typeInt": 8, "value": "0x1"})
+        delegated = self.node("klay_signTransaction", {"from": DEV1, "to": DEV0, "typeInt": 9, "value": "0x1"})["tx"]
+        yield DEV1, ("klay_sendTransactionAsFeePayer", delegated | {"feePayer": DEV0})
+
+    def test_a_lost_transaction_has_the_hash_that_a_node_gives_it(self):
+        self.faults("lost-transaction")
+        fields = {"from": DEV1, "to": DEV0}
+        raw = "0x78" + self.node("eth_signTransaction", fields)[2:]
+        lost = {self.rpc("klay_sendRawTransaction", raw), self.rpc("eth_sendTransaction", fields)}
+        self.assertEqual(lost, {self.node("klay_sendRawTransaction", raw)})
 
     def test_every_way_to_send_can_lose_the_transaction_or_the_response(self):
         for sender, (method, *parameters) in self.sends():

@@ -9,13 +9,15 @@ import Waiting
 extension Gateway {
     /// The error code of EIP-7966 for a transaction that was accepted, but not mined in time.
     private static let receiptTimeoutCode: Int = 4
+    /// Klaytn's clients put it before Ethereum's typed transactions. It is not part of the hash.
+    private static let klaytnEnvelopeByte: UInt8 = 0x78
 
     /// What a provider returns that accepts the call's transactions and loses them. Nil if the call is to be passed on.
     func losing(_ call: GatewayCall, by decisions: [FaultDecision]) async throws(RPCError)
         -> Result<JSONValue, RPCError>?
     {
         guard decisions.concern(.lostTransaction), let encodings = try await encodings(ofUnsent: call),
-            case let hashes = encodings.compactMap({ try? keccak256(dataArgument($0)).hex }),
+            case let hashes = encodings.compactMap({ try? Self.hash(ofEncoding: dataArgument($0)).hex }),
             let first = hashes.first, hashes.count == encodings.count,
             let decision = strike(.lostTransaction, in: decisions)
         else { return nil }
@@ -31,6 +33,10 @@ extension Gateway {
             RPCError(
                 code: Self.receiptTimeoutCode, message: "the transaction was accepted, but was not mined in time",
                 data: .string(first)))
+    }
+
+    private static func hash(ofEncoding bytes: Bytes) -> Hash32 {
+        keccak256(bytes.first == klaytnEnvelopeByte ? Bytes(bytes.dropFirst()) : bytes)
     }
 
     /// Nil if the transaction is invalid, so that the node can say why.
@@ -55,6 +61,8 @@ extension Gateway {
             // Ethereum's method needs the nonce and the fees, which sending would fill in.
             if let sender = fields["from"], let filled = try await ask("fillTransaction", fields)?["tx"] {
                 fields = filled.setting(["from": sender])
+                // A transaction shows both kinds of price, but a request may have only one.
+                if fields["maxFeePerGas"]?.isNull == false { fields = fields.setting(["gasPrice": .null]) }
             }
         }
         return try await ask(method, fields).map { [$0["raw"] ?? $0] }

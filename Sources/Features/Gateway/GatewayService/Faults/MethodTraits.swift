@@ -78,7 +78,7 @@ struct MethodTraits: Sendable {
         Self(anchor: .parameter(0), absence: .error): """
         debug_getRawBlock debug_getRawHeader debug_executionWitness debug_getBalances debug_storageRangeAt
         debug_accountInfoAt eth_gasPriceAt eth_getChainConfig eth_getParams eth_getRewards eth_getStakingInfo
-        eth_getTotalSupply
+        eth_getTotalSupply debug_getModifiedAccountsByNumber
         """,
         Self(anchor: .parameter(1), absence: .error): """
         eth_getBalance eth_getCode eth_getTransactionCount eth_getAccount eth_getAccountInfo eth_getStorageValues
