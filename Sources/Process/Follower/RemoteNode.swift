@@ -6,9 +6,11 @@ import Providers
 /// A node of another network. Its client has no other URL to fail over to, because a finding names who has answered.
 package struct RemoteNode: Sendable {
     private let client: UpstreamClient
-    private var retries: RetryPolicy = .never
+    private var retries: RetryPolicy
 
     private static let backoff: Duration = .milliseconds(50)
+    /// One step takes several requests, so it must outlast a rate limit. After this long, another node may be faster.
+    private static let throttlingTimeout: Duration = .seconds(2)
 
     /// - Parameter requestsMax: Requests under way at once.
     package init(
@@ -19,6 +21,8 @@ package struct RemoteNode: Sendable {
         (options.connection.repeatsLost, options.connection.asksForGethDialect) = (true, false)
         (options.connection.batchMax, options.clock) = (BlockSource.batchMax, clock)
         client = UpstreamClient([upstream], options)
+        retries = RetryPolicy(within: min(timeout, Self.throttlingTimeout), backoff: Self.backoff)
+        retries.causes = [.throttled]
     }
 
     /// Its address for people, without what is secret in it.

@@ -1,7 +1,8 @@
 /// Finds by bisection how many calls or blocks a provider accepts in one request.
 package struct LearnedLimit: Sendable {
     private let ceiling: UInt64
-    private var accepted: UInt64 = 0
+    /// The largest size that is known to work.
+    package private(set) var accepted: UInt64 = 0
     /// The smallest size that was refused. It is always above `accepted`.
     private var refused: UInt64?
     private var successes: Int = 0

@@ -72,12 +72,16 @@ package enum ProviderTrouble: Sendable {
             return
         }
         // The message of an unknown method repeats its name, which may be `evm_revert`.
-        let message: String = code == -32601 ? "" : message.lowercased()
+        guard code != -32601 else {
+            self = .unsupported
+            return
+        }
+        let message: String = message.lowercased()
         let byCode: Self =
             switch code {
             case 429, Self.limitCode, -32007, -32016: .throttled
             // The last two are Besu's for a method that is switched off.
-            case -32600, -32601, -32602, -32604, -50001: .unsupported
+            case -32600, -32602, -32604, -50001: .unsupported
             default: .other
             }
         self = Self.phrases.first { $0.phrases.contains { message.firstRange(of: $0) != nil } }?.trouble ?? byCode

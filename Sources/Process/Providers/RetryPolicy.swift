@@ -6,7 +6,6 @@ package struct RetryPolicy: Sendable {
     private let delayMax: Duration
     private var timeout: Duration?
 
-    package static let never: RetryPolicy = .init(retries: 0, backoff: .zero)
     /// Throttling is normal on a free plan, so it is retried this many times as often as a failure.
     private static let throttledFactor: Int = 4
     /// Without a timeout, a longer `Retry-After` is cut to this.

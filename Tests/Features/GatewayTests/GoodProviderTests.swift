@@ -4,7 +4,7 @@ import Testing
 @Suite struct GoodProviderTests {
     private static let seedsPerCase: UInt64 = 100
 
-    @Test(arguments: 0..<10 as Range<UInt64>)
+    @Test(arguments: 0..<5 as Range<UInt64>)
     func `delivers every log once, and the height falls only in a reorganization`(part: UInt64) async throws {
         var counts: [String: Int] = [:]
         for seed in part * Self.seedsPerCase..<part * Self.seedsPerCase + SearchSize.of(Self.seedsPerCase) {

@@ -59,6 +59,8 @@ final class SimulatedProvider: UpstreamTransport {
         /// In percent of the requests. A server that lags lacks the last three blocks.
         var throttling: UInt64 = 0
         var lagging: UInt64 = 0
+        /// It serves one request in each interval.
+        var pace: (clock: ProviderClock, interval: Duration, next: Duration)?
         var omitsLogs = false
         var batchMax: Int = .max
         var batchRefusal: BatchRefusal = .oneError
@@ -107,6 +109,10 @@ extension SimulatedProvider.Behavior {
     fileprivate mutating func respond(to request: JSONValue) -> (Int, JSONValue)? {
         if happens("failures", if: isDown) { return nil }
         if happens("throttled", if: random.pick(1...100) <= throttling) { return (429, .null) }
+        if let (clock, interval, next) = pace {
+            guard clock.elapsed >= next else { return (429, .null) }
+            pace?.next = clock.elapsed + interval
+        }
         let blocks = Array(chain.dropLast(happens("lagged", if: random.pick(1...100) <= lagging) ? 3 : 0))
         guard let calls = request.array else {
             let response = answer(request, from: blocks)

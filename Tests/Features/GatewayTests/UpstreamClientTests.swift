@@ -65,8 +65,17 @@ import Testing
             let found = await client.ask(Array(Self.blocks.prefix(10)), retrying: Self.retries)
             #expect(try found.map { try $0.get() } == Self.chain.prefix(10).map(\.header))
         }
-        #expect(provider.counts["batches", default: 0] < 25)
+        // Without learning, each of the 40 requests would be refused twice.
+        #expect(provider.counts["batches", default: 0] < 50)
         #expect((clock.elapsed > .zero) == [.bareStatus500, .rate].contains(refusal))
+    }
+
+    @Test func `batches stay whole, and all get through, if the provider counts requests`() async throws {
+        let provider = SimulatedProvider(Self.chain)
+        provider.change { $0.pace = (clock, .milliseconds(250), .zero) }
+        let calls = Array(repeatElement(Self.blocks, count: 10).joined())
+        #expect(try await client([provider]).ask(calls, retrying: Self.retries).allSatisfy { $0.failure == nil })
+        #expect(clock.elapsed < .milliseconds(300) * (calls.count / 10))
     }
 
     @Test func `a query that needs too many requests gets the provider's refusal`() async throws {

@@ -112,7 +112,7 @@ final class UpstreamPool {
     /// Repeats reads in the batches and ranges that the provider accepts. Nil if its refusal stands.
     private func replyInParts(to request: GatewayRequest) async -> GatewayReply? {
         func isPlainRead(_ call: GatewayCall) -> Bool {
-            call.isRepeatable && !call.name.contains("send") && call.id != nil && !call.method.isEmpty
+            call.isRepeatable && call.traits.submission == nil && call.id != nil && !call.method.isEmpty
                 && (call.json["params"] ?? []).array != nil
         }
         let (calls, limits): ([GatewayCall], RPCLimits) = (request.calls, .init())

@@ -8,8 +8,8 @@ import Synchronization
 struct ServerTraits: Sendable {
     var batch: LearnedLimit
     var logRange: LearnedLimit = .init()
-    /// Batches in a row that were refused for no reason that concerns their size.
-    var refusedBatches: Int = 0
+    /// Attempts in a row at which every batch was throttled or got an HTTP error.
+    var refusedAttempts: Int = 0
     /// Whether requests have the field `dialect`. Nil until a provider has shown whether it tolerates that.
     var sendsDialect: Bool?
     var nextID: Int = 1
@@ -19,8 +19,8 @@ struct ServerTraits: Sendable {
 extension RPCClient {
     package typealias Outcome = Result<JSONValue, ProviderError>
 
-    /// A rate limit below the size of a batch, or a bare HTTP error, shows only in that no batch gets through.
-    private static let refusedBatchesMax: Int = 2
+    /// So many refused attempts in a row make the batches smaller, by whether their size has ever worked.
+    private static let refusedAttemptsMax: (untried: Int, proven: Int) = (2, 6)
     /// Ids start again here, because some servers read them as 32-bit numbers.
     private static let idMax: Int = 1 << 30
 
@@ -28,6 +28,25 @@ extension RPCClient {
 
     /// One outcome for each call, in their order.
     package func sendInBatches(_ calls: [RawRequest]) async -> [Outcome] {
+        let outcomes: [Outcome] = await outcomesInParallel(of: calls)
+        guard address.isProvider, calls.count > 1 else { return outcomes }
+        // A rate below the size of a batch, or a bare HTTP error, shows only in that nothing gets through. If some
+        // batches do, the provider may count requests, and smaller ones would make it worse.
+        let isRefused: Bool = outcomes.allSatisfy {
+            $0.failure.map { $0.cause == .throttled || ($0.status != nil && $0.cause != .execution) } ?? false
+        }
+        traits.withLock { traits in
+            let (size, limits) = (min(traits.batch.size, UInt64(calls.count)), Self.refusedAttemptsMax)
+            traits.refusedAttempts = isRefused ? traits.refusedAttempts + 1 : 0
+            guard traits.refusedAttempts >= (size > traits.batch.accepted ? limits.untried : limits.proven) else {
+                return
+            }
+            traits.batch.refuse(size)
+        }
+        return outcomes
+    }
+
+    private func outcomesInParallel(of calls: [RawRequest]) async -> [Outcome] {
         let lanes: Int = min(options.connectionsMax, (calls.count + options.batchMax - 1) / options.batchMax)
         guard lanes > 1 else { return await outcomesInTurn(of: calls[...]) }
         // One task per connection, because a call's timeout would also run while it waits for one.
@@ -77,10 +96,6 @@ extension RPCClient {
                 traits.batch.refuse(count)
             } else if !hasFailed {
                 traits.batch.accept(count)
-                if count > 1 { traits.refusedBatches = 0 }
-            } else if count > 1, address.isProvider, errors.allSatisfy({ $0.cause == .throttled || $0.status != nil }) {
-                traits.refusedBatches = (traits.refusedBatches + 1) % Self.refusedBatchesMax
-                if traits.refusedBatches == 0 { traits.batch.refuse(count) }
             }
         }
         return firstRefused

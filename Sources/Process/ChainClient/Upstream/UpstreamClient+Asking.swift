@@ -25,7 +25,7 @@ extension UpstreamClient {
     }
 
     func repeating(_ calls: [RawRequest], _ policy: RetryPolicy) async -> [Outcome] {
-        var (policy, rounds): (RetryPolicy, Int) = (policy, 0)
+        var (remaining, rounds, fewestOpen): (RetryPolicy, Int, Int) = (policy, 0, calls.count)
         var outcomes: [Outcome] = calls.map { _ in .failure(ProviderError(.temporary, "the request was cancelled")) }
         var open: [Int] = Array(calls.indices)
         let start: ContinuousClock.Instant = options.clock.now
@@ -35,8 +35,10 @@ extension UpstreamClient {
                     && (outcomes[$0].failure != nil || pinRequest != nil || rounds < Self.unpinnedNullRetriesMax)
             }
             (open, rounds) = (errors.keys.sorted(), rounds + 1)
+            // Otherwise a rate limit would cap the number of calls that can ever succeed together.
+            if open.count < fewestOpen { (remaining, fewestOpen) = (policy, open.count) }
             guard !open.isEmpty,
-                let delay = policy.nextDelay(
+                let delay = remaining.nextDelay(
                     isThrottled: errors.values.allSatisfy { $0.cause == .throttled },
                     retryAfter: errors.values.compactMap(\.retryAfter).max(), elapsed: options.clock.now - start)
             else { break }
