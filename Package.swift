@@ -181,8 +181,8 @@ let process: [Target] = [
         "DebugRPC",
         uses: [
             "Waiting", "EmbeddedFiles", "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation",
-            "EthereumChain", "Calls", "Governance", "Coordination", "RPCServer", "NodeAPI", "CallDecoding",
-            "ToolProfiles", "EthRPC",
+            "EthereumChain", "Calls", "Governance", "Coordination", "Storage", "RPCServer", "NodeAPI", "EthJSON",
+            "CallDecoding", "ToolProfiles", "EthRPC", .nio,
         ]),
     // council_, ranger_, klay_, testnet_. Assembles the method table and starts the server.
     shell(
@@ -196,7 +196,10 @@ let process: [Target] = [
     pure("Providers", uses: ["Primitives"]),
     shell(
         "Configuration",
-        uses: ["Platform", "EmbeddedFiles", "Primitives", "Crypto", "JSON", "Chain", "NativeCalls", "ToolProfiles"]),
+        uses: [
+            "Platform", "EmbeddedFiles", "Primitives", "Crypto", "JSON", "Chain", "EthereumChain", "NativeCalls",
+            "ToolProfiles",
+        ]),
     // Asks nodes by JSON-RPC: one call, or thousands a second.
     shell(
         "ChainClient",
@@ -294,7 +297,7 @@ let featureServices: [Target] = [
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation",
             "EthereumChain", "Calls", "ChainAccess", "Storage", "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles",
-            "EthRPC", "Providers", "Configuration", "ChainClient", "NodeHost", .nio, .logging,
+            "EthRPC", "DebugRPC", "Providers", "Configuration", "ChainClient", "NodeHost", .nio, .logging,
         ]),
 ]
 
@@ -325,9 +328,9 @@ let tools: [Target] = [
         "Launcher",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation",
-            "FaultProofs", "ChainAccess", "NativeCalls", "Governance", "CourtAgents", "SystemContracts", "Coordination",
-            "Ranger", "Incidents", "Misconduct", "NodeAPI", "ToolProfiles", "Providers", "Configuration", "ChainClient",
-            "IncidentClient",
+            "EthereumChain", "FaultProofs", "ChainAccess", "NativeCalls", "Governance", "CourtAgents",
+            "SystemContracts", "Coordination", "Ranger", "Incidents", "Misconduct", "NodeAPI", "ToolProfiles",
+            "DebugRPC", "Providers", "Configuration", "ChainClient", "IncidentClient",
         ]),
     // The load generator: signs and sends thousands of transactions a second, and measures their inclusion.
     shell(
@@ -454,8 +457,8 @@ let featureCommands: [Target] = [
     shell(
         "ForkCommands",
         uses: [
-            "Primitives", "JSON", "Chain", "Configuration", "ChainClient", "NodeHost", "ForkService", "Launcher",
-            "Commands", .arguments,
+            "Platform", "Primitives", "JSON", "Chain", "DebugRPC", "Configuration", "ChainClient", "NodeHost",
+            "ForkService", "Launcher", "Commands", .arguments,
         ]),
     shell(
         "ShardCommands",

@@ -43,8 +43,8 @@ extension ChainRules {
         guard let last = start.lastBlock else { return nil }
         if let origin, last.number <= origin.pin.number { return "the last block must be after the pinned block" }
         // Their contracts count blocks from the genesis.
-        return economy != nil || shards != nil || hasNeighbours
-            ? "a chain with loaded blocks cannot have an economy, shards, a parent or child chains" : nil
+        return economy != nil || shards != nil || parent != nil
+            ? "a chain with loaded blocks cannot have an economy, shards or a parent" : nil
     }
 }
 

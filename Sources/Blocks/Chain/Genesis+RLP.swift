@@ -21,7 +21,7 @@ extension Genesis: RLPEncodable, RLPDecodable {
     }
 
     public convenience init(from decoder: inout RLPDecoder) throws(RLPError) {
-        try self.init(from: &decoder, versionMax: ChainRules.featureListVersion)
+        try self.init(from: &decoder, versionMax: ChainRules.featureListVersion, takesStateFiles: true)
     }
 
     /// Decodes like a program that knows the rules only up to `versionMax`, with the same errors.
@@ -31,7 +31,10 @@ extension Genesis: RLPEncodable, RLPDecodable {
         try decoder.finish()
     }
 
-    private convenience init(from decoder: inout RLPDecoder, versionMax: UInt64) throws(RLPError) {
+    /// - Parameter takesStateFiles: Lifts the limits on the accounts of a state file. For contracts, they are chain rules.
+    private convenience init(from decoder: inout RLPDecoder, versionMax: UInt64, takesStateFiles: Bool = false)
+        throws(RLPError)
+    {
         let start = decoder.position
         var list = try decoder.list()
         let rules = try ChainRules(from: &list, versionMax: versionMax)
@@ -39,7 +42,17 @@ extension Genesis: RLPEncodable, RLPDecodable {
         let timestampMilliseconds = try list.uint64()
         let gasLimit = try list.uint64()
         let baseFeePerGas = try list.uint256()
-        let accounts = try list.array(of: GenesisAccount.self, max: Genesis.encodedEntriesMax)
+        var accounts: [GenesisAccount] = []
+        if takesStateFiles, rules.start?.stateFile != nil {
+            // The length of the encoding bounds all lists.
+            var items: RLPDecoder = try list.list()
+            let bytes: Int = decoder.position - start
+            while !items.isAtEnd {
+                accounts.append(try GenesisAccount(from: &items, codeBytesMax: bytes, slotsMax: bytes))
+            }
+        } else {
+            accounts = try list.array(of: GenesisAccount.self, max: Genesis.encodedEntriesMax)
+        }
         try list.finish()
         do throws(GenesisError) {
             try self.init(
@@ -66,12 +79,16 @@ extension GenesisAccount: RLPEncodable, RLPDecodable {
     }
 
     public init(from decoder: inout RLPDecoder) throws(RLPError) {
+        try self.init(from: &decoder, codeBytesMax: Genesis.encodedCodeBytesMax, slotsMax: Genesis.encodedEntriesMax)
+    }
+
+    fileprivate init(from decoder: inout RLPDecoder, codeBytesMax: Int, slotsMax: Int) throws(RLPError) {
         var list = try decoder.list()
         let address = try list.address()
         let nonce = try list.uint64()
         let balance = try list.uint256()
-        let code = try list.bytes(max: Genesis.encodedCodeBytesMax)
-        let storage = try list.array(of: StorageSlot.self, max: Genesis.encodedEntriesMax)
+        let code = try list.bytes(max: codeBytesMax)
+        let storage = try list.array(of: StorageSlot.self, max: slotsMax)
         try list.finish()
         self.init(address: address, nonce: nonce, balance: balance, code: code, storage: storage)
     }

@@ -23,6 +23,7 @@ public struct TestnetManifest: Hashable, Sendable {
     public var parentFeatures: [FeatureEntry] = []
     /// Nil until the origin of the fork was asked.
     public var pinned: PinnedFork?
+    package var continuation: ChainContinuation = .init()
     /// The keys that options have set.
     private var optionKeys: Set<String> = []
     /// The keys that its file names, as they stand there: what is asked of a network that exists already.
@@ -130,7 +131,7 @@ public struct TestnetManifest: Hashable, Sendable {
 
     /// The time of block 0, if it is set. On a fork the pinned second is over, so that the next block is later.
     package var startMilliseconds: UInt64? {
-        self.timestamp.map { $0 * 1_000 + ($0 == pinned?.origin.timestamp ? 999 : 0) }
+        self.timestamp.map { $0 * 1_000 + ($0 == pinned?.origin.timestamp && pinned?.prefix == nil ? 999 : 0) }
     }
 
     /// The name of the k-th node, from 0, the council first.

@@ -105,11 +105,13 @@ public struct Provision: Sendable {
     ) throws(TestnetError) -> NetworkRecord {
         let keys = nodeKeys()
         let accounts = try developmentAccounts(wallet)
-        let genesis = try genesis(wallet, keys, accounts, timestampMilliseconds)
+        let (genesis, baseline): (Genesis, ChainBaseline) = try manifest.continuing(
+            genesis(wallet, keys, accounts, timestampMilliseconds))
         let nodes = try nodeRecords(wallet, keys)
 
         try System.makeDirectory(folder.path)
         try folder.write(manifest.fork, manifest.pinned)
+        if manifest.isForDevelopment { try folder.write(baseline) }
         try configured { () throws(ConfigurationError) in try GenesisFile(genesis).write(to: folder.genesisPath) }
         for (index, node) in nodes.enumerated() {
             try System.makeDirectory(folder.directory(of: node.name))
@@ -218,10 +220,8 @@ public struct Provision: Sendable {
 
     /// Where there are no fees, a node that insists on a tip would be the only one to take any.
     private var limits: [NodeLimit: UInt64] {
-        isWithoutFees ? manifest.limits.merging([.poolTipMin: 0]) { named, _ in named } : manifest.limits
+        manifest.isWithoutFees ? manifest.limits.merging([.poolTipMin: 0]) { named, _ in named } : manifest.limits
     }
-
-    private var isWithoutFees: Bool { manifest.baseFeePerGas == 0 || manifest.hardfork < .london }
 
     private func genesis(
         _ wallet: HDWallet, _ keys: [NodeKey], _ accounts: [AccountRecord], _ timestampMilliseconds: UInt64
@@ -237,7 +237,7 @@ public struct Provision: Sendable {
             kirFund: try Self.account(Self.kirFundAccount, of: wallet).address)
         rules.blockReward = manifest.blockReward ?? rules.blockReward
         rules.committeeSizeMax = manifest.committeeSizeMax ?? rules.committeeSizeMax
-        rules.hasFixedBaseFee = isWithoutFees
+        rules.hasFixedBaseFee = manifest.isWithoutFees
         (rules.hasCouncilVotes, rules.hasParameterVotes) = (true, true)
         rules.economy = manifest.economy
         rules.hasKlaytnTransactions = manifest.klaytnTransactions
@@ -272,7 +272,7 @@ public struct Provision: Sendable {
             let genesis = try Genesis(
                 rules: rules, council: try Council(members), timestampMilliseconds: timestampMilliseconds,
                 gasLimit: manifest.gasLimit,
-                baseFeePerGas: isWithoutFees ? 0 : manifest.baseFeePerGas ?? TestnetManifest.defaultBaseFee,
+                baseFeePerGas: manifest.isWithoutFees ? 0 : manifest.baseFeePerGas ?? TestnetManifest.defaultBaseFee,
                 accounts: funded + proxy + challengers + (try features.genesisAccounts(under: rules)))
             // The nodes make this check when they start, which would be after the files are written.
             _ = try features.enabled(in: genesis)

@@ -50,8 +50,7 @@ package struct TemporaryNetwork: Sendable {
 
     /// The manifest with what the origin of its fork says.
     package func pin(_ manifest: TestnetManifest) async throws(TestnetError) -> TestnetManifest {
-        guard manifest.fork != nil else { return manifest }
-        // The lock's file marks the directory as a network's, whatever the cache adds to it.
+        // The lock's file marks the directory as a network's, whatever a cache or an archive adds to it.
         let lock: FolderLock = try FolderLock(folder)
         defer { _ = lock }
         return try await OriginPinning.pin(manifest, in: folder)

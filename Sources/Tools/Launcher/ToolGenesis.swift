@@ -11,10 +11,8 @@ extension TestnetManifest {
     var options: [FeatureEntry] {
         let isAnvil: Bool = emulation.tool == .anvil && self.parent == nil
         let allowsCode: Bool = emulation.profile.allowsSendersWithCode && self.parent == nil
-        return [
-            self.hardfork.entry, allowsCode ? .sendersWithCode : nil, isAnvil ? .extendedOverrides : nil,
-            pinned?.origin.entry,
-        ].compactMap(\.self)
+        return [self.hardfork.entry, allowsCode ? .sendersWithCode : nil, isAnvil ? .extendedOverrides : nil]
+            .compactMap(\.self) + continuationEntries
     }
 
     /// A child chain has the CREATE2 deployer anyway.
@@ -23,6 +21,7 @@ extension TestnetManifest {
         // A fork has the origin's.
         let hasRequests: Bool = (self.hardfork == .prague || self.hardfork == .osaka) && self.fork == nil
         return try Self.toolContracts(deployer: !omitsCreate2Deployer, requests: hasRequests)
+            + (pinned?.environment.accounts ?? [])
     }
 
     static func toolContracts(deployer: Bool, requests: Bool) throws(TestnetError) -> [GenesisAccount] {

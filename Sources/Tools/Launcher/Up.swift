@@ -223,8 +223,8 @@ public struct Up: Sendable {
     }
 
     private func pinAndCreate(_ wishes: Wishes, _ report: (String) -> Void) async throws(TestnetError) -> LocalNetwork {
-        // A fork that was pinned before may have its cache in this directory.
-        if wishes.merged.pinned == nil { try folder.removeRemains() }
+        // A fork that was pinned before may have its cache in this directory, and a state file its archive.
+        if wishes.merged.pinned == nil, wishes.merged.continuation.start.stateFile == nil { try folder.removeRemains() }
         let manifest: TestnetManifest = try await OriginPinning.pin(wishes.merged, in: folder)
         for line in manifest.pinned.map({ $0.notes + $0.warnings.map { "Warning: \($0)" } }) ?? [] { report(line) }
         return try create(manifest, report)

@@ -2,6 +2,7 @@ import ArgumentParser
 import Chain
 import Commands
 import Configuration
+import DebugRPC
 import ForkService
 import JSON
 import Launcher
@@ -34,29 +35,36 @@ struct ForkCommand: ParsableCommand {
         }
     }
 
-    /// The part of `anvil_reset` that only the launcher can do.
+    /// The part of `anvil_reset` and `anvil_loadState` that only the launcher can do.
     struct Replace: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
             commandName: "replace", abstract: "Give all nodes another genesis.", shouldDisplay: false)
 
         @Option(help: ArgumentHelp("The node that asks, and restarts itself.", valueName: "node"))
         var besides: String
-        @Flag(help: "Only ask the origin, and check that it can be done.")
+        @Flag(help: "Only check that nothing depends on the running chain.")
         var check: Bool = false
+        @Flag(help: "Only write the next chain's files, from the node's requests.")
+        var prepare: Bool = false
+        @Option(help: ArgumentHelp("Return to this chain, which a loaded state has replaced.", valueName: "number"))
+        var earlier: Int?
         @OptionGroup var options: FolderOptions
 
         func run() async throws {
             let network: LocalNetwork = try options.network()
-            let request: String = "\(network.folder.directory(of: besides))/\(ForkSettings.requestName)"
-            var settings: ForkSettings? = System.exists(request) ? try ForkSettings(file: request) : nil
-            let prefersCache: Bool = settings?.prefersCache ?? false
-            // The node has just asked for the block.
-            settings?.prefersCache = true
-            var replacement: GenesisReplacement = try await GenesisReplacement(of: network, forking: settings)
+            let replacement: GenesisReplacement = .init(of: network, for: besides)
+            try replacement.check()
             guard !check else { return }
-            replacement.fork?.prefersCache = prefersCache
-            System.removeFile(request)
-            try await replacement.apply(besides: besides, executable: try ThisProgram.path())
+            guard prepare else {
+                return try await replacement.apply(returningTo: earlier, executable: ThisProgram.path())
+            }
+            let request: ReplacementRequest = .init(in: network.folder.directory(of: besides))
+            defer { for path in [request.origin, request.state] { System.removeFile(path) } }
+            let fork: ForkSettings? = System.exists(request.origin) ? try .init(file: request.origin) : nil
+            let dump: AnvilDump? =
+                System.exists(request.state)
+                ? try .init(SettingsFile.read(request.state, bytesMax: AnvilDump.fileBytesMax)) : nil
+            for warning in try await replacement.prepare(forking: fork, loading: dump) { say(warning) }
         }
     }
 }

@@ -2,19 +2,24 @@ import Chain
 import ChainClient
 package import Commands
 import Configuration
+import DebugRPC
 import ForkService
 import Launcher
 import NodeHost
+import Platform
 import Primitives
 
 extension Feature {
     /// A chain that continues from a block of another chain.
     package static var fork: Feature {
         var feature: Feature = Feature(
-            node: { forkExtension(in: $0) }, commands: [FeatureCommand(ForkCommand.self, in: "Network")])
+            node: { try forkExtension(in: $0) }, commands: [FeatureCommand(ForkCommand.self, in: "Network")])
         feature.connectOrigin = { try ForkService.connectOrigin($0, $1, $2) }
         feature.pinOrigin = { try await $0.pinningOrigin(reading: $1, network: $2.path) }
         feature.addToSnapshot = { folder, snapshot in
+            for name in [ChainBaseline.fileName, StateArchive.fileName] where System.exists("\(folder.path)/\(name)") {
+                try FileManager.default.copyItem(atPath: "\(folder.path)/\(name)", toPath: "\(snapshot)/\(name)")
+            }
             guard let origin = try LocalNetwork(folder).genesis().origin else { return }
             _ = try OriginCache.open(of: origin, network: folder.path)
                 .export(of: origin, to: "\(snapshot)/\(ForkSettings.cacheName)", network: folder.path)

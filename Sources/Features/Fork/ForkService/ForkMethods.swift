@@ -1,6 +1,7 @@
 import Chain
 import ChainClient
 import Configuration
+import DebugRPC
 import EthRPC
 import Health
 import JSON
@@ -8,21 +9,29 @@ import NodeAPI
 package import NodeHost
 import Primitives
 import RPCServer
+import ToolProfiles
 import Validation
 
 /// The methods and the health check of a fork. Any development chain can become one by `anvil_reset`.
-package func forkExtension(in node: NodeContext) -> NodeExtension {
+package func forkExtension(in node: NodeContext) throws -> NodeExtension {
     let origin: NodeOrigin? = node.origin as? NodeOrigin
     var result: NodeExtension = NodeExtension()
+    result.chainAdapter = try StateArchive.open(for: node.chain.genesis, network: node.settings.networkDirectory)?
+        .chainAdapter(for: node.chain.genesis)
     result.methodAdapter = { table, context in
-        let table: [RPCMethod] = table.map { ForkReset(node: node, origin: origin).adapting($0) }
+        let replacer: ChainReplacer = .init(node, context)
+        let table: [RPCMethod] = table.map(ForkReset(replacer: replacer).adapting).map(
+            StateLoading(replacer: replacer).adapting)
         guard let origin else { return table }
         return passingOnHistory(table, context) { origin }
     }
-    guard let origin else { return result }
-    result.methods = { _ in
+    guard let origin else {
+        if node.settings.emulation.profile.forksOnAnyResetOptions { result.methods = { _ in [urlMethod(nil, node)] } }
+        return result
+    }
+    result.methods = { context in
         [statusMethod(origin, node.chain.genesis)]
-            + (node.chain.rules.isForDevelopment ? [urlMethod(origin, node.settings)] : [])
+            + (node.chain.rules.isForDevelopment ? [urlMethod(origin, node), fixedBlockMethod(context)] : [])
     }
     result.healthChecks = { _ in [HealthCheck("fork", origin.healthFinding(of: node.settings.name).map { [$0] } ?? [])]
     }
@@ -40,13 +49,15 @@ private func statusMethod(_ origin: NodeOrigin, _ genesis: Genesis) -> RPCMethod
     }
 }
 
-private func urlMethod(_ origin: NodeOrigin, _ node: NodeConfiguration) -> RPCMethod {
+/// Without an origin, it only keeps the URL for the next reset.
+private func urlMethod(_ origin: NodeOrigin?, _ node: NodeContext) -> RPCMethod {
     .asking(ForkAPI.setURL) { url throws(RPCError) in
         do {
-            let settings: ForkSettings = try ForkSettings(network: node.networkDirectory).moved(to: url)
+            let directory: String = node.settings.networkDirectory
+            let settings: ForkSettings = try (origin == nil ? .init() : ForkSettings(network: directory)).moved(to: url)
             guard let client = try OriginClient(settings) else { throw OriginUnavailable("the fork is offline") }
-            try origin.fetcher.requirePin(await client.block(.height(origin.pinned.pin.number)), at: client)
-            try settings.write(to: "\(node.networkDirectory)/\(ForkSettings.fileName)")
+            try await origin?.requireSameOrigin(client, of: node.chain.genesis)
+            try settings.write(to: "\(directory)/\(ForkSettings.fileName)")
         } catch {
             throw .server(error.readableDescription)
         }
@@ -58,10 +69,10 @@ extension ForkSettings {
     func moved(to url: String) -> ForkSettings {
         var settings: ForkSettings = self
         let (old, new): (RPCAddress?, RPCAddress?) = (
-            self.url.flatMap { try? RPCAddress(parsing: $0) }, try? RPCAddress(parsing: url)
+            self.url.flatMap { try? RPCAddress(provider: $0) }, try? RPCAddress(provider: url)
         )
-        if old?.description != new?.description { settings.headers = [] }
-        settings.url = url
+        if old == nil || old?.description != new?.description { settings.headers = [] }
+        (settings.url, settings.fallbackURLs) = (url, [])
         return settings
     }
 }

@@ -1,6 +1,6 @@
 import Chain
 import ChainClient
-package import Configuration
+import Configuration
 import EthRPC
 import JSON
 import NodeAPI
@@ -11,111 +11,128 @@ import RPCServer
 import ToolProfiles
 import Validation
 
-extension ForkSettings {
-    /// The file in a node's directory with which it tells `fork replace` what to fork. Without it, nothing is.
-    package static let requestName: String = "next-origin.json"
+extension ToolProfile {
+    /// Whether any object of options makes a reset fork, whatever its fields. Hardhat needs `forking`.
+    var forksOnAnyResetOptions: Bool { tool == .anvil }
 }
 
-/// `anvil_reset` and `hardhat_reset`. To the same block they are rollbacks. Another block, or a pruned one, needs
-/// another genesis.
+/// `anvil_reset` and `hardhat_reset`. To the same block they are rollbacks. Another block, a pruned one, or a chain
+/// with a loaded state needs another genesis.
 struct ForkReset: Sendable {
-    let node: NodeContext
-    let origin: NodeOrigin?
+    let replacer: ChainReplacer
 
     private static let names: [String: ToolProfile] = ["anvil_reset": .anvil, "hardhat_reset": .hardhat]
+    private static let fields: [String] = ["jsonRpcUrl", "blockNumber"]
+
+    private var genesis: Genesis { replacer.node.chain.genesis }
+    private var originPath: String { "\(replacer.directory)/\(ForkSettings.fileName)" }
 
     func adapting(_ method: RPCMethod) -> RPCMethod {
-        guard let tool = Self.names[method.name], case .asking(let rollBack) = method.body else { return method }
-        return method.replacing(
-            .asking { arguments, writer throws(RPCError) in
-                let wanted: ForkSettings? = try arguments.readOptional(0, settings) ?? nil
-                do {
-                    guard try await replaceGenesis(ifOtherThan: wanted) else {
-                        return try await rollBack(arguments, &writer)
-                    }
-                } catch {
-                    throw error as? RPCError ?? .server(error.readableDescription)
-                }
+        guard let tool = Self.names[method.name] else { return method }
+        return method.wrapped { arguments, writer, rollBack in
+            let wanted: ForkSettings? =
+                try arguments.readOptional(0) { options throws(JSONMismatch) in try settings(options, as: tool) } ?? nil
+            if try await replaceGenesis(ifOtherThan: wanted) {
                 if tool.confirmsWithTrue { writer.bool(true) } else { writer.null() }
-            })
+            } else {
+                try await rollBack(arguments, &writer)
+                if try !replacer.earlier.snapshots().isEmpty { try replacer.earlier.changeSnapshots { _ in [] } }
+            }
+            if genesis.rules.hardfork < .london { try replacer.context.cheatCodes.changedGasPrice?.set(nil) }
+        }
     }
 
     /// Nil if the options ask for no fork.
-    private func settings(_ options: JSONValue) throws(JSONMismatch) -> ForkSettings? {
-        guard let object = options.object else { throw JSONMismatch("expected an object, found \(options.kind)") }
+    private func settings(_ options: JSONValue, as tool: ToolProfile) throws(JSONMismatch) -> ForkSettings? {
         // anvil also takes the fields without the object around them.
-        let fields: JSONValue = object["forking"] ?? options
-        guard fields.object?.members.contains(where: { !$0.value.isNull }) == true || object["forking"]?.object != nil
+        let outer: JSONReader = try .init(options)
+        let reader: JSONReader = try outer.object("forking") ?? outer
+        if !tool.forksOnAnyResetOptions { try refuseMisspellings(in: reader, isForking: outer.has("forking")) }
+        // anvil remembers the URL after a reset has ended the fork.
+        let knowsOrigin: Bool =
+            genesis.origin != nil || (tool.forksOnAnyResetOptions && FileManager.default.fileExists(atPath: originPath))
+        guard
+            outer.has("forking") || Self.fields.contains(where: reader.has)
+                || (tool.forksOnAnyResetOptions && knowsOrigin)
         else { return nil }
-        // Ignoring a misspelled field would delete the chain, and fork another block than was meant.
-        let given: [String] = fields.object?.members.filter { !$0.value.isNull }.map(\.name) ?? []
-        if let unknown = given.first(where: { $0 != "jsonRpcUrl" && $0 != "blockNumber" }) {
-            throw JSONMismatch("expected jsonRpcUrl or blockNumber, found \(unknown.prefix(RPCError.echoedTextMax))")
-        }
-        var settings: ForkSettings = ForkSettings()
-        do { if origin != nil { settings = try ForkSettings(network: node.settings.networkDirectory) } } catch {
+        var settings: ForkSettings = .init()
+        do { if knowsOrigin { settings = try ForkSettings(network: replacer.directory) } } catch {
             throw JSONMismatch(error.description)
         }
-        if let url = fields["jsonRpcUrl"], !url.isNull { settings = settings.moved(to: try textArgument(url)) }
+        if let url = try reader.optional("jsonRpcUrl", with: textArgument) { settings = settings.moved(to: url) }
         guard settings.url != nil || settings.isOffline else { throw JSONMismatch("jsonRpcUrl is missing") }
-        settings.blockNumber = nil
-        if let number = fields["blockNumber"], !number.isNull {
+        if let headers = try reader.object("httpHeaders"), !headers.fields.isEmpty {
+            settings.headers = try headers.fields.members.map { field throws(JSONMismatch) in
+                "\(field.name): \(try headers.required(field.name, .string))"
+            }
+        }
+        settings.blockNumber = try reader.optional("blockNumber") { number throws(JSONMismatch) in
             guard let height = try looseWideQuantity(number).asUInt64.flatMap(Int64.init(exactly:)) else {
                 throw JSONMismatch("no such block")
             }
-            settings.blockNumber = height
+            return height
         }
         return settings
     }
 
-    /// - Returns: False if the genesis is the right one already.
-    private func replaceGenesis(ifOtherThan wanted: ForkSettings?) async throws -> Bool {
-        let directory: String = node.settings.networkDirectory
-        let request: String = "\(directory)/\(node.settings.name)/\(ForkSettings.requestName)"
-        let isPruned: Bool = node.oldestState > origin?.pinned.pin.number ?? 0
-        guard var wanted else {
-            if origin != nil || isPruned { try await replaceGenesis(by: nil, through: request) }
-            return origin != nil || isPruned
+    /// Ignoring a misspelled field would delete the chain, and fork another block than was meant.
+    private func refuseMisspellings(in reader: JSONReader, isForking: Bool) throws(JSONMismatch) {
+        for name in reader.fields.members.map(\.name) where reader.has(name) && !Self.fields.contains(name) {
+            guard !isForking || Self.fields.contains(where: { $0.lowercased() == name.lowercased().filter(\.isLetter) })
+            else { continue }
+            throw JSONMismatch("expected jsonRpcUrl or blockNumber, found \(name.prefix(RPCError.echoedTextMax))")
         }
-        let current: ForkSettings? = origin == nil || isPruned ? nil : try ForkSettings(network: directory)
-        // Test suites reset before each test, and that should not cost a request.
-        if let current, wanted.url == current.url, wanted.blockNumber == origin.map({ Int64($0.pinned.pin.number) }) {
-            return false
-        }
-        let block: PinnedBlock = try await PinnedBlock.find(wanted, network: directory).block
-        wanted.blockNumber = Int64(block.pin.number)
-        guard block.pin != origin?.pinned.pin || isPruned else {
-            try wanted.write(to: "\(directory)/\(ForkSettings.fileName)")
-            return false
-        }
-        try await replaceGenesis(by: wanted, through: request)
-        return true
     }
 
-    /// A command replaces the chain of all nodes. This one keeps its process, so that its clients stay connected.
-    private func replaceGenesis(by settings: ForkSettings?, through request: String) async throws {
-        guard let network = node.network, let runner = node.runner else {
-            throw OriginUnavailable("only a network that `up` or `anvil` has started can move to another block")
+    /// Whether the origin is a development node that was reset since its values were cached.
+    private func hasOriginRestarted() async throws -> Bool {
+        guard let fetcher = (replacer.node.origin as? NodeOrigin)?.fetcher,
+            let known = try PinnedBlock.read(from: fetcher.cache)?.development.instance,
+            let client = try fetcher.client()
+        else { return false }
+        return await DevelopmentOrigin.ask(client).instance ?? known != known
+    }
+
+    /// - Returns: False if the genesis is the right one already.
+    private func replaceGenesis(ifOtherThan wanted: ForkSettings?) async throws -> Bool {
+        let canRollBack: Bool = replacer.node.oldestState <= genesis.height && genesis.start.stateFile == nil
+        guard var wanted else {
+            if genesis.origin == nil, canRollBack { return false }
+            try await replacer.replace(forking: nil)
+            return true
         }
-        let command: [String] = ["fork", "replace", "--besides", node.settings.name]
-        func run(_ words: [String]) async throws {
-            let outcome: NetworkOutcome = try await network.run(words).get()
-            guard outcome.exitCode != 0 else { return }
-            let reason: String = outcome.text.split(separator: "\n").joined(separator: " ")
-            throw OriginUnavailable(
-                outcome.exitCode == nil ? "the reset is late" : String(reason.trimmingPrefix("Error: ")))
-        }
-        if FileManager.default.fileExists(atPath: request) { try FileManager.default.removeItem(atPath: request) }
-        try settings?.write(to: request)
-        // All that can fail is tried first, while the old chain still runs.
-        try await run(command + ["--check"])
-        let outcome: Result<NetworkOutcome, FaultRefusal>? = await runner.restart(because: "the network is being reset")
+        let origin: Origin? = canRollBack ? genesis.origin : nil
+        let current: ForkSettings? = genesis.origin == nil ? nil : try .init(network: replacer.directory)
+        // Test suites reset before each test, and that should not cost a request to a provider.
+        if let origin, let current, wanted.url == current.url, wanted.headers == current.headers,
+            wanted.blockNumber == Int64(origin.pin.number), try await !hasOriginRestarted()
         {
-            await network.run(command)
+            return false
         }
-        guard let result = try outcome?.get(), result.exitCode == 0 else {
-            throw OriginUnavailable("the reset has failed: \((try outcome?.get())?.text ?? "the node is stopping")")
+        if wanted.url != current?.url { try await OriginClient(wanted)?.requireOtherChain(than: genesis) }
+        let (block, fetcher, _) = try await PinnedBlock.find(wanted, network: replacer.directory)
+        if genesis.origin == nil, block.clientVersion.contains("Firetower"), let client = try fetcher.client(),
+            case .success(let found) = await client.ask(
+                [CouncilAPI.genesis().raw], otherErrorsAreFinal: true, retries: 0)[0],
+            found.string == genesis.rlp.hex
+        {
+            throw OriginUnavailable("a fork cannot use its own RPC endpoint as its origin")
         }
-        try await run(["wait"])
+        wanted.blockNumber = Int64(block.pin.number)
+        if let instance = block.development.instance, wanted.cacheFile == nil,
+            try PinnedBlock.read(from: fetcher.cache)?.development.instance ?? instance != instance
+        {
+            // Other forks may still use the cached values, so this one gets a cache of its own.
+            wanted.cacheDirectory = "\(replacer.directory)/origin-caches/\(instance.hex)"
+        }
+        guard
+            wanted.cacheDirectory != current?.cacheDirectory || block.pin != origin?.pin
+                || block.chainID != origin?.chainID
+        else {
+            try wanted.write(to: originPath)
+            return false
+        }
+        try await replacer.replace(forking: wanted)
+        return true
     }
 }

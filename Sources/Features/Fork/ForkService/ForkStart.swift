@@ -4,6 +4,7 @@ import ChainClient
 package import Configuration
 import Crypto
 import EVM
+import EthereumChain
 import JSON
 import Platform
 package import Primitives
@@ -23,7 +24,15 @@ extension TestnetManifest {
         if let problem = forkProblem { throw OriginUnavailable(problem) }
         // Nodes may be started with another environment.
         settings.cacheDirectory = settings.cacheDirectory ?? URL(filePath: OriginCache.usualDirectory).path
+        var target: TransactionPin?
+        if let hash = settings.transactionHash { target = try await TransactionPin(hash, settings, network: network) }
+        (settings.blockNumber, settings.transactionHash) = (
+            target.map { Int64($0.parent.number) } ?? settings.blockNumber, nil
+        )
         let (block, fetcher, warning) = try await PinnedBlock.find(settings, network: network)
+        if emulation.profile.refusesOtherBytecode, let problem = PinnedBlock.bytecodeProblem(of: block.chainID) {
+            throw OriginUnavailable(problem)
+        }
         let deployer: Address? = try? DeploymentProxy().genesisAccounts.first { !$0.code.isEmpty }?.address
         // Every block and most calls come from the first two.
         let others: [Address] =
@@ -39,7 +48,9 @@ extension TestnetManifest {
                 chainID: block.chainID, pin: block.pin, stateRoot: block.fields["stateRoot"]?.word?.hash ?? .zero,
                 timestamp: block.timestamp, signer: signer.address), key: signer.secret)
         for address in accounts { pinned.nonces[address] = try account(address)?.nonce }
-        var manifest: TestnetManifest = continuing(from: block)
+        var manifest: TestnetManifest = self
+        manifest.continueOrigin(
+            after: block.feeHeader, chainID: block.chainID, hardfork: block.hardfork ?? block.development.hardfork)
         if let deployer, try account(deployer)?.hasCode == true { manifest.omitsCreate2Deployer = true }
         pinned.notes =
             [
@@ -51,6 +62,15 @@ extension TestnetManifest {
         if manifest.chainID == block.chainID {
             pinned.warnings.append(
                 "the fork has the origin's chain id, \(block.chainID), so what is signed for it is also valid there")
+        }
+        if let asked = self.timestamp, asked < block.timestamp {
+            pinned.warnings.append(
+                "the timestamp \(asked) is before the pinned block, so the clock starts at \(block.timestamp)")
+        }
+        pinned.environment = block.environment(as: emulation.profile)
+        if let found = try target?.prefix(after: block.pin, for: manifest) {
+            pinned.prefix = found.prefix
+            pinned.warnings += found.warnings
         }
         (settings.blockNumber, settings.keepsHardfork) = (Int64(block.pin.number), isChosen(\.hardfork))
         (manifest.fork, manifest.pinned) = (settings, pinned)
@@ -70,20 +90,15 @@ extension TestnetManifest {
         guard let fork = self.fork, fork.url == nil else { return nil }
         return fork.isOffline && fork.cacheFile != nil ? nil : "a fork needs --fork-url, or --offline with --fork-cache"
     }
+}
 
-    private func continuing(from block: PinnedBlock) -> TestnetManifest {
-        var manifest: TestnetManifest = self
-        manifest.children = false
-        if emulation.profile.takesOriginChainID, !isChosen(\.chainID) { manifest.chainID = block.chainID }
-        if !isChosen(\.hardfork) { manifest.hardfork = block.hardfork ?? self.hardfork }
-        if !isChosen(\.baseFeePerGas) { manifest.baseFeePerGas = block.fields["baseFeePerGas"]?.word ?? 0 }
-        if !isChosen(\.gasLimit), let limit = block.fields["gasLimit"]?.word?.asUInt64,
-            limit >= Self.gasLimits.lowerBound
-        {
-            manifest.gasLimit = min(limit, Self.gasLimits.upperBound)
-        }
-        if isForDevelopment { manifest.timestamp = self.timestamp ?? block.timestamp }
-        manifest.allowCallsOfBlockSize()
-        return manifest
+extension PinnedBlock {
+    /// A header with the fields from which the next block's time, gas limit and base fee follow.
+    fileprivate var feeHeader: EthereumHeader {
+        var header: EthereumHeader = .init(
+            parentHash: .zero, stateRoot: .zero, number: pin.number, gasLimit: fields["gasLimit"]?.word?.asUInt64 ?? 0,
+            timestamp: timestamp, baseFeePerGas: fields["baseFeePerGas"]?.word)
+        header.gasUsed = fields["gasUsed"]?.word?.asUInt64 ?? 0
+        return header
     }
 }

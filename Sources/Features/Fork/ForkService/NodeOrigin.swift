@@ -2,6 +2,7 @@ import Chain
 import ChainClient
 package import Configuration
 import Crypto
+import DebugRPC
 import Dispatch
 import EthRPC
 import Health
@@ -20,7 +21,8 @@ package func connectOrigin(_ settings: NodeConfiguration, _ chain: ChainSpec, _ 
     -> any OriginConnection
 {
     guard let origin = chain.genesis.origin else { throw OriginUnavailable("the chain is no fork") }
-    return try NodeOrigin(origin, network: settings.networkDirectory, log: log)
+    let archive: StateArchive? = try .open(for: chain.genesis, network: settings.networkDirectory)
+    return try NodeOrigin(origin, under: archive.map(ArchivedValues.init), network: settings.networkDirectory, log: log)
 }
 
 extension NodeConfiguration {
@@ -33,6 +35,7 @@ final class NodeOrigin: OriginConnection {
     let pinned: Origin
     let fetcher: OriginFetcher
     fileprivate let signer: AccountKey
+    private let loaded: ArchivedValues?
     private let clients: CurrentClient
     private let log: Logger
     private let values: Memo<OriginKey, OriginValue> = Memo(generationMax: 1 << 16)
@@ -59,13 +62,13 @@ final class NodeOrigin: OriginConnection {
     /// How long a failed fetch stays a health finding.
     private static let failureLifetime: Duration = .seconds(30)
 
-    init(_ origin: Origin, network: String, log: Logger) throws {
+    init(_ origin: Origin, under loaded: ArchivedValues?, network: String, log: Logger) throws {
         let file: String = "\(network)/\(ForkSettings.keyName)"
         let text: String = String(decoding: try SettingsFile.read(file), as: UTF8.self)
         signer = try AccountKey(try Hash32(hex: text.filter { !$0.isWhitespace }))
         guard signer.address == origin.signer else { throw OriginUnavailable("\(file) is the key of another fork") }
         let clients: CurrentClient = CurrentClient(network: network)
-        (pinned, self.log, self.clients) = (origin, log, clients)
+        (pinned, self.log, self.clients, self.loaded) = (origin, log, clients, loaded)
         fetcher = OriginFetcher(origin.pin, cache: try .open(of: origin, network: network), client: clients.client)
     }
 
@@ -99,6 +102,7 @@ final class NodeOrigin: OriginConnection {
 
     private func cached(_ key: OriginKey) throws(OriginUnavailable) -> OriginValue? {
         if let known = values[key] { return known }
+        if let found = try loaded?.value(of: key) { return values.value(for: key) { found } }
         guard let found = try fetcher.cached(key) else { return nil }
         return values.value(for: key) { found }
     }
@@ -114,7 +118,10 @@ final class NodeOrigin: OriginConnection {
 
     fileprivate func code(_ hash: Hash32, as reader: OriginReader) throws(OriginUnavailable) -> Bytes? {
         if case let known?? = codes[hash] { return known }
-        let found: Bytes? = try insisting(as: reader) { () throws(OriginUnavailable) in try fetcher.cachedCode(hash) }
+        let found: Bytes? = try insisting(as: reader) { () throws(OriginUnavailable) -> Bytes? in
+            if let code = try loaded?.code(hash) { return code }
+            return try fetcher.cachedCode(hash)
+        }
         // An account with this code may be fetched later.
         return found == nil ? nil : codes.value(for: hash) { found }
     }

@@ -15,6 +15,7 @@ struct PinnedBlock: Sendable {
     let pin: Origin.Pin
     /// In Unix seconds.
     let timestamp: UInt64
+    var development: DevelopmentOrigin = .init()
 
     private static let versionMethod: MethodDeclaration<Void, String> = .init(
         "web3_clientVersion", "Returns the name and version of the origin's software.", result: "text", .string)
@@ -23,12 +24,15 @@ struct PinnedBlock: Sendable {
         var chainID: UInt64 = 0
         var clientVersion: String = ""
         var block: JSONValue = .null
+        var development: DevelopmentOrigin = .init()
 
         static let key: String = "pin"
         static let format: JSONFormat<Self> = .object("CachedPin", blank: .init()) { fields in
             fields.required("chainId", \.chainID, .quantity)
             fields.defaulted("client", \.clientVersion, .string)
             fields.required("block", \.block, .any)
+            fields.optional("hardfork", \.development.hardfork, .keyword)
+            fields.optional("instance", \.development.instance, .hash)
         }
     }
 
@@ -102,7 +106,7 @@ struct PinnedBlock: Sendable {
         guard !fields.isNull else {
             let latest: UInt64? = try await client.block(.latest, retries: retries)["number"]?.word?.asUInt64
             throw OriginUnavailable(
-                "the origin \(client.address) has no block \(number ?? 0)"
+                "Failed to get block: the origin \(client.address) has no block \(number ?? 0)"
                     + (latest.map { ": its latest is \($0)" } ?? ""))
         }
         guard let chainID = chain.word?.asUInt64, TestnetManifest.chainIDs.contains(chainID) else {
@@ -110,23 +114,29 @@ struct PinnedBlock: Sendable {
         }
         // It only serves to say what differs from the origin's rules, and many providers refuse it.
         let name: String? = if case .success(let text) = await version[0] { text.string } else { nil }
-        let block: PinnedBlock = try PinnedBlock(chainID: chainID, clientVersion: name ?? "", fields: fields)
+        var block: PinnedBlock = try .init(chainID: chainID, clientVersion: name ?? "", fields: fields)
         guard number ?? block.pin.number == block.pin.number else {
             throw OriginUnavailable("the origin returned block \(block.pin.number) instead of \(number ?? 0)")
         }
+        if block.clientVersion.hasPrefix("anvil") { block.development = await .ask(client) }
         return block
     }
 
-    private static func read(from cache: OriginCache) throws(OriginUnavailable) -> PinnedBlock? {
+    /// The block as it was when the cache was created.
+    static func read(from cache: OriginCache) throws(OriginUnavailable) -> PinnedBlock? {
         // A damaged record counts as missing, so the origin is asked again.
         guard let json = try cache.value(CacheRecord.key).flatMap(JSONValue.init(encoded:)),
             let stored = try? CacheRecord(json: json)
         else { return nil }
-        return try PinnedBlock(chainID: stored.chainID, clientVersion: stored.clientVersion, fields: stored.block)
+        var block: PinnedBlock = try .init(
+            chainID: stored.chainID, clientVersion: stored.clientVersion, fields: stored.block)
+        block.development = stored.development
+        return block
     }
 
     private func write(to cache: OriginCache) throws(OriginUnavailable) {
-        let stored: CacheRecord = .init(chainID: chainID, clientVersion: clientVersion, block: fields)
+        let stored: CacheRecord = .init(
+            chainID: chainID, clientVersion: clientVersion, block: fields, development: development)
         var records: [(key: String, value: Bytes)] = [
             (CacheRecord.key, stored.json.encoded),
             (OriginHistory.name(of: EthAPI.block(.hash(pin.hash)).raw), fields.encoded),

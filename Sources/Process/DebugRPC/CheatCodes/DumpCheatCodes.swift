@@ -8,34 +8,42 @@ import JSON
 import NodeAPI
 import Primitives
 import RPCServer
+import ToolProfiles
+
+extension ToolProfile {
+    /// Whether the clock continues from the latest block after a dump of accounts only is loaded.
+    fileprivate var restartsClockOnLoad: Bool { tool == .anvil }
+}
 
 /// The cheat codes that export and import accounts in anvil's format: gzipped JSON, in hex.
 func stateDumpCheatCodes(_ context: RPCContext) -> [RPCMethod] {
-    bothTools("dumpState").map { name in
+    let dumper: StateDumper = .init(context)
+    return bothTools("dumpState").map { name in
         RPCMethod(
-            name, "Returns all accounts except the chain's own, in anvil's format. Blocks are not included.",
+            name,
+            "Returns the accounts in anvil's format, with the blocks on a network like a tool, and optionally earlier states.",
             [.optional("withHistory", .flag)], result: "bytes",
             .reading { arguments, writer throws(RPCError) in
-                guard try arguments.flag(0) != true else {
-                    throw .invalidArgument(0, "historical states cannot be dumped: use `firetower snapshot`")
-                }
-                writer.hex(try context.dumpState())
+                let text: Bytes = try dumper.whole(withStates: arguments.flag(0) ?? false, bytesMax: AnvilDump.bytesMax)
+                writer.hex(try context.compressed(text))
             })
     }
         + context.cheatCode(
             bothTools("loadState"),
-            "Sets the accounts of a dump, and advances the height and the clock to the dump's if they are behind.",
+            "Sets the accounts of a dump, and continues from its height and time, or on a network like a tool from its blocks.",
             [.required("dump", .data)], trueFor: bothTools("loadState")
         ) { arguments throws(RPCError) in try await context.load(arguments.read(0, AnvilDump.init(argument:))) }
         + [
-            .reading(CheatCodeAPI.dumpState) { cursor, listed throws(RPCError) in
-                let (text, next) = try context.dumpPart(from: cursor, including: Set(listed ?? []))
+            .reading(CheatCodeAPI.dumpState) { cursor, listed, withStates throws(RPCError) in
+                let (text, next) = try dumper.part(
+                    from: cursor, including: listed ?? [], withStates: withStates ?? false)
                 return DumpPart(text: try context.compressed(text), next: next)
             }
         ]
 }
 
 extension RPCContext {
+    /// Loads the accounts into the running chain. The fork feature takes the calls that replace its blocks too.
     fileprivate func load(_ dump: AnvilDump) async throws(RPCError) {
         let head = try head().header
         var changes: [Override.Change] = []
@@ -51,7 +59,9 @@ extension RPCContext {
             changes.append(change)
         }
         let blocks = dump.height.map { $0 - min($0, head.number) } ?? 0
-        let time = dump.timestamp.flatMap { $0 > head.timestamp ? Override.Change.timestamp(seconds: $0) : nil }
+        let time = dump.environment?.timestamp.flatMap {
+            $0 > head.timestamp ? Override.Change.timestamp(seconds: $0) : nil
+        }
         try check(changes + (time.map { [$0] } ?? []))
         try checkMining(blocks, secondsBetween: 0)
         // The blocks come first, so that their rewards do not add to the dump's balances.
@@ -60,21 +70,18 @@ extension RPCContext {
             try await mine(1, after: time.map { [$0] } ?? [])
         }
         try await apply(changes)
-        if let timestamp = dump.timestamp, case let now = try await currentTime(), timestamp > now {
+        if let timestamp = dump.environment?.timestamp, case let now = try await currentTime(), timestamp > now {
             try await apply(.timeIncrease(seconds: timestamp - now))
         }
-    }
-
-    fileprivate func dumpState() throws(RPCError) -> Bytes {
-        var (text, next): (Bytes, DumpCursor?) = try dumpPart(from: nil)
-        while let cursor = next {
-            guard text.count <= AnvilDump.bytesMax else {
-                throw .server("the state exceeds \(AnvilDump.bytesMax.grouped) bytes: use `anvil --dump-state`")
-            }
-            let part: (text: Bytes, next: DumpCursor?) = try dumpPart(from: cursor)
-            (text, next) = (text + part.text, part.next)
+        if dump.height == nil, cheatCodes.tool.restartsClockOnLoad, cheatCodes.overrides != nil,
+            let now = rhythm?.clock()
+        {
+            // A pending timestamp cannot be withdrawn, only replaced.
+            let latest: EthereumHeader = try self.head().header
+            let next: [Override.Change] =
+                try overridden(above: latest.number).timestamp == nil ? [] : [.timestamp(seconds: latest.timestamp + 1)]
+            try await apply(next + [.clockOffset(milliseconds: Int64(bitPattern: latest.timestamp &* 1_000 &- now))])
         }
-        return try compressed(text)
     }
 
     fileprivate func compressed(_ text: Bytes) throws(RPCError) -> Bytes {

@@ -1,20 +1,44 @@
 package import Chain
 import Compression
+import Crypto
+import EthereumChain
 package import JSON
+import NIOCore
 import NodeAPI
 package import Primitives
 import RPCServer
 
-/// A state dump in anvil's format, as the cheat codes that load it.
+/// A state dump in anvil's format. It keeps the whole document, so that what it does not understand can be written back.
 package struct AnvilDump: Sendable {
     /// The JSON of a dump in one request or response.
-    static let bytesMax: Int = 64 << 20
+    static let bytesMax: Int = 256 << 20
+    package static let fileBytesMax: Int = 2 << 30
 
-    package private(set) var changes: [Override.Change] = []
+    /// The hash of its text.
+    package let id: Hash32
+    let document: JSONValue
+    /// Without those of the chain itself. Their storage includes the slots that the dump sets to zero.
+    package let accounts: [GenesisAccount]
     package let height: Height?
-    package let timestamp: UInt64?
-    /// They are not loaded.
-    package let transactionCount: Int
+    /// Nil in a dump of accounts only.
+    package let environment: Environment?
+
+    /// The field `block`, which is revm's BlockEnv.
+    package struct Environment: Sendable {
+        package let timestamp: UInt64?
+        package let gasLimit: Gas?
+        package let baseFee: UInt256?
+        package let coinbase: Address?
+        let prevRandao: Hash32?
+
+        fileprivate init(_ block: JSONReader) throws(JSONMismatch) {
+            timestamp = try block.optional("timestamp", .looseNumber)
+            gasLimit = try block.optional("gas_limit", with: looseWideQuantity).map { $0.asUInt64 ?? .max }
+            baseFee = try block.optional("basefee", with: looseWideQuantity)
+            coinbase = try block.optional(block.has("coinbase") ? "coinbase" : "beneficiary", .addressArgument)
+            prevRandao = try block.optional("prevrandao", with: looseWord)?.hash
+        }
+    }
 
     /// Accounts that belong to one chain's consensus, and so are neither dumped nor loaded. Account keys are users'.
     static func isChains(_ address: Address) -> Bool {
@@ -23,67 +47,141 @@ package struct AnvilDump: Sendable {
             || [SystemAddress.history, SystemAddress.beaconRoots].contains(address)
     }
 
-    init(argument: JSONValue) throws(JSONMismatch) { try self.init(dataArgument(argument), bytesMax: Self.bytesMax) }
+    package init(argument: JSONValue) throws(JSONMismatch) {
+        try self.init(dataArgument(argument), bytesMax: Self.bytesMax)
+    }
 
     /// Like anvil, it takes the JSON with or without gzip.
-    package init(_ data: Bytes, bytesMax: Int) throws(JSONMismatch) {
-        let document: JSONValue
-        do {
-            document = try JSONParser.parse(
-                TextEncoding.utf8(isGzip(data) ? gunzipped(data, limit: bytesMax) : data), limits: .file)
-        } catch {
+    package init(_ data: Bytes, bytesMax: Int = Self.fileBytesMax) throws(JSONMismatch) {
+        let text: Bytes
+        do { text = TextEncoding.utf8(isGzip(data) ? try gunzipped(data, limit: bytesMax) : data) } catch {
             throw JSONMismatch("expected a state dump: \(error)")
         }
+        (document, id) = (try JSONValue(dumpText: text), keccak256(text))
         let root: JSONReader = try .init(document)
         let block: JSONReader? = try root.object("block")
         let number: Height? = try block?.optional("number", .looseNumber)
         height = try root.optional("best_block_number", .looseNumber) ?? number
-        timestamp = try block?.optional("timestamp", .looseNumber)
-        transactionCount = root.fields["transactions"]?.array?.count ?? 0
+        environment = try block.map(Environment.init)
+        var found: [Address: GenesisAccount] = [:]
         for entry in try root.required("accounts", with: Self.entries) {
             do throws(JSONMismatch) {
-                try add(entry.value, at: addressArgument(.string(entry.name)))
+                let address: Address = try addressArgument(.string(entry.name))
+                if !Self.isChains(address) { found[address] = try Self.account(entry.value, at: address) }
             } catch {
                 throw JSONMismatch("account \(entry.name.prefix(RPCError.echoedTextMax)): \(error.description)")
             }
         }
+        accounts = found.values.sorted { $0.address < $1.address }
     }
 
-    private static func entries(_ value: JSONValue) throws(JSONMismatch) -> [JSONObject.Member] {
+    static func entries(_ value: JSONValue) throws(JSONMismatch) -> [JSONObject.Member] {
         try JSONReader(value).fields.members
     }
 
-    private mutating func add(_ value: JSONValue, at address: Address) throws(JSONMismatch) {
-        guard !Self.isChains(address) else { return }
-        let account: JSONReader = try .init(value)
-        changes += [
-            .balance(address, try account.required("balance", .looseNumber)),
-            .nonce(address, try account.required("nonce", .looseNumber)),
-            .code(address, try account.required("code", .dataArgument)),
-        ]
-        for slot in try account.required("storage", with: Self.entries) {
-            changes.append(.storage(address, slot: try looseWord(.string(slot.name)), value: try looseWord(slot.value)))
+    static func words(_ value: JSONValue) throws(JSONMismatch) -> [UInt256: UInt256] {
+        var words: [UInt256: UInt256] = [:]
+        for slot in try entries(value) { words[try looseWord(.string(slot.name))] = try looseWord(slot.value) }
+        return words
+    }
+
+    private static func account(_ value: JSONValue, at address: Address) throws(JSONMismatch) -> GenesisAccount {
+        let reader: JSONReader = try .init(value)
+        var account: GenesisAccount = .init(address: address, balance: try reader.required("balance", .looseNumber))
+        (account.nonce, account.code) = (
+            try reader.required("nonce", .looseNumber), try reader.required("code", .dataArgument)
+        )
+        account.storage = try reader.required("storage", with: words).sorted { $0.key < $1.key }.map {
+            .init(slot: $0.key, value: $0.value)
+        }
+        // As with anvil_setStorageAt: EIP-161 could otherwise delete the account and leave its storage behind.
+        if account.nonce == 0, account.code.isEmpty, account.storage.contains(where: { !$0.value.isZero }) {
+            account.nonce = 1
+        }
+        return account
+    }
+
+    /// The cheat codes that set its accounts.
+    var changes: [Override.Change] {
+        accounts.flatMap { account -> [Override.Change] in
+            let address: Address = account.address
+            return [.balance(address, account.balance), .nonce(address, account.nonce), .code(address, account.code)]
+                + account.storage.map { .storage(address, slot: $0.slot, value: $0.value) }
         }
     }
 
-    /// The changes for a new chain in batches that each fit into a block.
-    ///
-    /// - Parameter limits: Those of a block.
-    package func batches(within limits: (count: Int, weight: Int), after genesis: Genesis) -> [[Override.Change]] {
-        let existing: Set<Address> = Set(genesis.accounts.filter { $0.nonce > 0 || !$0.code.isEmpty }.map(\.address))
-        var (batches, weight): ([[Override.Change]], Int) = ([], .max / 2)
-        for change in changes {
-            // A new chain has these values already, unless it is a fork.
-            if case .nonce(let address, 0) = change, genesis.origin == nil, !existing.contains(address) { continue }
-            if case .code(let address, []) = change, genesis.origin == nil, !existing.contains(address) { continue }
-            let own: Int = Override(id: 0, change).weight
-            if weight + own > limits.weight || batches.last?.count == limits.count {
-                batches.append([])
-                weight = 0
-            }
-            batches[batches.count - 1].append(change)
-            weight += own
+    /// The coinbase that was set. Earlier releases wrote the last proposer's address.
+    package func coinbase(besides council: Council) -> Address? {
+        environment?.coinbase.flatMap { found in
+            found == .zero || council.members.contains { $0.rewardAddress == found } ? nil : found
         }
-        return batches
+    }
+}
+
+/// The arrays of a dump, in the order in which they are written.
+enum DumpList: String, CaseIterable {
+    case blocks, transactions
+    case states = "historical_states"
+
+    /// Newer versions of anvil may wrap the historical states in an object, under this key.
+    static let wrappedKey: String = "states"
+
+    func items(in document: JSONValue) throws(JSONMismatch) -> [JSONValue] {
+        guard let field = document[rawValue], !field.isNull else { return [] }
+        guard let items = field.array ?? (self == .states ? field[Self.wrappedKey]?.array : nil) else {
+            throw JSONMismatch(expected: "an array", found: field, at: rawValue)
+        }
+        return items
+    }
+}
+
+extension JSONWriter {
+    /// - Precondition: It has written exactly one value.
+    package mutating func finishedValue() -> JSONValue {
+        do { return try JSONValue(dumpText: Bytes(finish().readableBytesView)) } catch {
+            preconditionFailure("a JSONWriter writes JSON: \(error)")
+        }
+    }
+}
+
+extension JSONValue {
+    /// A syntax error names its line.
+    init(dumpText text: Bytes) throws(JSONMismatch) {
+        do { self = try JSONParser.parse(text, limits: .file) } catch {
+            let offset: Int
+            switch error {
+            case .unexpectedEnd: offset = text.count
+            case .unexpectedByte(let at), .invalidNumber(let at), .invalidEscape(let at), .invalidUTF8(let at),
+                .trailingBytes(let at):
+                offset = at
+            default: throw JSONMismatch("expected a state dump: \(error)")
+            }
+            let (before, newline): (ArraySlice<UInt8>, UInt8) = (text.prefix(offset), UInt8(ascii: "\n"))
+            let (line, column): (Int, Int) = (
+                before.count { $0 == newline } + 1, offset - (before.lastIndex(of: newline) ?? -1)
+            )
+            throw JSONMismatch("expected a state dump: line \(line), column \(column): \(error)")
+        }
+    }
+
+    /// Unlike `json()`, it keeps the order of fields and the digits of numbers.
+    var dumpText: Bytes {
+        var writer: JSONWriter = .init()
+        writer.value(self)
+        return Bytes(writer.finish().readableBytesView)
+    }
+
+    /// What `write` writes.
+    static func written(_ write: (inout JSONWriter) -> Void) -> JSONValue {
+        var writer: JSONWriter = .init()
+        write(&writer)
+        return writer.finishedValue()
+    }
+
+    /// Nil unless the field is a hash.
+    func hash(named name: String) -> Hash32? { self[name]?.string.flatMap { try? Hash32(hex: $0) } }
+
+    func removing(fields names: [String]) -> JSONValue {
+        object.map { .object(JSONObject($0.members.filter { !names.contains($0.name) })) } ?? self
     }
 }

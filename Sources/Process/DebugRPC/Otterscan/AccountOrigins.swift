@@ -63,9 +63,9 @@ extension RPCContext {
 
     /// Runs a block again and shows what each of its transactions began with.
     func eachCall(in block: LoadedBlock, _ look: (Int, CallTracer.Call) -> Void) throws(RPCError) {
-        var replay = try replay(block)
-        for index in block.block.transactions.indices {
-            look(index, try replay.stage.calls(of: replay.message(index), limits))
+        try visitCalls(in: block) { index, found in
+            look(index, found.outermost)
+            return true
         }
     }
 }

@@ -3,6 +3,7 @@ package import Chain
 import EthereumChain
 package import Primitives
 package import RPCServer
+import Validation
 
 extension RPCContext {
     /// What a contract of the chain answers after the block at `height`.
@@ -17,6 +18,14 @@ extension RPCContext {
 
     /// The block on the state before it.
     package func replay(_ block: LoadedBlock) throws(RPCError) -> BlockReplay {
+        let height: Height = block.header.number
+        if case .own(let spec) = self.profile.rules, height > 0, height <= spec.genesis.start.lastBlock?.number ?? 0 {
+            // A state file has the state before a block only if it was saved with it.
+            do { _ = try chain.hasStorage(.zero, at: height - 1) } catch {
+                guard case .notRetained = error else { throw error.inRPCTerms }
+                throw .server("historical state needed to replay block \(height) is not available")
+            }
+        }
         let (senders, profile) = (try block.senders(), try profile(at: block.header.number))
         return try tracing { () throws(CallError) in
             try BlockReplay(

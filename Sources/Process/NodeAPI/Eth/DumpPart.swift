@@ -22,6 +22,12 @@ package struct DumpCursor: JSONDocument {
     package var address: Address = .zero
     /// The last slot of the account that an earlier part has. Nil if none has the account.
     package var slot: UInt256?
+    /// Counts the lists after the accounts from 1.
+    package var list: UInt64 = 0
+    /// The list's next item of a loaded file, and its next block of the chain itself.
+    package var item: UInt64 = 0
+    package var block: Height = 0
+    package var needsComma: Bool = false
 
     package init(height: Height, version: String) { (self.height, self.version) = (height, version) }
 
@@ -30,5 +36,9 @@ package struct DumpCursor: JSONDocument {
         fields.required("version", \.version, .string)
         fields.required("address", \.address, .addressArgument)
         fields.nullable("slot", \.slot, .quantityArgument)
+        fields.defaulted("list", \.list, .quantityArgument)
+        fields.defaulted("item", \.item, .quantityArgument)
+        fields.defaulted("block", \.block, .quantityArgument)
+        fields.defaulted("needsComma", \.needsComma, .bool)
     }
 }

@@ -34,7 +34,9 @@ struct AnvilCommand: AsyncParsableCommand {
     func run() async throws {
         guard !showsVersion else { return say(Self.configuration.version) }
         var plan: AnvilPlan = try options.plan()
-        if let dump = try options.state.read() { plan.load(dump) }
+        plan.hasOriginChainID =
+            try options.fork.chainID != nil && options.chain ?? options.genesis.values()[given: \.chainID] == nil
+        plan.state = try options.state.read()
         let (writer, executable): (AnvilStateWriter?, String) = (try options.state.writer(), try ThisProgram.path())
         options.genesis.warnOfHardfork()
         let signals = StopSignals()
@@ -64,8 +66,9 @@ struct AnvilCommand: AsyncParsableCommand {
     private func start(_ plan: AnvilPlan, in temporary: TemporaryNetwork, executable: String) async throws
         -> LocalNetwork
     {
-        var (manifest, late): (TestnetManifest, [String]) = (try await temporary.pin(plan.manifest), options.hosts)
-        for warning in manifest.pinned?.warnings ?? [] { warn(warning) }
+        var (manifest, late): (TestnetManifest, [String]) = (
+            try await plan.continuedManifest(in: temporary), options.hosts
+        )
         // Most frameworks wait only until the port answers, so it opens after the setup.
         if options.port == 0 || !plan.hasSetup, late.contains(manifest.rpcHost) {
             manifest.firstRPCPort = options.port == 0 ? nil : options.port
@@ -73,6 +76,7 @@ struct AnvilCommand: AsyncParsableCommand {
         }
         for host in late { try await TemporaryNetwork.requireFree(Endpoint(host: host, port: options.port)) }
         let network: LocalNetwork = try await temporary.start(manifest, executable: executable)
+        try await manifest.pinned?.prefix?.replay(on: network)
         try await plan.apply(to: network)
         let port: Int = options.port == 0 ? network.record.basePort : options.port
         let ipcPath: String? = options.ipc.map { System.absolute($0) }
@@ -103,7 +107,10 @@ struct AnvilCommand: AsyncParsableCommand {
     /// What anvil writes for --config-out.
     private func configuration(of network: LocalNetwork, _ manifest: TestnetManifest) throws -> JSONValue {
         let (record, genesis): (NetworkRecord, Genesis) = (network.record, try network.genesis())
-        let price: UInt256 = genesis.baseFeePerGas + (manifest.emulation.profile.suggestedTip ?? 0)
+        let profile: ToolProfile = manifest.emulation.profile
+        let price: UInt256 =
+            (genesis.rules.hardfork < .london ? manifest.gasPrice ?? profile.legacyGasPrice : nil) ?? genesis
+            .baseFeePerGas &+ (profile.suggestedTip ?? 0)
         return [
             "available_accounts": .texts(record.accounts.map(\.address.hex)),
             "private_keys": .texts(record.accounts.map(\.secret.hex)),

@@ -15,16 +15,16 @@ import Waiting
 
 /// anvil's options for state files.
 struct AnvilStateOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("Start from the accounts in this file.", valueName: "path"))
+    @Option(help: ArgumentHelp("Continue the chain in this file.", valueName: "path"))
     var loadState: String?
-    @Option(help: ArgumentHelp("Write the accounts to this file periodically and at the end.", valueName: "path"))
+    @Option(help: ArgumentHelp("Write the chain to this file periodically and at the end.", valueName: "path"))
     var dumpState: String?
     @Option(help: ArgumentHelp("Both. The file need not exist.", valueName: "path"))
     var state: String?
     @Option(name: [.customShort("s"), .long], help: ArgumentHelp("The time between two dumps.", valueName: "seconds"))
     var stateInterval: Int = 60
-
-    private static let fileBytesMax: Int = 2 << 30
+    @Flag(help: "Also write the states of recent blocks, for calls and traces after a restart.")
+    var preserveHistoricalStates: Bool = false
 
     func validate() throws {
         try checkOption(stateInterval, 1...Int(Duration.settingMax.inSeconds), "state-interval")
@@ -39,34 +39,36 @@ struct AnvilStateOptions: ParsableArguments {
     }
 
     /// Nil if there is nothing to load.
-    func read() throws -> AnvilDump? {
+    func read() throws -> (path: String, dump: AnvilDump)? {
         guard let path = (loadState ?? state).map(Self.file), loadState != nil || System.exists(path) else {
             return nil
         }
-        let bytes: Bytes = try SettingsFile.read(path, bytesMax: Self.fileBytesMax)
-        let dump: AnvilDump
-        do throws(JSONMismatch) { dump = try AnvilDump(bytes, bytesMax: Self.fileBytesMax) } catch {
+        let bytes: Bytes = try SettingsFile.read(path, bytesMax: AnvilDump.fileBytesMax)
+        do throws(JSONMismatch) { return (path, try AnvilDump(bytes)) } catch {
             throw TestnetError.operation("cannot load \(path)", reason: error.description)
         }
-        guard dump.timestamp ?? 0 <= Override.timestampMax else {
-            throw TestnetError.operation(
-                "cannot load \(path)", reason: "its timestamp is after \(Override.timestampMax)")
+    }
+
+    /// Removes the incomplete copies that killed processes have left beside the file.
+    private static func removeDrafts(of path: String) {
+        let directory: Substring = path[...(path.lastIndex(of: "/") ?? path.startIndex)]
+        let prefix: String = path.dropFirst(directory.count) + SettingsFile.draftInfix
+        for name in System.names(in: String(directory)) where name.hasPrefix(prefix) {
+            guard let process = name.split(separator: "-").last.flatMap({ Int32($0) }) else { continue }
+            if ProcessIdentity(running: process) == nil { System.removeFile(directory + name) }
         }
-        if dump.transactionCount > 0 {
-            warn("only the accounts of \(path) are loaded, not its \(dump.transactionCount.counted("transaction"))")
-        }
-        return dump
     }
 
     /// Nil if no dump is wanted. Throws now if a dump could not be written.
     func writer() throws -> AnvilStateWriter? {
         guard let path = (dumpState ?? state).map(Self.file) else { return nil }
-        let probe: String = "\(path).probe-\(ProcessInfo.processInfo.processIdentifier)"
+        Self.removeDrafts(of: path)
+        let probe: String = "\(path)\(SettingsFile.draftInfix)\(ProcessInfo.processInfo.processIdentifier)"
         do throws(ConfigurationError) { try SettingsFile.write([], to: probe) } catch {
             throw TestnetError.operation("cannot write \(path)", reason: error.description)
         }
         System.removeFile(probe)
-        return AnvilStateWriter(path: path, interval: .seconds(stateInterval))
+        return AnvilStateWriter(path: path, interval: .seconds(stateInterval), withStates: preserveHistoricalStates)
     }
 }
 
@@ -74,10 +76,10 @@ struct AnvilStateOptions: ParsableArguments {
 struct AnvilStateWriter: Sendable {
     let path: String
     let interval: Duration
+    let withStates: Bool
 
     /// A cheat code, a rollback or a failover between two parts spoils a dump.
     private static let attemptsMax: Int = 3
-    private static let partBytesMax: Int = 64 << 20
 
     /// Runs until it is cancelled.
     func writePeriodically(from network: LocalNetwork) async {
@@ -89,7 +91,11 @@ struct AnvilStateWriter: Sendable {
     func write(from network: LocalNetwork) async throws {
         for attempt in 1...Self.attemptsMax {
             do {
-                return try SettingsFile.write(await dump(of: network), to: path)
+                let text: Bytes = try await dump(of: network)
+                if text.count > AnvilDump.fileBytesMax {
+                    warn("\(path) exceeds \(AnvilDump.fileBytesMax.grouped) bytes, so it cannot be loaded")
+                }
+                return try SettingsFile.write(text, to: path, mode: SettingsFile.mode(path) ?? 0o644)
             } catch {
                 guard attempt == Self.attemptsMax || Task.isCancelled else { continue }
                 throw TestnetError.operation("the state was not written to \(path)", reason: error.readableDescription)
@@ -118,12 +124,10 @@ struct AnvilStateWriter: Sendable {
 
     private func dump(of network: LocalNetwork) async throws -> Bytes {
         let chain: ChainClient = network.chainClient(of: try await source(in: network))
-        // The next start has the same genesis, and would revive those that were emptied.
-        let initial: [Address] = try network.genesis().accounts.map(\.address)
         var (text, cursor): (Bytes, DumpCursor?) = ([], nil)
         repeat {
-            let part: DumpPart = try await chain.request(CheatCodeAPI.dumpState(cursor, initial))
-            text += try gunzipped(part.text, limit: Self.partBytesMax)
+            let part: DumpPart = try await chain.request(CheatCodeAPI.dumpState(cursor, nil, withStates))
+            text += try gunzipped(part.text, limit: AnvilDump.fileBytesMax)
             cursor = part.next
         } while cursor != nil
         return text

@@ -18,6 +18,10 @@ extension LocalNetwork {
     /// Refuses a tree that cannot run in separate containers.
     package func requireFitForContainers() throws(TestnetError) {
         guard try genesis().origin == nil else { throw .forkInContainers }
+        guard try genesis().start.stateFile == nil else {
+            throw .operation(
+                "cannot run this network in containers", reason: "its nodes share the archive of a loaded state")
+        }
         for chain in try withDescendants() where try chain.isShard() {
             guard chain.record.nodes.allSatisfy({ $0.rpc.host == chain.folder.workloadName(of: $0.name) }) else {
                 throw .operation(

@@ -94,7 +94,9 @@ extension LocalNetwork {
             var (settings, old): (ForkSettings, ForkSettings) = (wanted.withAbsolutePaths, ForkSettings())
             old.cacheDirectory = ""
             if System.exists(folder.originPath) { old = try ForkSettings(file: folder.originPath) }
-            if settings.url == nil { (settings.url, settings.headers) = (old.url, old.headers) }
+            if settings.url == nil {
+                (settings.url, settings.headers, settings.fallbackURLs) = (old.url, old.headers, old.fallbackURLs)
+            }
             // Running nodes have their cache open.
             (settings.cacheFile, settings.cacheDirectory) = (settings.cacheFile ?? old.cacheFile, old.cacheDirectory)
             (settings.blockNumber, settings.keepsHardfork) = (Int64(origin.pin.number), old.keepsHardfork)

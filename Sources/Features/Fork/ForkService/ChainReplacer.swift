@@ -1,0 +1,131 @@
+import Chain
+import ChainClient
+import Configuration
+import EthRPC
+import JSON
+import Logging
+import NodeAPI
+import NodeHost
+import Platform
+import Primitives
+import RPCServer
+import Synchronization
+
+/// The files in a node's directory with which it tells `fork replace` what the next chain continues.
+package struct ReplacementRequest: Sendable {
+    package let origin: String
+    package let state: String
+
+    package init(in directory: String) {
+        (origin, state) = ("\(directory)/next-origin.json", "\(directory)/next-state.json")
+    }
+}
+
+/// Has a command replace the chain of all nodes. This node keeps its process, so that its clients stay connected.
+final class ChainReplacer: Sendable {
+    let node: NodeContext
+    let context: RPCContext
+    private let isBusy: Atomic<Bool> = Atomic(false)
+
+    private static let callTimeout: Duration = .seconds(60)
+
+    init(_ node: NodeContext, _ context: RPCContext) { (self.node, self.context) = (node, context) }
+
+    var directory: String { node.settings.networkDirectory }
+    var earlier: EarlierChains { EarlierChains(network: directory) }
+    private var command: [String] { ["fork", "replace", "--besides", node.settings.name] }
+
+    /// Why the chain cannot be replaced. Nil if it can.
+    func obstacle() async -> String? {
+        do { try await run(command + ["--check"]) } catch { return error.message }
+        return nil
+    }
+
+    /// The mining mode stays as it is.
+    ///
+    /// - Parameter changes: The first cheat codes of the new chain.
+    func replace(forking fork: ForkSettings?, loading state: Bytes? = nil, then changes: [Override.Change] = [])
+        async throws
+    {
+        let mode: ChainClock.Rhythm = try context.miningMode(at: context.chain.headHeight)
+        try await exclusively {
+            let request: ReplacementRequest = .init(in: "\(directory)/\(node.settings.name)")
+            for path in [request.origin, request.state] where FileManager.default.fileExists(atPath: path) {
+                try FileManager.default.removeItem(atPath: path)
+            }
+            try fork?.write(to: request.origin)
+            if let state { try SettingsFile.write(state, to: request.state) }
+            for line in try await run(command + ["--prepare"]).split(separator: "\n") {
+                node.log.warning("loaded state: \(line)")
+            }
+            try await restart(with: command)
+        }
+        let changes: [Override.Change] = changes + (mode == context.cheatCodes.initialMining ? [] : [.miningMode(mode)])
+        if !changes.isEmpty, context.cheatCodes.overrides != nil {
+            try await call(CheatCodeAPI.repeatCheatCodes(changes))
+        }
+    }
+
+    func `return`(to chain: Int) async throws {
+        try await exclusively {
+            try await run(command + ["--check"])
+            try await restart(with: command + ["--earlier", "\(chain)"])
+        }
+    }
+
+    /// `context` ends with the old chain, so the new one is asked like any other node.
+    func call<Value>(_ request: RPCRequest<Value>) async throws -> Value {
+        let endpoint: Endpoint = node.network?.roster.first { $0.name == node.settings.name }?.rpc ?? node.settings.rpc
+        let client: RPCClient = .init(endpoint, token: node.settings.rpcToken, timeout: Self.callTimeout)
+        defer { client.close() }
+        return try await client.call(request)
+    }
+
+    private func exclusively(_ work: () async throws -> Void) async throws {
+        guard !isBusy.exchange(true, ordering: .acquiring) else { throw RPCError.server("the network is being reset") }
+        defer { isBusy.store(false, ordering: .releasing) }
+        try await work()
+    }
+
+    /// - Returns: The command's output.
+    @discardableResult
+    private func run(_ words: [String]) async throws(RPCError) -> String {
+        guard let network = node.network, node.runner != nil else {
+            throw .server("only a network that `up` or `anvil` has started can move to another block")
+        }
+        let outcome: NetworkOutcome
+        do { outcome = try await network.run(words).get() } catch { throw .server(error.readableDescription) }
+        guard outcome.exitCode != 0 else { return outcome.text }
+        let reason: String = outcome.text.split(separator: "\n").joined(separator: " ")
+        throw .server(outcome.exitCode == nil ? "the reset is late" : String(reason.trimmingPrefix("Error: ")))
+    }
+
+    private func restart(with words: [String]) async throws {
+        let failure: String?? = await node.runner?.restart(because: "the network is being reset") {
+            [self] () -> String? in
+            do throws(RPCError) { try await run(words) } catch { return error.message }
+            return nil
+        }
+        if let reason = failure ?? .some("the node is stopping") {
+            throw RPCError.server("the reset has failed: \(reason)")
+        }
+        try await run(["wait"])
+    }
+}
+
+extension RPCMethod {
+    typealias AskingBody = @Sendable (Arguments, inout JSONWriter) async throws(RPCError) -> Void
+
+    /// The same row with a body that is given the present one.
+    func wrapped(_ wrapper: @escaping @Sendable (Arguments, inout JSONWriter, AskingBody) async throws -> Void)
+        -> RPCMethod
+    {
+        guard case .asking(let inner) = body else { return self }
+        return replacing(
+            .asking { arguments, writer throws(RPCError) in
+                do { try await wrapper(arguments, &writer, inner) } catch {
+                    throw error as? RPCError ?? .server(error.readableDescription)
+                }
+            })
+    }
+}

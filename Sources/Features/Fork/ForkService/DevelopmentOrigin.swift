@@ -1,0 +1,28 @@
+import Chain
+import JSON
+import Primitives
+
+/// What an origin that is a development node like anvil says about itself. Other origins are not asked.
+struct DevelopmentOrigin: Sendable {
+    var hardfork: Hardfork?
+    /// It changes with each reset of the origin, after which a block may have the same hash and another state.
+    var instance: Hash32?
+
+    private static let nodeInfo: MethodDeclaration<Void, JSONValue> = .init(
+        "anvil_nodeInfo", "Returns the origin's settings.", result: "object", .any)
+    private static let metadata: MethodDeclaration<Void, JSONValue> = .init(
+        "anvil_metadata", "Returns the origin's identity.", result: "object", .any)
+
+    /// A proxy may refuse these methods, and the origin then counts as any other.
+    static func ask(_ client: OriginClient) async -> DevelopmentOrigin {
+        let answers: [JSONValue] = await client.ask(
+            [nodeInfo().raw, metadata().raw], otherErrorsAreFinal: true, retries: 0
+        ).map {
+            if case .success(let value) = $0 { value } else { .null }
+        }
+        let name: String = answers[0]["hardFork"]?.string?.lowercased() ?? ""
+        return DevelopmentOrigin(
+            hardfork: name == "merge" ? .paris : Hardfork(rawValue: name),
+            instance: answers[1]["instanceId"]?.word?.hash)
+    }
+}

@@ -1,0 +1,57 @@
+package import Chain
+import EthereumChain
+package import JSON
+package import Primitives
+
+extension AnvilDump {
+    /// The text of a dump of what anvil holds after it has loaded this one over `current`.
+    package func merged(over current: AnvilDump, above origin: Origin.Pin?) throws(JSONMismatch) -> Bytes {
+        let now: UInt64 = current.environment?.timestamp ?? 0
+        let running: DumpedChain = try .init(current, above: origin, now: now)
+        let loaded: DumpedChain = try .init(self, above: origin, continuing: running, now: now)
+        var result: JSONValue = current.document.setting(document.object?.dictionary ?? [:])
+        for list in DumpList.allCases {
+            let added: [JSONValue] = list == .blocks ? loaded.items : try list.items(in: document)
+            let replaced: Set<JSONValue?> = Set(added.map(list.identity))
+            let items: [JSONValue] =
+                try list.items(in: current.document).filter { !replaced.contains(list.identity(of: $0)) } + added
+            guard !items.isEmpty else { continue }
+            let wrapper: JSONValue? = [document, current.document].compactMap { $0[list.rawValue] }.first {
+                $0.object != nil
+            }
+            result = result.setting([
+                list.rawValue: wrapper?.setting([DumpList.wrappedKey: .array(items)]) ?? .array(items)
+            ])
+        }
+        return result.setting([
+            "accounts": try mergedAccounts(over: current), "best_block_number": document["best_block_number"] ?? .null,
+        ]).dumpText
+    }
+
+    private func mergedAccounts(over current: AnvilDump) throws(JSONMismatch) -> JSONValue {
+        var accounts: [String: JSONValue] = current.document["accounts"]?.object?.dictionary ?? [:]
+        for entry in try Self.entries(document["accounts"] ?? .null) {
+            let old: JSONValue = accounts[entry.name.lowercased()] ?? [:]
+            // Of two equal slots the later one counts.
+            let slots: [JSONObject.Member] = [old, entry.value].flatMap { $0["storage"]?.object?.members ?? [] }
+            let nonce: UInt64 = max(old["nonce"]?.unsigned ?? 0, entry.value["nonce"]?.unsigned ?? 0)
+            var account: JSONValue = old.setting(entry.value.object?.dictionary ?? [:])
+            if !Self.isChains(try addressArgument(.string(entry.name))) {
+                account = account.setting(["nonce": .integer(nonce), "storage": .object(JSONObject(slots))])
+            }
+            accounts[entry.name.lowercased()] = account
+        }
+        return .object(accounts)
+    }
+}
+
+extension DumpList {
+    /// A loaded item replaces those with the same identity. A chain has only one genesis.
+    fileprivate func identity(of item: JSONValue) -> JSONValue? {
+        switch self {
+        case .blocks: item["header"]?["number"]?.unsigned == 0 ? .null : item["header"]
+        case .transactions: item["info"]?["transaction_hash"]
+        case .states: item.array?.first
+        }
+    }
+}

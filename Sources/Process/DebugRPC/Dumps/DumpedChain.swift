@@ -1,0 +1,139 @@
+package import Chain
+package import EthereumChain
+package import JSON
+import NodeAPI
+package import Primitives
+
+/// The blocks of a dump that lead to its best block. A dump may also hold replaced blocks, and may lack some.
+package struct DumpedChain: Sendable {
+    struct Link: Sendable {
+        let item: JSONValue
+        let header: EthereumHeader
+        var hash: Hash32
+
+        init(_ item: JSONValue) throws(JSONMismatch) {
+            (self.item, header) = (item, try DumpedBlock.header(of: item))
+            hash = try DumpedBlock.hash(of: item, header)
+        }
+
+        /// The hash of a derived block above it.
+        func hash(at height: Height) -> Hash32 { EmptyRun.hash(hash, movedBy: Int64(clamping: height - header.number)) }
+    }
+
+    /// In ascending order.
+    private(set) var links: [Link] = []
+    /// The items of `blocks`, or the block that stands in for them if the dump has none.
+    private(set) var items: [JSONValue]
+
+    package var head: (header: EthereumHeader, hash: Hash32)? { links.last.map { ($0.header, $0.hash) } }
+
+    /// - Parameters:
+    ///   - origin: The pinned block of a fork. As in anvil, it stays the head unless the dump is higher.
+    ///   - current: The running chain, which a dump without blocks continues.
+    ///   - now: In Unix seconds, for a dump without a time.
+    package init(_ dump: AnvilDump, above origin: Origin.Pin?, continuing current: DumpedChain? = nil, now: UInt64)
+        throws(JSONMismatch)
+    {
+        items = try DumpList.blocks.items(in: dump.document)
+        guard let height = dump.height, origin.map({ height > $0.number }) ?? true else { return }
+        guard height <= Origin.numberMax else { throw JSONMismatch("its height is above \(Origin.numberMax)") }
+        // Like anvil, a running chain refuses blocks that lack the best one. A start still loads the accounts.
+        if items.isEmpty
+            || (current == nil && !items.contains { $0["header"]?["number"]?.unsigned ?? height == height })
+        {
+            var parent: Hash32? = current?.links.last { $0.header.number < height }?.hash(at: height - 1)
+            if parent == nil, let origin {
+                parent = EmptyRun.hash(origin.hash, movedBy: Int64(height - 1 - origin.number))
+            }
+            items += [
+                Self.checkpoint(
+                    dump.environment, at: height, parent: parent ?? (height == 0 ? .zero : dump.id), now: now)
+            ]
+        }
+        let all: [Link]
+        do { all = try Self.links(of: items) } catch { throw error.within("blocks") }
+        let best: Link = try Self.best(among: all, at: height, entries: DumpList.transactions.items(in: dump.document))
+        guard max(best.header.timestamp, dump.environment?.timestamp ?? 0) <= Override.timestampMax else {
+            throw JSONMismatch("its timestamp is after \(Override.timestampMax)")
+        }
+        links = Self.ancestry(
+            of: best, among: all.filter { link in origin.map { link.header.number > $0.number } ?? true })
+    }
+
+    /// The parent hashes tell how the version of anvil that wrote the file has encoded headers.
+    private static func links(of items: [JSONValue]) throws(JSONMismatch) -> [Link] {
+        var links: [Link] = try JSONValue.array(items).readItems(Link.init)
+        let parents: Set<Hash32> = Set(links.map(\.header.parentHash))
+        let older: [Hash32?] = try links.map { link throws(JSONMismatch) in
+            parents.contains(link.hash) ? nil : try DumpedBlock.hash(of: link.item, link.header, fillsGap: true)
+        }
+        guard older.contains(where: { $0.map(parents.contains) == true }) else { return links }
+        for index in links.indices { links[index].hash = older[index] ?? links[index].hash }
+        return links
+    }
+
+    private static func best(among all: [Link], at height: Height, entries: [JSONValue]) throws(JSONMismatch) -> Link {
+        guard var best = all.last(where: { $0.header.number == height }) else {
+            throw JSONMismatch("Best hash not found for best number \(height)")
+        }
+        // The version of anvil that wrote the file may have hashed headers in another way. Receipts tell its result.
+        let named: [Hash32] = entries.filter { $0["block_number"]?.unsigned == height }.compactMap {
+            $0.hash(named: "block_hash")
+        }
+        if best.item["transactions"]?.array?.isEmpty == false, !named.contains(best.hash) {
+            best.hash = named.last ?? best.hash
+        }
+        return best
+    }
+
+    private static func ancestry(of best: Link, among all: [Link]) -> [Link] {
+        // The sort is stable. Of several blocks at one height, anvil takes the last.
+        var lower: [Link] = all.sorted { $0.header.number < $1.header.number }
+        // The blocks of a run share the start of their hashes.
+        let similar: [UInt64: [Link]] = Dictionary(grouping: lower, by: \.hash.word0)
+        var found: [Link] = [best]
+        while let child = found.last?.header {
+            while let last = lower.last, last.header.number >= child.number { lower.removeLast() }
+            let linked: Link? = similar[child.parentHash.word0]?.last {
+                $0.header.number < child.number && $0.hash(at: child.number - 1) == child.parentHash
+            }
+            guard var parent = linked ?? lower.last else { break }
+            if parent.header.number == child.number - 1 { parent.hash = child.parentHash }
+            found.append(parent)
+        }
+        return found.reversed()
+    }
+
+    private static let usualGasLimit: Gas = 30_000_000
+
+    private static func checkpoint(
+        _ environment: AnvilDump.Environment?, at height: Height, parent: Hash32, now: UInt64
+    ) -> JSONValue {
+        var header: EthereumHeader = .init(
+            parentHash: parent, stateRoot: Header.emptyTrieRoot, number: height,
+            gasLimit: environment?.gasLimit ?? usualGasLimit,
+            timestamp: environment?.timestamp ?? now, baseFeePerGas: environment?.baseFee ?? 0)
+        (header.beneficiary, header.prevRandao) = (environment?.coinbase ?? .zero, environment?.prevRandao ?? .zero)
+        return DumpedBlock.item(of: EthereumBlock(header: header, transactions: []))
+    }
+
+    /// The hashes that the history contract of EIP-2935 would hold.
+    package func recentHashes(from first: Height) -> [Origin.Pin] {
+        guard let last = links.last else { return [] }
+        var (index, found): (Int, [Origin.Pin]) = (links.count - 1, [])
+        for height in (first...last.header.number).reversed().prefix(Int(Predeploys.historyBlocksMax)) {
+            if index > 0, links[index - 1].header.number == height { index -= 1 }
+            let next: Link = links[index]
+            found.append(
+                .init(
+                    number: height, hash: next.header.number == height ? next.hash : next.header.hash(ofMissing: height)
+                ))
+        }
+        return found
+    }
+}
+
+extension EthereumHeader {
+    /// The hash of an earlier block, if a dump lacks all from there to this one. They count as a run of derived blocks.
+    func hash(ofMissing height: Height) -> Hash32 { EmptyRun.hash(parentHash, movedBy: -Int64(number - 1 - height)) }
+}
