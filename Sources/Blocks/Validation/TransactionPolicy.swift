@@ -81,6 +81,7 @@ extension BlockEnvironment {
         codeBytesMax = rules.codeBytesMax
         if let inherited = rules.inheritedEnvironment {
             (blobBaseFee, numberOffset) = (inherited.blobBaseFee, inherited.numberOffset ?? 0)
+            historyContract = SystemAddress.history
         }
     }
 }

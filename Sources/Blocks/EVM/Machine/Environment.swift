@@ -28,6 +28,8 @@ public struct BlockEnvironment: Hashable, Sendable {
 
     /// What NUMBER and BLOCKHASH add to a height, modulo 2⁶⁴. Only a fork of Arbitrum has one.
     package var numberOffset: UInt64 = 0
+    /// The contract for which NUMBER has no offset, because it stores block hashes by their real heights.
+    package var historyContract: Address?
 
     /// The longest initcode (EIP-3860).
     public var initCodeBytesMax: Int { fixedInitCodeBytesMax ?? 2 * codeBytesMax }

@@ -151,7 +151,10 @@ extension CallStack {
                 r.top = UInt256(hash)
             case .coinbase: r.push(UInt256(environment.block.beneficiary))
             case .timestamp: r.push(environment.block.timestamp)
-            case .number: r.push(environment.block.number &+ environment.block.numberOffset)
+            case .number:
+                let offset: UInt64 =
+                    frame.address == environment.block.historyContract ? 0 : environment.block.numberOffset
+                r.push(environment.block.number &+ offset)
             case .prevrandao: r.push(UInt256(environment.block.prevRandao))
             case .gaslimit: r.push(environment.block.gasLimit)
             case .chainid: r.push(environment.block.chainID)

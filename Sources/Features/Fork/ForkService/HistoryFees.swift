@@ -66,9 +66,9 @@ struct HistoryFees {
             return try computed(range)
         }
         guard var table = FeeTable(result), table.oldest &+ Height(table.count - 1) == range.upperBound,
-            percentiles.isEmpty || table.columns[.reward] != nil
+            percentiles.isEmpty || table.columns[.reward]?.isEmpty == false
         else { throw .server("the origin has returned no valid fee history up to block \(range.upperBound)") }
-        if percentiles.isEmpty { table.columns[.reward] = nil }
+        if percentiles.isEmpty { table.columns[.reward]?.removeAll() }
         return table
     }
 
@@ -151,7 +151,7 @@ private struct FeeTable {
         var joined: FeeTable = .init(oldest: oldest, columns: [:])
         for (column, values) in later.columns {
             let zeros: [JSONValue] = .init(repeating: column.extra == 1 ? "0x0" : .integer(0), count: count)
-            joined.columns[column] = (columns[column] ?? zeros).prefix(count) + values
+            joined.columns[column] = values.isEmpty ? [] : (columns[column] ?? zeros).prefix(count) + values
         }
         return joined
     }
@@ -164,6 +164,8 @@ extension FeeTable {
             let count = json["gasUsedRatio"]?.array?.count, count > 0
         else { return nil }
         self.init(oldest: oldest, columns: [:])
+        // anvil has an empty list if no percentiles were asked for.
+        if json[Column.reward.rawValue]?.array?.isEmpty == true { columns[.reward] = [] }
         for column in Column.allCases {
             if let values = json[column.rawValue]?.array, values.count == count + column.extra {
                 columns[column] = values
