@@ -92,11 +92,8 @@ extension RPCContext {
     fileprivate func flatTrace(of found: SealedTransaction, as tool: ToolProfile) throws(RPCError) -> (
         FlatCallTrace, CallTracer.Call
     ) {
-        var replay = try replay(before: found)
-        let message = replay.message(found.index)
-        return (
-            FlatCallTrace(parity: message, as: tool, showsOrigin: true), try replay.stage.calls(of: message, limits)
-        )
+        let (message, outermost): MessageCalls = try messageCalls(of: found)
+        return (FlatCallTrace(parity: message, as: tool, showsOrigin: true), outermost)
     }
 
     /// Hands each transaction to `execute`, which must run it. A block without any, such as genesis, needs no state.
@@ -114,12 +111,12 @@ extension RPCContext {
     fileprivate func writeCalls(
         in block: LoadedBlock, _ filter: inout TraceFilter, as tool: ToolProfile, to writer: inout JSONWriter
     ) throws(RPCError) {
-        try eachMessage(in: block) { message, stage throws(RPCError) in
-            guard !filter.isFull else { return }
-            let trace = FlatCallTrace(parity: message, as: tool, showsOrigin: true)
-            try trace.forEach(in: stage.calls(of: message, limits)) { entry throws(RPCError) in
+        try visitCalls(in: block) { _, found throws(RPCError) in
+            let trace = FlatCallTrace(parity: found.message, as: tool, showsOrigin: true)
+            try trace.forEach(in: found.outermost) { entry throws(RPCError) in
                 if filter.takes(entry.call) { try trace.write(entry, to: &writer) }
             }
+            return !filter.isFull
         }
     }
 

@@ -144,7 +144,6 @@ private func searchMethod(
 extension RPCContext {
     /// The call that a sealed transaction began with, run again.
     fileprivate func outermostCall(of found: SealedTransaction) throws(RPCError) -> CallTracer.Call {
-        var replay = try replay(before: found)
-        return try replay.stage.calls(of: replay.message(found.index), limits)
+        return try messageCalls(of: found).outermost
     }
 }
