@@ -91,6 +91,11 @@ class Estimates(SharedNetwork):
         for percentiles in ([101], [2, 1], [1, 1]):
             self.assertEqual(rpc.error_code("eth_feeHistory", 1, "latest", percentiles), -32602)
 
+    def test_a_block_without_gas_has_a_ratio_of_zero(self):
+        self.assertTrue(self.rpc("evm_setBlockGasLimit", 0))
+        self.mine()
+        self.assertEqual((self.rpc.head("gasLimit"), self.rpc("eth_feeHistory", 1, "latest", [])["gasUsedRatio"]), (0, [0]))
+
 
 class BaseFee(SharedNetwork):
     options = (*ONE_NODE, "--base-fee", str(GWEI))

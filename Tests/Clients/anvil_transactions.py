@@ -199,6 +199,14 @@ class Sending(SharedNetwork):
             [log] = mined(rpc, sent)["logs"]
             self.assertEqual((log["address"], log["topics"], log["data"]), (key.address.lower(), [], word(5)))
 
+    def test_an_impersonated_signature_authorizes_a_delegation(self):
+        rpc = self.rpc
+        rpc("anvil_setCode", CONTRACT, "0x5f5fa0")
+        rpc("anvil_impersonateSignature", "0x" + "00" * 64 + "1c", DEV1)
+        entry = {"chainId": 31337, "address": to_checksum_address(CONTRACT), "nonce": 0, "yParity": 1, "r": 0, "s": 0}
+        receipt = mined(rpc, rpc("eth_sendRawTransaction", signed(KEYS[0], to=KEYS[1].address, authorizationList=[entry])))
+        self.assertEqual([log["address"] for log in receipt["logs"]], [DEV1])
+
 
 class Pool(SharedNetwork):
     def setUp(self):
