@@ -174,6 +174,13 @@ class Transports(unittest.TestCase):
         rpc("anvil_setIntervalMining", 1)
         self.assertEqual([self.numbers(*stream, 3) for stream in streams], [[1, 2, 3]] * 2)
 
+    def test_a_client_can_subscribe_before_the_first_timed_block(self):
+        _, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE, "--block-time", "600")
+        with subscriber(rpc.url) as socket:
+            heads = socket("eth_subscribe", "newHeads")
+            rpc("evm_mine")
+            self.assertEqual(self.numbers(socket, heads, 1), [1])
+
     def test_no_head_is_skipped_when_blocks_come_quickly(self):
         _, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE)
         with subscriber(rpc.url) as socket:

@@ -6,6 +6,7 @@ package import Coordination
 internal import JSON
 internal import NodeAPI
 package import Primitives
+internal import ToolProfiles
 internal import Waiting
 
 /// Waits for nodes to answer, and says which one did not and what it logged.
@@ -109,9 +110,10 @@ extension LocalNetwork {
         try validatorSettings().map { .milliseconds($0.idlePeriodMilliseconds) } ?? record.blockTime
     }
 
-    /// Whether the nodes are configured for automine, or to mine only on request.
+    /// Whether the network is ready before a block interval has passed: with automine or manual mining, and in the place
+    /// of anvil, whose clients connect before the first block.
     func startsWithoutInterval() throws(TestnetError) -> Bool {
-        try validatorSettings()?.initialMining.waits ?? false
+        try validatorSettings().map { $0.initialMining.waits || $0.emulation.tool == .anvil } ?? false
     }
 
     private func validatorSettings() throws(TestnetError) -> NodeConfiguration? {
