@@ -23,7 +23,7 @@ package func forkExtension(in node: NodeContext) throws -> NodeExtension {
         let table: [RPCMethod] = table.map(ForkReset(replacer: replacer).adapting).map(
             StateLoading(replacer: replacer).adapting)
         guard let origin else { return table }
-        return passingOnHistory(table, context) { origin }
+        return passingOnHistory(table, context, origin)
     }
     guard let origin else {
         if node.settings.emulation.profile.forksOnAnyResetOptions { result.methods = { _ in [urlMethod(nil, node)] } }

@@ -7,7 +7,7 @@ import NodeAPI
 import Primitives
 import RPCServer
 
-// Results that follow from the methods that every source has. Many providers, and state files, lack the others.
+// Results that follow from the methods that every source has. Many providers lack the others.
 extension ChainHistory {
     /// The block in JSON, or null.
     func block(withHash hash: Hash32, isWhole: Bool = false) throws(RPCError) -> JSONValue {

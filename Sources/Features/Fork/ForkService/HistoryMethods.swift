@@ -67,12 +67,9 @@ private let subjects: [(methods: [String], subject: Subject)] = [
     ),
 ]
 
-/// The table, with rows that pass questions about earlier blocks on to the history that `source` returns at the time.
-func passingOnHistory(_ table: [RPCMethod], _ context: RPCContext, from source: @escaping HistoryLookup.Source)
-    -> [RPCMethod]
-{
-    context.history.use(source)
-    return table.map { method in
+/// The table, with rows that pass questions about earlier blocks on to `history`.
+func passingOnHistory(_ table: [RPCMethod], _ context: RPCContext, _ history: any ChainHistory) -> [RPCMethod] {
+    table.map { method in
         // Klaytn's and Erigon's names get the origin's answer in Ethereum's form.
         let family: Substring = method.name.prefix { $0 != "_" }
         let name: String =
@@ -80,20 +77,18 @@ func passingOnHistory(_ table: [RPCMethod], _ context: RPCContext, from source: 
         guard let listed = subjects.first(where: { $0.methods.contains(name) })?.subject else { return method }
         // Klaytn's accounts have a form of their own.
         let subject: Subject = if case .account = listed, name != method.name { .proof(1) } else { listed }
-        @Sendable func route() throws(RPCError) -> HistoryRoute? {
-            try source().map { HistoryRoute(method: name, subject: subject, context: context, history: $0) }
-        }
+        let route: HistoryRoute = .init(method: name, subject: subject, context: context, history: history)
         switch (method.body, subject) {
         case (.reading(let own), .transaction):
             return method.replacing(
                 .asking { arguments, writer throws(RPCError) in
-                    guard let result = try await route()?.result(arguments) else { return try own(arguments, &writer) }
+                    guard let result = try await route.result(arguments) else { return try own(arguments, &writer) }
                     try writer.large(result, in: context)
                 })
         case (.reading(let own), .fees):
             return method.replacing(
                 .reading { arguments, writer throws(RPCError) in
-                    guard let history = try source(), let fees = HistoryFees(arguments, context, history) else {
+                    guard let fees = HistoryFees(arguments, context, history) else {
                         return try own(arguments, &writer)
                     }
                     // This also checks the arguments.
@@ -107,13 +102,13 @@ func passingOnHistory(_ table: [RPCMethod], _ context: RPCContext, from source: 
         case (.reading(let own), _):
             return method.replacing(
                 .reading { arguments, writer throws(RPCError) in
-                    guard let result = try route()?.blockResult(arguments) else { return try own(arguments, &writer) }
+                    guard let result = try route.blockResult(arguments) else { return try own(arguments, &writer) }
                     try writer.large(result, in: context)
                 })
         case (.asking(let own), _):
             return method.replacing(
                 .asking { arguments, writer throws(RPCError) in
-                    guard let result = try await route()?.result(arguments) else {
+                    guard let result = try await route.result(arguments) else {
                         return try await own(arguments, &writer)
                     }
                     try writer.large(result, in: context)

@@ -67,7 +67,7 @@ extension RPCContext {
             return .null
         }
         guard origin != nil, try height(of: reference) == nil else { return .null }
-        return try history.current()?.result(of: RawRequest(method, .string(hash.hex)), about: .blockHash(hash))
+        return try origin?.result(of: RawRequest(method, .string(hash.hex)), about: .blockHash(hash))
             ?? .null
     }
 
@@ -75,7 +75,7 @@ extension RPCContext {
         if let code = try reading({ () throws(ChainReadError) in try chain.knownCode(hash) }) {
             return .string(code.hex)
         }
-        guard let pin = origin?.pinned.pin, let history = try history.current() else { return .null }
+        guard let pin = origin?.pinned.pin, let history = origin else { return .null }
         let request = RawRequest(codeByHashMethod, .string(hash.hex), .null)
         let result: JSONValue = try history.result(of: request, about: .blockHash(pin.hash))
         guard result.isNull || result.string.flatMap(Bytes.init(hexText:)).map({ keccak256($0) }) == hash else {

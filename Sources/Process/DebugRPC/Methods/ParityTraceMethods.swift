@@ -124,7 +124,7 @@ extension RPCContext {
         throws(RPCError)
     {
         var filter = filter
-        let history: (any ChainHistory)? = try history.current()
+        let history: (any ChainHistory)? = origin
         func bound(_ reference: BlockReference) throws(RPCError) -> Height {
             if case .height(let height) = reference, let history, height <= history.lastBlock.number { return height }
             guard let height = try height(of: reference) else { throw tool.missing(.blockNotFound(reference)) }

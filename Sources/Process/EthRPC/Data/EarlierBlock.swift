@@ -15,7 +15,7 @@ package struct EarlierBlock: Sendable {
     ///
     /// - Parameter includingLast: Whether the history's last block counts. The state after it is the chain's own.
     package init?(_ reference: BlockReference, in context: RPCContext, includingLast: Bool = false) throws(RPCError) {
-        guard reference != .pending, let history = try context.history.current() else { return nil }
+        guard reference != .pending, let history = context.origin else { return nil }
         let last: Height = history.lastBlock.number
         var height: Height = context.chain.headHeight
         if case .hash(let hash) = reference {

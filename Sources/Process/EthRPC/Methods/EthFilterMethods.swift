@@ -122,7 +122,7 @@ extension RPCContext {
             return ([], end)
         }
         // No rollback reaches the blocks before the chain's own, so their logs need not be remembered.
-        if let earlier = try history.current(), case let boundary = earlier.lastBlock.number, first.height <= boundary {
+        if let earlier = origin, case let boundary = earlier.lastBlock.number, first.height <= boundary {
             for log in try earlier.logs(of: poll.filter, in: first.height...min(through, boundary)) {
                 writer.value(log)
             }

@@ -37,7 +37,7 @@ extension RPCContext {
         let isOneBlock = heights.count == 1
         if isOneBlock { writer.mayGrow(largeAnswers, "filter by address or topic") }
         writer.beginArray()
-        if let earlier = try history.current(), heights.lowerBound <= earlier.lastBlock.number {
+        if let earlier = origin, heights.lowerBound <= earlier.lastBlock.number {
             let last: Height = earlier.lastBlock.number
             for log in try earlier.logs(of: filter, in: heights.clamped(to: 0...last)) { writer.value(log) }
             guard heights.upperBound > last else { return writer.endArray() }

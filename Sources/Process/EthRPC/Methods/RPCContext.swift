@@ -34,7 +34,6 @@ package final class RPCContext: Sendable {
     let pending: PendingBlocks
     package let subscriptions: Subscriptions<Topic>
     package let largeAnswers: LargeAnswers
-    package let history: HistoryLookup
     /// Whether there are verdicts about blocks of a network that others run.
     package let checksOthers: Bool
 
@@ -60,7 +59,6 @@ package final class RPCContext: Sendable {
         checksOthers = configuration.checksOthers
         (identity, network, rhythm) = (configuration.identity, configuration.network, configuration.rhythm)
         eras = configuration.eras
-        history = base?.history ?? HistoryLookup()
         pending = base?.pending ?? PendingBlocks()
         subscriptions =
             base?.subscriptions ?? configuration.subscriptions ?? Subscriptions(limits: configuration.limits)

@@ -2,9 +2,8 @@ package import Chain
 package import JSON
 package import Primitives
 package import RPCServer
-import Synchronization
 
-/// The source of the blocks before this chain's first one: a fork's origin, or a state file. Calls may block.
+/// The source of the blocks before this chain's first one, which is a fork's origin. Calls may block.
 package protocol ChainHistory: Sendable {
     /// Its last block. The state after that block, and all later blocks, belong to the chain itself.
     var lastBlock: Origin.Pin { get }
@@ -22,16 +21,4 @@ package enum HistorySubject: Sendable {
     case height(Height)
     case blockHash(Hash32)
     case transaction(Hash32)
-}
-
-/// Finds a chain's current history, which changes when a state file is loaded.
-package final class HistoryLookup: Sendable {
-    package typealias Source = @Sendable () throws(RPCError) -> (any ChainHistory)?
-
-    private let source: Mutex<Source?> = Mutex(nil)
-
-    package func use(_ source: @escaping Source) { self.source.withLock { $0 = source } }
-
-    /// Nil if all blocks are the chain's own.
-    package func current() throws(RPCError) -> (any ChainHistory)? { try source.withLock { $0 }?() }
 }

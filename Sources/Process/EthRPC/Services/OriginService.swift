@@ -6,7 +6,7 @@ package import RPCServer
 package import Validation
 
 /// The chain that a fork continues, as far as the methods of every chain need it. Calls may block.
-package protocol OriginService: Sendable {
+package protocol OriginService: ChainHistory {
     var pinned: Origin { get }
     /// Its URL without anything secret.
     var name: String { get }
