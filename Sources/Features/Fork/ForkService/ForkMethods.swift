@@ -26,7 +26,10 @@ package func forkExtension(in node: NodeContext) throws -> NodeExtension {
         return passingOnHistory(table, context, origin)
     }
     guard let origin else {
-        if node.settings.emulation.profile.forksOnAnyResetOptions { result.methods = { _ in [urlMethod(nil, node)] } }
+        result.methods = { _ in
+            (node.chain.genesis.pin == nil ? [] : [statusMethod(nil, node.chain.genesis)])
+                + (node.settings.emulation.profile.forksOnAnyResetOptions ? [urlMethod(nil, node)] : [])
+        }
         return result
     }
     result.methods = { context in
@@ -38,13 +41,18 @@ package func forkExtension(in node: NodeContext) throws -> NodeExtension {
     return result
 }
 
-private func statusMethod(_ origin: NodeOrigin, _ genesis: Genesis) -> RPCMethod {
+/// A chain with loaded blocks has it too, because its block 0 does not tell clients its genesis either.
+private func statusMethod(_ origin: NodeOrigin?, _ genesis: Genesis) -> RPCMethod {
     .reading(ForkAPI.status) { _ in
         var status: ForkStatus = .init()
-        (status.origin, status.chainID) = (origin.name, origin.pinned.chainID)
-        (status.number, status.hash) = (origin.pinned.pin.number, origin.pinned.pin.hash)
-        (status.cachedValues, status.genesisHash) = (origin.fetchCount, genesis.hash)
-        status.problem = origin.healthFinding(of: "")?.message
+        (status.origin, status.chainID) = (
+            origin?.name ?? "state file", origin?.pinned.chainID ?? genesis.rules.chainID
+        )
+        (status.number, status.hash) = (
+            origin?.pinned.pin.number ?? genesis.height, origin?.pinned.pin.hash ?? genesis.lastHash
+        )
+        (status.cachedValues, status.genesisHash) = (origin?.fetchCount ?? 0, genesis.hash)
+        status.problem = origin?.healthFinding(of: "")?.message
         return status
     }
 }
