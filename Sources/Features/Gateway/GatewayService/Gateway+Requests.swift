@@ -87,10 +87,16 @@ extension Gateway {
             return reply
         }
         var (responses, statuses, retryAfter): ([JSONValue], Set<Int>, Duration?) = ([], [], nil)
+        var bytesLeft: Int = RPCLimits().responseBytesMax
         for (index, call) in request.calls.enumerated() {
+            guard bytesLeft >= 0 else {
+                if call.id != nil { responses.append(call.response(.failure(.responseTooLarge))) }
+                continue
+            }
             let (response, status, pause) = try await answer(
                 call, with: decisions.filter { $0.call == index }, in: request)
             if call.id != nil || call.method.isEmpty { responses.append(response) }
+            if request.isBatch { bytesLeft -= response.encoded.count }
             statuses.insert(status)
             retryAfter = pause ?? retryAfter
         }
