@@ -15,6 +15,7 @@ import socket
 import ssl
 import subprocess
 import threading
+import time
 import unittest
 from unittest import mock
 
@@ -154,15 +155,30 @@ class Providers(unittest.TestCase):
 
         self.expect_logs(self.fork(self.provider(on_request=lagging).url))
 
-    def test_an_origin_may_refuse_unknown_fields_and_is_never_asked_for_anvils_methods(self):
+    def test_an_origin_may_refuse_unknown_fields(self):
         def strict(call):
             return refusal(call, -32600, "Invalid request") if set(call) - {"jsonrpc", "id", "method", "params"} else None
 
-        provider = self.provider(on_call=strict)
-        for options in (["--timeout", "60000", "--fork-retry-backoff", "60000"], ["--no-fork-node-info"]):
-            rpc = self.fork(provider.url, options=options)
-            self.assertEqual((rpc("eth_chainId"), slot_of(rpc, 2)), ("0x1", 12))
-        self.assertEqual([method for method in provider.methods if method.startswith("anvil_")], [])
+        self.assertEqual(slot_of(self.fork(self.provider(on_call=strict).url), 2), 12)
+
+    def test_a_start_does_not_depend_on_anvils_own_methods(self):
+        ended = threading.Event()
+        # Without a code, the call hangs.
+        for method, code in (("anvil_nodeInfo", None), ("anvil_metadata", None), ("anvil_nodeInfo", -32005),
+                             ("anvil_nodeInfo", -32603), ("anvil_nodeInfo", -32601)):
+            def failing(call, method=method, code=code):
+                if call["method"] != method or not (code or ended.wait()):
+                    return None
+                return refusal(call, code, "rate limit" if code == -32005 else "no")
+
+            provider, start = self.provider(on_call=failing), time.monotonic()
+            self.addCleanup(ended.set)
+            rpc = self.fork(provider.url, options=["--timeout", "60000", "--fork-retry-backoff", "60000"])
+            self.assertEqual((rpc("eth_chainId"), method in provider.methods), ("0x1", True))
+            self.assertLess(time.monotonic() - start, 60)
+        provider = self.provider()
+        self.assertEqual(self.fork(provider.url, options=["--no-fork-node-info"])("eth_chainId"), "0x1")
+        self.assertNotIn("anvil_nodeInfo", provider.methods)
 
     def test_a_failover_skips_another_chain_with_the_same_id(self):
         stranger = start_anvil(self.addCleanup, *ONE_NODE, "--chain-id", "1")[1]

@@ -15,6 +15,7 @@ final class OriginClient: Sendable {
     private let client: UpstreamClient
 
     private static let connectionsMax: Int = 8
+    private static let probeTimeout: Duration = .seconds(2)
 
     /// Nil if the fork is offline.
     init?(_ settings: ForkSettings) throws(OriginUnavailable) {
@@ -27,6 +28,7 @@ final class OriginClient: Sendable {
         var options: UpstreamClient.Options = .init()
         (options.connection.timeout, options.connection.repeatsLost) = (settings.timeout, true)
         options.connection.connectionsMax = Self.connectionsMax
+        options.probeTimeout = Self.probeTimeout
         options.chainProblem = PinnedBlock.bytecodeProblem
         (self.settings, client) = (settings, UpstreamClient(upstreams, options))
     }
@@ -48,6 +50,9 @@ final class OriginClient: Sendable {
         if !isFinal { policy.causes.insert(.other) }
         return await client.ask(calls, retrying: policy)
     }
+
+    /// For optional calls, which must not delay a start by the whole timeout.
+    func askBriefly(_ calls: [RawRequest]) async -> [Outcome] { await client.askBriefly(calls) }
 
     /// The block as the origin gives it, or null.
     func block(_ block: BlockReference, retries: Int? = nil) async throws(OriginUnavailable) -> JSONValue {

@@ -195,7 +195,7 @@ final class UpstreamPool {
 
     /// The results of optional calls, as far as the current node gives them at the first attempt.
     func results(ofOptional calls: [RawRequest]) async -> [JSONValue] {
-        await nodes[choice.current].prober.sendInBatches(calls).compactMap { try? $0.get() }
+        await client.askBriefly(calls).compactMap { try? $0.get() }
     }
 
     /// Answers a barrier for the node that serves, and leaves one that does not reach the target.

@@ -24,6 +24,11 @@ extension UpstreamClient {
         return outcomes
     }
 
+    /// One attempt at the latest upstream, within the timeout of a probe, for results that the caller can do without.
+    package func askBriefly(_ calls: [RawRequest]) async -> [Outcome] {
+        await nodes[latest].prober.sendInBatches(calls)
+    }
+
     func repeating(_ calls: [RawRequest], _ policy: RetryPolicy) async -> [Outcome] {
         var (remaining, rounds, fewestOpen): (RetryPolicy, Int, Int) = (policy, 0, calls.count)
         var outcomes: [Outcome] = calls.map { _ in .failure(ProviderError(.temporary, "the request was cancelled")) }
