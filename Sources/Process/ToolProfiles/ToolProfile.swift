@@ -28,6 +28,8 @@ public struct ToolProfile: Sendable {
 
     /// Nil for geth.
     public var tool: EmulatedTool?
+    /// Whether the node also follows anvil in the cases in which `--like anvil` alone keeps a behavior of its own.
+    public var isExact: Bool = false
     /// The start of `web3_clientVersion`, by which test frameworks choose their methods.
     public var clientVersionPrefix: String = ""
 
