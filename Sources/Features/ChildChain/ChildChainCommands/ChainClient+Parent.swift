@@ -21,7 +21,7 @@ extension ChainClient {
     ///
     /// - Parameter taken: The ids of other chains, which may not be registered yet.
     package func placement(besides taken: [UInt64] = []) async throws(ChainError) -> Placement {
-        guard try await pinnedHeight() == nil else {
+        if try await pinnedHeight() != nil, try await self.genesis().origin != nil {
             throw .failed("chain \(chainID) cannot have child chains", reason: "it is a fork of another chain")
         }
         guard try await !code(of: SystemAddress.chainRegistry, at: .latest).isEmpty else {
