@@ -205,7 +205,7 @@ class Queries(unittest.TestCase):
         self.assertIn("execution reverted", self.message("eth_fillTransaction", request))
 
     def test_a_witness_has_encoded_ancestors_and_all_addresses(self):
-        rpc = self.rpc
+        rpc = self.rpc = start_anvil(self.addCleanup, *ONE_NODE, "--exact")[1]
         rpc("eth_sendTransactionSync", {"to": rpc("eth_sendTransactionSync", deployment(COUNTER))["contractAddress"]})
         witness, parent = rpc("debug_executionWitness", "0x2"), self.block("0x1")
         self.assertEqual([hashed(header) for header in witness["headers"]], [parent["hash"], parent["parentHash"]])
@@ -217,6 +217,7 @@ class Queries(unittest.TestCase):
         self.assertIn("parent", self.message("debug_executionWitness", "0x0"))
 
     def test_only_proofs_of_the_latest_state_include_cheat_codes(self):
+        self.rpc = start_anvil(self.addCleanup, *ONE_NODE, "--exact")[1]
         rpc, trie = self.rpc, HexaryTrie({})
         for slot in range(24):
             if slot == 12:

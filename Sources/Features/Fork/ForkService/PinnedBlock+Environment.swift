@@ -9,7 +9,7 @@ extension ToolProfile {
     /// Whether code on a fork of Arbitrum sees the height of the parent chain, and gets its own from ArbSys.
     fileprivate var keepsArbitrumNumbers: Bool { tool == .anvil }
     /// Whether a fork is refused if the origin's contracts are not EVM bytecode.
-    var refusesOtherBytecode: Bool { tool == .anvil }
+    var refusesOtherBytecode: Bool { isExact }
 }
 
 // What a fork takes from the pinned block besides the fields of its own headers.

@@ -29,7 +29,7 @@ func reorgCheatCodes(_ context: RPCContext, _ eras: any RollbackService) -> [RPC
 
 extension ToolProfile {
     /// Whether the pending transactions and the mining mode outlast `anvil_rollback` and `anvil_reorg`.
-    fileprivate var rollbackKeepsPool: Bool { tool == .anvil }
+    fileprivate var rollbackKeepsPool: Bool { isExact }
 }
 
 extension RPCContext {

@@ -54,7 +54,7 @@ private final class OwnImpersonations: ImpersonationStore {
 
 extension ToolProfile {
     /// Whether `eth_accounts` includes the impersonated accounts. ethers gives no signer for an account that it lacks.
-    var listsImpersonatedAccounts: Bool { tool == .anvil }
+    var listsImpersonatedAccounts: Bool { isExact }
 }
 
 extension RPCContext {

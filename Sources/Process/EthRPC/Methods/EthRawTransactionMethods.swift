@@ -38,7 +38,7 @@ package func ethRawTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
 
 extension ToolProfile {
     /// Whether the encoding of an unknown transaction is null instead of empty.
-    fileprivate var hasNullEnvelopes: Bool { tool == .anvil }
+    fileprivate var hasNullEnvelopes: Bool { isExact }
 }
 
 extension JSONWriter {

@@ -74,7 +74,7 @@ extension ToolProfile {
     /// Whether `eth_coinbase` returns the coinbase that a cheat code has set.
     fileprivate var showsOverriddenCoinbase: Bool { tool != nil }
     /// Whether the uncle count of an unknown block is an error instead of null.
-    fileprivate var uncleCountNeedsBlock: Bool { tool == .anvil }
+    fileprivate var uncleCountNeedsBlock: Bool { isExact }
 }
 
 extension JSONWriter {

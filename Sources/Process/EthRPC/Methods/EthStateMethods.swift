@@ -60,7 +60,7 @@ extension ToolProfile {
     /// Whether `pending` includes the pool's transactions in eth_simulateV1 and eth_getStorageValues too.
     package var alwaysBuildsPendingState: Bool { tool == .anvil }
     /// Whether a proof of the latest state includes the cheat codes that no block has applied yet.
-    fileprivate var provesCheatCodes: Bool { tool == .anvil }
+    fileprivate var provesCheatCodes: Bool { isExact }
     /// Whether eth_getStorageValues accepts a request without slots.
     fileprivate var takesEmptyStorageRequests: Bool { tool == .anvil }
 }
