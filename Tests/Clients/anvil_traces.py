@@ -4,11 +4,12 @@
     anvil_traces.py --program PATH [TEST ...]
 """
 
+import gzip
 import json
 import urllib.request
 
 import anvil
-from anvil import DEADLINE, DEV0, DEV1
+from anvil import DEADLINE, DEV0, DEV1, temporary_folder
 from tracing_cases import (
     DELEGATECALL,
     DESTRUCTOR,
@@ -336,6 +337,23 @@ class Debugging(SharedNode):
         self.assert_error(-32602, "out of bounds", "debug_traceCall", call, "latest", {"txIndex": 3})
         self.assert_error(-32602, "pending", "debug_traceCall", call, "pending", {"txIndex": 0})
         self.assert_error(-32602, "out of bounds", "debug_accountInfoAt", "latest", 3, register)
+
+
+class StateFiles(SharedNode):
+    def test_loaded_blocks_keep_their_calls_but_cannot_be_replayed(self):
+        sent = self.send(to=self.install(calling(IDENTITY), calling(self.install(DESTRUCTOR))), value="0x1")
+        file = temporary_folder(self.addCleanup) / "state.json"
+        file.write_bytes(gzip.decompress(bytes.fromhex(self.rpc("anvil_dumpState")[2:])))
+        loaded = start(self.addCleanup, "--load-state", file)
+        for request in [("trace_transaction", sent), ("trace_filter", {"fromBlock": "0x0"}), ("ots_getInternalOperations", sent)]:
+            self.assertEqual(loaded(*request), self.rpc(*request))
+        error = {"code": -32000, "message": "historical state needed to replay block 1 is not available"}
+        for request in [
+            ("debug_traceTransaction", sent), ("debug_traceTransaction", sent, CALLS), ("trace_transactionOpcodeGas", sent),
+            ("trace_replayBlockTransactions", "0x1", ["trace"]),
+        ]:
+            self.assertEqual(loaded.answer(*request).get("error"), error)
+        self.assertEqual(loaded("trace_replayBlockTransactions", "0x0", ["trace"]), [])
 
 
 class Forks(SharedNode):
