@@ -106,7 +106,7 @@ class Lists(SharedNode):
         ]:
             self.assertIsNone(self.rpc(*request), request)
         for request in [
-            ("trace_block", future), ("trace_filter", {"toBlock": future}), ("trace_filter", {"fromBlock": future}),
+            ("trace_filter", {"toBlock": future}), ("trace_filter", {"fromBlock": future}),
             ("trace_blockOpcodeGas", future), ("debug_traceBlockByNumber", future), ("debug_accountInfoAt", future, 0, DEV0),
         ]:
             self.assert_error(-32001, "not found", *request)

@@ -49,7 +49,7 @@ private func listingMethods(_ context: RPCContext) -> [RPCMethod] {
             .reading { arguments, writer throws(RPCError) in
                 let (reference, tool) = (try arguments.looseBlock(0), context.tool(arguments))
                 guard let block = try context.sealedBlock(reference, as: tool) else {
-                    if tool.hasResourceErrors { throw tool.missing(.blockNotFound(reference)) }
+                    if tool.refusesUnknownBlockTraces { throw tool.missing(.blockNotFound(reference)) }
                     return writer.null()
                 }
                 writer.mayGrow(context.largeAnswers, smallerRequest)

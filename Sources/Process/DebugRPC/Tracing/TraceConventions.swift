@@ -5,6 +5,8 @@ import ToolProfiles
 extension ToolProfile {
     /// Whether a block or transaction that does not exist has the error code of EIP-1474, and `pending` is invalid.
     var hasResourceErrors: Bool { tool == .anvil }
+    /// Whether `trace_block` for an unknown block is an error instead of null.
+    var refusesUnknownBlockTraces: Bool { isExact }
     /// Whether `trace_replayTransaction` returns null for an unknown transaction.
     var replaysUnknownAsNull: Bool { tool == .anvil }
     /// Whether `trace_filter` without `fromBlock` starts at the latest block.
@@ -20,7 +22,7 @@ extension ToolProfile {
     /// Whether `ots_traceTransaction` gives a value for static and delegate calls too.
     var tracesEveryCallValue: Bool { tool == .anvil }
     /// Whether page 0 of `ots_getBlockTransactions` has the first transactions, and not the last.
-    var pagesBlocksFromStart: Bool { tool == .anvil }
+    var pagesBlocksFromStart: Bool { isExact }
 
     /// The error for a block or transaction that does not exist, with this tool's code.
     func missing(_ error: RPCError) -> RPCError {
