@@ -229,8 +229,8 @@ let process: [Target] = [
             "CMachine", "Platform", "Waiting", "Primitives", "Health", "Journals", "Crypto", "Trie", "JSON", "EVM",
             "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs", "NativeCalls", "EconomyAgents",
             "SystemContracts", "Coordination", "Consensus", "Ranger", "Node", "Incidents", "Misconduct", "Network",
-            "Storage", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "ChainRPC", "Configuration",
-            "ChainClient", "IncidentClient", .nio, .nioPosix, .logging,
+            "Storage", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "DebugRPC", "ChainRPC",
+            "Configuration", "ChainClient", "IncidentClient", .nio, .nioPosix, .logging,
         ]),
     // What the processes of off-chain protocols share: directory, records on disk, HTTP API, health, rollbacks.
     shell(

@@ -49,10 +49,10 @@ public struct EthereumBlock: Sendable {
         return block
     }
 
-    /// The same block of a council, as a chain with this hardfork shows it.
-    package func shown(under hardfork: Hardfork) -> EthereumBlock {
+    /// The same block of a council, as its nodes show it.
+    package func shown(as presentation: HeaderPresentation) -> EthereumBlock {
         var block: EthereumBlock = self
-        block.header.isBeforeLondon = hardfork < .london
+        block.header.presentation = presentation
         return block
     }
 

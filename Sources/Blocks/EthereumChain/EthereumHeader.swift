@@ -36,11 +36,8 @@ public struct EthereumHeader: Hashable, Sendable {
     public var parentBeaconBlockRoot: Hash32?
     /// From Prague on (EIP-7685).
     public var requestsHash: Hash32?
-    /// Whether it is a council's header before London, whose encoding has a base fee all the same. It is not encoded.
-    package var isBeforeLondon: Bool = false
-
-    /// The base fee for clients, which choose the type of their transactions by its presence.
-    package var shownBaseFee: UInt256? { isBeforeLondon && baseFeePerGas == 0 ? nil : baseFeePerGas }
+    /// Nil if clients see the fields as they are. It is not encoded.
+    package var presentation: HeaderPresentation?
 
     /// A header of a block without transactions; give what else differs.
     ///

@@ -7,6 +7,7 @@ import EthereumChain
 package import Primitives
 import RPCServer
 import Storage
+import ToolProfiles
 package import Validation
 
 /// The sealed chain as JSON-RPC reads it, from the disk of this node.
@@ -18,11 +19,19 @@ struct StoredChain: FiledChain {
     /// The newest block that this node shows.
     let head: @Sendable () -> Height
     var showsOverrides: Bool
+    private var presentation: HeaderPresentation
     let overriddenStates: Memo<OverrideKey, OverriddenState> = Memo(generationMax: 8)
 
-    init(chain: ChainSpec, readers: StoreReaderPool, board: Board? = nil, head: @escaping @Sendable () -> Height) {
+    init(
+        chain: ChainSpec, readers: StoreReaderPool, board: Board? = nil, tool: ToolProfile = .geth,
+        head: @escaping @Sendable () -> Height
+    ) {
         (self.chain, self.readers, self.board, self.head) = (chain, readers, board, head)
         showsOverrides = chain.rules.hasOverrides
+        presentation = HeaderPresentation(under: chain.rules.hardfork)
+        (presentation.showsDifficulty, presentation.omitsLaterFields) = (
+            tool.showsDifficulty, tool.omitsLaterHeaderFields
+        )
     }
 
     var headHeight: Height { head() }
@@ -40,7 +49,7 @@ struct StoredChain: FiledChain {
     }
 
     func block(at height: Height) throws(ChainReadError) -> EthereumBlock? {
-        try storedBlock(at: height)?.shown(under: chain.rules.hardfork)
+        try storedBlock(at: height)?.shown(as: presentation)
     }
 
     private func storedBlock(at height: Height) throws(ChainReadError) -> EthereumBlock? {

@@ -43,6 +43,10 @@ public struct ToolProfile: Sendable {
     public var sharesTimestamps: Bool = false
     /// `safe` is this many blocks behind the head, and `finalized` twice as many.
     public var slotsPerEpoch: UInt64 = 0
+    /// The height that `earliest` means, and the lowest one of `safe` and `finalized`, once the chain has reached it.
+    public var earliestBlock: UInt64 = 0
+    /// Whether the difficulty of a block before Paris is the value of the opcode DIFFICULTY.
+    public var showsDifficulty: Bool { tool == .anvil }
 
     // MARK: The pool
 
@@ -63,7 +67,7 @@ public struct ToolProfile: Sendable {
     /// Whether a transaction, and a call, without `from` come from the first account.
     public var sendsFromFirstAccount: Bool = false
     public var callsFromFirstAccount: Bool = false
-    /// Whether a call may offer less than the base fee, and one without a sender needs no balance.
+    /// Whether a call without a sender needs no balance. See also `waivesLowCallPrices`.
     public var skipsCallChecks: Bool = false
     /// Whether a range of logs may end after the head.
     public var clampsLogRange: Bool = false
@@ -71,7 +75,7 @@ public struct ToolProfile: Sendable {
     public var signsToBytes: Bool = false
     /// Whether sending a transaction that is mined at once and fails is an error.
     public var throwsOnFailure: Bool = false
-    /// Whether an unknown transaction has an empty trace.
+    /// Whether callTracer gives an empty trace for the zero hash, by which titanoboa detects tracing.
     public var tracesUnknownHashes: Bool = false
     /// Whether opcode traces have words without 0x, and memory and storage in every step.
     public var hasBareTraces: Bool = false

@@ -4,10 +4,12 @@ import Crypto
 import DebugRPC
 import EthRPC
 import EthereumChain
+import Governance
 import NodeAPI
 import Primitives
 import RPCServer
 import Synchronization
+import ToolProfiles
 
 /// evm_snapshot and evm_revert: back to a moment of the past, with the whole network.
 func snapshotMethods(_ context: RPCContext, _ eras: any RollbackService) -> [RPCMethod] {
@@ -114,11 +116,24 @@ extension RPCContext {
             var request: RollbackRequest = RollbackRequest(
                 height: snapshot.height, block: block, keepsTransactions: false)
             request.restoring = work?.changes ?? []
+            if self.cheatCodes.tool.revertKeepsMiningMode, self.cheatCodes.overrides != nil {
+                try self.keepMiningMode(in: &request)
+            }
             return request
         }
         guard result != nil else { return false }
         if let work { try await restoreTransactions(of: work) }
         return true
+    }
+
+    private func keepMiningMode(in request: inout RollbackRequest) throws(RPCError) {
+        let (height, slot): (Height, UInt256) = (request.height, DevelopmentOrder.rhythmSlot)
+        let current: UInt64 = try clockWord(slot, at: chain.headHeight)
+        let sealed: UInt256 = try reading { () throws(ChainReadError) in
+            try chain.withoutOverrides.storage(SystemAddress.development, slot, at: height)
+        }
+        request.restoring.removeAll { if case .miningMode = $0 { true } else { false } }
+        if sealed != UInt256(current) { request.restoring.append(.miningMode(ChainClock.Rhythm(current))) }
     }
 
     fileprivate func hash(at height: Height) throws(RPCError) -> Hash32? {

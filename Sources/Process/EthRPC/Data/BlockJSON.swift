@@ -30,7 +30,7 @@ extension JSONWriter {
         beginArray()
         for ommer in loaded.block.ommers { hex(ommer.hash) }
         endArray()
-        if let withdrawals = loaded.block.withdrawals { self.withdrawals(withdrawals) }
+        if let withdrawals = loaded.block.withdrawals, !loaded.header.hidesWithdrawals { self.withdrawals(withdrawals) }
         if let end = try loaded.runEnd() {
             name("runEnd")
             quantity(end)
@@ -90,11 +90,10 @@ extension JSONWriter {
             }
         }
         endArray()
-        for list in ["uncles", "withdrawals"] as [StaticString] {
-            name(list)
-            beginArray()
-            endArray()
-        }
+        name("uncles")
+        beginArray()
+        endArray()
+        if !pending.header.hidesWithdrawals { withdrawals([]) }
         endObject()
     }
 
@@ -145,6 +144,7 @@ extension JSONWriter {
     ///
     /// - Parameter showingBloom: Else null stands for it.
     package mutating func header(_ header: EthereumHeader, hash: Hash32?, showingBloom: Bool = true) {
+        let header: EthereumHeader = header.shown
         name("number")
         quantity(header.number)
         name("hash")
@@ -182,7 +182,7 @@ extension JSONWriter {
 
     /// What forks have added: a header without a field has no such member.
     private mutating func forkMembers(of header: EthereumHeader) {
-        if let baseFee = header.shownBaseFee {
+        if let baseFee = header.baseFeePerGas {
             name("baseFeePerGas")
             quantity(baseFee)
         }

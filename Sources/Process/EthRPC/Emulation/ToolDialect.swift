@@ -9,6 +9,8 @@ struct ToolDialect: RequestDialect {
     let chain: any ChainReader
     let tool: ToolProfile
     let errors: ErrorWording
+    /// The height that the tag `earliest` means.
+    let earliest: Height
 
     var servesAnyPath: Bool { tool.servesAnyPath }
 
@@ -62,11 +64,13 @@ struct ToolDialect: RequestDialect {
     private func block(_ value: JSONValue) -> JSONValue {
         if value.object != nil { return value.mappingFields { $0 == "blockNumber" ? block($1) : $1 } }
         let epochs: UInt64 = value == .string("safe") ? 1 : value == .string("finalized") ? 2 : 0
-        guard epochs * tool.slotsPerEpoch > 0 else {
+        guard epochs * tool.slotsPerEpoch > 0 || (value == .string("earliest") && earliest > 0) else {
             return value.string?.utf8.count ?? 0 < Self.wordDigits ? Self.quantity(value) : value
         }
         let head: Height = chain.headHeight
-        return .string(UInt256(head - min(head, epochs * tool.slotsPerEpoch)).quantity)
+        // A reset returns to block 0.
+        let first: Height = earliest <= head ? earliest : 0
+        return .string(UInt256(epochs == 0 ? first : head - min(head - first, epochs * tool.slotsPerEpoch)).quantity)
     }
 
     private static func call(_ value: JSONValue) -> JSONValue {
@@ -138,7 +142,11 @@ extension ErrorWording {
 extension RPCContext {
     /// Nil unless the node emulates a tool.
     package var requestDialect: (any RequestDialect)? {
-        cheatCodes.tool.errors.map { ToolDialect(chain: chain, tool: cheatCodes.tool, errors: $0) }
+        // A fork or a loaded state has a history of its own.
+        let earliest: Height = firstHeight == 0 ? cheatCodes.tool.earliestBlock : 0
+        return cheatCodes.tool.errors.map {
+            ToolDialect(chain: chain, tool: cheatCodes.tool, errors: $0, earliest: earliest)
+        }
     }
 
     /// The tool whose behavior this call expects.

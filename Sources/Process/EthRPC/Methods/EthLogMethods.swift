@@ -13,7 +13,15 @@ package func ethLogMethods(_ context: RPCContext) -> [RPCMethod] {
         RPCMethod(
             EthAPI.logs.description,
             .reading { arguments, writer throws(RPCError) in
-                try context.logs(of: arguments.read(0, LogFilter.init), as: context.tool(arguments), to: &writer)
+                let (filter, tool) = (try arguments.read(0, LogFilter.init), context.tool(arguments))
+                if tool.refusesFutureLogs, case .range(let from, let to) = filter.span {
+                    for case .height(let height) in [from, to] where height > context.chain.headHeight {
+                        throw .server(
+                            "block range extends beyond current head block",
+                            cause: .blockOutOfRange(head: context.chain.headHeight, found: height))
+                    }
+                }
+                try context.logs(of: filter, as: tool, to: &writer)
             })
     ]
 }

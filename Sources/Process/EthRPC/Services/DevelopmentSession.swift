@@ -4,7 +4,7 @@ import Synchronization
 /// What a node remembers of its clients' cheat codes until the next reset. It is not part of the chain.
 package final class DevelopmentSession: Sendable {
     package struct Snapshot: Sendable {
-        package let id: UInt256
+        package fileprivate(set) var id: UInt256
         package let height: Height
         package let block: Hash32
     }
@@ -30,6 +30,13 @@ package final class DevelopmentSession: Sendable {
         values.withLock {
             if $0.snapshots.count == Self.snapshotsMax { $0.snapshots.removeFirst() }
             $0.snapshots.append(Snapshot(id: id, height: height, block: block))
+        }
+    }
+
+    /// Lists a snapshot under the id that its client was given.
+    package func renameSnapshot(_ id: UInt256, to shown: UInt256) {
+        values.withLock { values in
+            if let index = values.snapshots.lastIndex(where: { $0.id == id }) { values.snapshots[index].id = shown }
         }
     }
 

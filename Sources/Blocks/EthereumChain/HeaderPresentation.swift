@@ -1,0 +1,43 @@
+package import Chain
+import Primitives
+
+/// How JSON-RPC shows a council's header, whose encoding and hash have the same fields under every hardfork.
+package struct HeaderPresentation: Hashable, Sendable {
+    fileprivate let hardfork: Hardfork
+    /// Whether the difficulty before Paris is the value of the opcode DIFFICULTY, which the header has as its mix hash.
+    package var showsDifficulty: Bool = false
+    /// Whether the fields of Shanghai, Cancun and Prague are omitted before these hardforks.
+    package var omitsLaterFields: Bool = false
+
+    package init(under hardfork: Hardfork) { self.hardfork = hardfork }
+}
+
+extension EthereumHeader {
+    /// The fields for clients. Their hash may differ from the block's.
+    package var shown: EthereumHeader {
+        guard let presentation else { return self }
+        let hardfork: Hardfork = presentation.hardfork
+        var header: EthereumHeader = self
+        // Clients choose the type of their transactions by the presence of a base fee.
+        if hardfork < .london, baseFeePerGas == 0 { header.baseFeePerGas = nil }
+        if hardfork < .paris, presentation.showsDifficulty, difficulty.isZero {
+            header.difficulty = UInt256(prevRandao)
+        }
+        guard presentation.omitsLaterFields else { return header }
+        if hardfork < .shanghai { header.withdrawalsRoot = nil }
+        if hardfork < .cancun {
+            (header.blobGasUsed, header.excessBlobGas, header.parentBeaconBlockRoot) = (nil, nil, nil)
+        }
+        if hardfork < .prague { header.requestsHash = nil }
+        return header
+    }
+
+    package var hidesWithdrawals: Bool { withdrawalsRoot != nil && shown.withdrawalsRoot == nil }
+
+    /// The same header, shown with exactly the fields that its hash covers.
+    package var asEncoded: EthereumHeader {
+        var header: EthereumHeader = self
+        header.presentation = nil
+        return header
+    }
+}

@@ -1,0 +1,43 @@
+import JSON
+import NodeAPI
+import RPCServer
+import ToolProfiles
+
+extension ToolDialect {
+    func check(_ arguments: [JSONValue], for parameters: [Parameter]) throws(RPCError) {
+        guard tool.hasStrictParameters else { return }
+        for (index, (argument, parameter)) in zip(arguments, parameters).enumerated() {
+            switch parameter.kind {
+            case .call: try Self.refuseConflicts(in: argument)
+            case .simulation:
+                for block in argument["blockStateCalls"]?.array ?? [] {
+                    for call in block["calls"]?.array ?? [] { try Self.refuseConflicts(in: call) }
+                }
+            case .bundles:
+                for bundle in argument.array ?? [] {
+                    for call in bundle["transactions"]?.array ?? [] { try Self.refuseConflicts(in: call) }
+                }
+            case .storageRequests where arguments.count < parameters.count:
+                // Clients recognize the error by the words of anvil's decoder.
+                throw .invalidParameters(
+                    "the block is missing: expected tuple variant with \(parameters.count) elements")
+            default:
+                if parameter.name == "traceAddress", argument.array?.contains(where: { $0.string == nil }) == true {
+                    throw .invalidArgument(index, "expected call indices as hex strings")
+                }
+            }
+        }
+    }
+
+    private static func refuseConflicts(in call: JSONValue) throws(RPCError) {
+        func has(_ name: String) -> Bool { call[name]?.isNull == false }
+        func digits(_ name: String) -> Substring? { call[name]?.string?.lowercased().trimmingPrefix("0x") }
+        if let data = digits("data"), let input = digits("input"), data != input {
+            throw .invalidParameters(
+                "both \"data\" and \"input\" are set and not equal. Please use \"input\" to pass transaction call data")
+        }
+        if has("gasPrice"), has("maxFeePerGas") || has("maxPriorityFeePerGas") {
+            throw .invalidParameters("both gasPrice and (maxFeePerGas or maxPriorityFeePerGas) specified")
+        }
+    }
+}
