@@ -282,6 +282,15 @@ public final class SettingTable: Sendable {
             help: "Take the place of anvil or hardhat: use its client version, its chain id and automine."),
         optionFormat: .optional(.choice.described(as: "anvil or hardhat")))
 
+    public let exact: NodeSetting<Bool> = .init(
+        "exact", .bool, default: false, traits: [.needsCheatCodes, .fixed],
+        """
+        If `like` is `"anvil"`: also follow anvil's [fees, snapshots and stricter checks](compatibility.md)
+        """,
+        option: .init(
+            "exact", implies: "true", group: .genesis,
+            help: "In anvil's place, also follow its fees, snapshots and stricter checks. This option is not anvil's."))
+
     public let automine: NodeSetting<Bool?> = .init(
         "automine", .optional(.bool), default: nil, shownAs: "`true` with `like` and no block time",
         traits: [.needsCheatCodes],
@@ -306,6 +315,10 @@ public final class SettingTable: Sendable {
         "slotsPerEpoch", .optional(.integer(in: 0...ToolEmulation.slotsPerEpochMax)), default: nil,
         shownAs: #"0, or 32 if `like` is `"anvil"`"#, traits: [.needsCheatCodes],
         "`safe` is this many blocks behind the head, and `finalized` twice as many")
+
+    public let earliestBlock: NodeSetting<UInt64> = .init(
+        "earliestBlock", .unsigned, default: 0, traits: [.needsCheatCodes],
+        "With `like`: the block that `earliest` means, and the lowest one that `safe` and `finalized` can mean")
 
     public let suggestedTip: NodeSetting<UInt256?> = .init(
         "suggestedTip", .optional(.amount), default: nil, shownAs: "none; 1 gwei with `like`",

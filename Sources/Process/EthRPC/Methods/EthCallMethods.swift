@@ -89,7 +89,9 @@ extension RPCContext {
         let request: CallRequest = try read(arguments, fromFirstAccount: tool.callsFromFirstAccount).request
         guard tool.skipsCallChecks else { return try run(request, arguments) }
         var call: CallRun = try run(request, arguments)
-        if request.content.maxFeePerGas < call.header.baseFee, !request.content.maxFeePerGas.isZero {
+        if tool.waivesLowCallPrices, request.content.maxFeePerGas < call.header.baseFee,
+            !request.content.maxFeePerGas.isZero
+        {
             call = try run(request.offering(cap: 0, tip: 0), arguments)
         }
         if arguments[0]?["from"]?.isNull != false {

@@ -286,6 +286,7 @@ package final class Dispatcher: Sendable {
         if let dialect, !call.isPlain {
             let parameters: [Parameter] = table[place].parameters
             while values.count > parameters.count, values.last == .null { values.removeLast() }
+            try dialect.check(values, for: parameters)
             for index in values.indices.prefix(parameters.count) {
                 values[index] = dialect.adapt(values[index], of: parameters[index].kind)
             }
