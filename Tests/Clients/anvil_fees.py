@@ -140,7 +140,7 @@ class GasLimits(unittest.TestCase):
                 self.assertEqual((rpc.head("gasLimit"), rpc.head("baseFeePerGas")), (limit, expected))
 
     def test_rangers_accept_blocks_without_a_limit(self):
-        _, rpc, _ = start_anvil(self.addCleanup, "--port", "0", "--disable-block-gas-limit")
+        _, rpc, _ = start_anvil(self.addCleanup, "--port", "0", "--exact", "--base-fee", "0", "--disable-block-gas-limit")
         ranger = Client(rpc("testnet_network")["nodes"][-1]["url"])
         self.assertEqual(rpc("anvil_nodeInfo")["environment"]["gasLimit"], hex(2**64 - 1))
         rpc("anvil_mine", 100)

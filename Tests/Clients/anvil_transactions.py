@@ -233,10 +233,10 @@ class Pool(SharedNetwork):
         rpc.pay(DEV1)
         self.assertEqual((rpc("debug_clearTxpool"), self.counts()), (None, (0, 0)))
 
-    def test_the_highest_fee_cap_comes_first(self):
+    def test_the_highest_tip_comes_first(self):
         fees = [{"gasPrice": GWEI}, {"gasPrice": GWEI + 1}, {"maxFeePerGas": 2 * GWEI, "maxPriorityFeePerGas": 1}]
         sent = [self.rpc.pay(sender, **fee) for sender, fee in zip(self.rpc("eth_accounts"), fees, strict=False)]
-        self.assertEqual(self.mine(), sent[::-1])
+        self.assertEqual(self.mine(), [sent[1], sent[0], sent[2]])
 
     def test_only_a_higher_price_replaces_a_transaction(self):
         rpc, kept = self.rpc, []
@@ -327,7 +327,6 @@ class Pool(SharedNetwork):
             self.assertEqual(rpc("debug_getRawHeader", block), "0x" + rlp.encode(header).hex())
             self.assertEqual(("0x" + keccak(rlp.encode(header)).hex(), header[8], len(transactions)), (block_hash, b"\x01", 2))
         self.assertEqual(rpc("debug_getRawTransactions", "0x99"), [])
-        self.assertIsNotNone(rpc.error_code("debug_getRawReceipts", "0x99"))
 
 
 class Automine(SharedNetwork):

@@ -3,7 +3,7 @@ public import Primitives
 // How anvil differs from geth and Hardhat in its pool, its fees and its gas estimates.
 extension ToolProfile {
     /// Whether blocks rank transactions by their fee cap instead of their tip.
-    public var ordersByFeeCap: Bool { tool == .anvil }
+    public var ordersByFeeCap: Bool { isExact }
     /// Whether dropping a transaction also drops those that need its nonce.
     public var dropsSuccessors: Bool { tool == .anvil }
     /// Whether automine puts the transactions of a batch, and of parallel requests, into one block.
@@ -23,5 +23,5 @@ extension ToolProfile {
     /// Whether `eth_feeHistory` always has `reward`, and refuses a repeated percentile.
     public var hasStrictFeeHistory: Bool { tool == .anvil }
     /// Whether the raw receipts of an unknown block are an error instead of null.
-    public var refusesUnknownReceipts: Bool { tool == .anvil }
+    public var refusesUnknownReceipts: Bool { isExact }
 }

@@ -183,7 +183,11 @@ public final class SettingTable: Sendable {
     public let hardfork: NetworkSetting<Hardfork> = .init(
         "hardfork", .keyword, default: .osaka,
         "[Ethereum's rules](../guides/anvil.md#choose-a-hardfork)",
-        fixed: { ($0.hardfork == $1.rules.hardfork, "the hardfork \($1.rules.hardfork)") })
+        fixed: {
+            // Earlier releases created a Shanghai chain for an older name, and the same command must resume it.
+            let isSubstitute: Bool = $0.hardfork < .shanghai && $1.rules.hardfork == .shanghai
+            return ($0.hardfork == $1.rules.hardfork || isSubstitute, "the hardfork \($1.rules.hardfork)")
+        })
 
     public let timestamp: NetworkSetting<UInt64?> = .init(
         "timestamp", .optional(.integer(in: 0...Override.timestampMax)), default: nil, shownAs: "now",
