@@ -117,6 +117,12 @@ class Lists(SharedNode):
         self.assert_error(-32602, "pending", "trace_replayBlockTransactions", "pending", ["trace"])
         self.assertEqual(self.rpc("debug_traceBlockByNumber", "0x0", CALLS), [])
 
+    def test_only_an_exact_node_refuses_future_blocks_and_numeric_indices(self):
+        for rpc, codes in [(self.rpc, [None] * 3), (start(self.addCleanup, "--exact"), [-32001, -32602, None])]:
+            sent = send(rpc, to=DEV1)["transactionHash"]
+            requests = [("trace_block", "0xffff"), ("trace_get", sent, [0]), ("trace_get", sent, ["0x0"])]
+            self.assertEqual([rpc.error_code(*request) for request in requests], codes)
+
 
 class Replays(SharedNode):
     def signed(self, sender, **fields):

@@ -35,7 +35,10 @@ private func listingMethods(_ context: RPCContext) -> [RPCMethod] {
             [.required("hash", .hash), .required("traceAddress", .traceAddress)], result: "object or null",
             .reading { arguments, writer throws(RPCError) in
                 let place = try arguments.read(1) { value throws(JSONMismatch) in
-                    try listArgument(value, countArgument)
+                    if context.tool(arguments).refusesNumericTraceIndices {
+                        _ = try listArgument(value, quantityArgument)
+                    }
+                    return try listArgument(value, countArgument)
                 }
                 guard let found = try context.sealed(arguments.hash(0)) else { return writer.null() }
                 let (trace, outermost) = try context.flatTrace(of: found, as: context.tool(arguments))

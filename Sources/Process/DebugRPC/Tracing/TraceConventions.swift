@@ -7,6 +7,8 @@ extension ToolProfile {
     var hasResourceErrors: Bool { tool == .anvil }
     /// Whether `trace_block` for an unknown block is an error instead of null.
     var refusesUnknownBlockTraces: Bool { isExact }
+    /// Whether the indices of `trace_get` must be hex strings.
+    var refusesNumericTraceIndices: Bool { isExact }
     /// Whether `trace_replayTransaction` returns null for an unknown transaction.
     var replaysUnknownAsNull: Bool { tool == .anvil }
     /// Whether `trace_filter` without `fromBlock` starts at the latest block.
