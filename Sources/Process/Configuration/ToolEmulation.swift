@@ -21,6 +21,8 @@ public struct ToolEmulation: Sendable {
     /// How the nodes behave.
     public var profile: ToolProfile {
         var profile: ToolProfile = self.tool?.profile ?? .geth
+        profile.isExact = self.exact && self.tool == .anvil
+        profile.earliestBlock = self.earliestBlock
         profile.ordersByArrival = self.transactionOrder == .fifo
         profile.slotsPerEpoch = self.slotsPerEpoch ?? profile.slotsPerEpoch
         profile.suggestedTip = self.suggestedTip ?? profile.suggestedTip
@@ -56,7 +58,8 @@ extension TestnetManifest {
         if !isChosen(\.blockTime) { self.blockTime = .zero }
         if !isChosen(\.gasLimit) { self.gasLimit = 30_000_000 }
         // Frameworks set the base fee to 0 after connecting, which is not possible on a running chain.
-        if !isChosen(\.baseFeePerGas) { self.baseFeePerGas = 0 }
+        if !isChosen(\.baseFeePerGas) { self.baseFeePerGas = self.exact ? Self.defaultBaseFee : 0 }
+        if self.exact, !isChosen(\.blockReward) { self.blockReward = 0 }
         if !isChosen(\.accounts) { self.accounts = tool.profile.accounts }
     }
 

@@ -10,6 +10,8 @@ extension ToolProfile {
     package var numbersSnapshots: Bool { isExact }
     /// Whether a revert leaves the mining mode as it is.
     package var revertKeepsMiningMode: Bool { isExact }
+    /// Whether eth_getAccountInfo leaves out the cheat codes if it names a fork's pinned block by number or hash.
+    package var hasPlainPinnedAccounts: Bool { isExact }
     /// Whether blocks are shown without the fields of later hardforks.
     package var omitsLaterHeaderFields: Bool { isExact }
 }

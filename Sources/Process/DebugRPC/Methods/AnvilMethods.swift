@@ -7,6 +7,9 @@ import JSON
 import NodeAPI
 import Primitives
 package import RPCServer
+import ToolProfiles
+
+private let accountInfoMethod: String = "eth_getAccountInfo"
 
 /// The requests of anvil that geth lacks, besides the cheat codes.
 func anvilMethods(_ context: RPCContext) -> [RPCMethod] {
@@ -53,7 +56,12 @@ private func accountMethods(_ context: RPCContext) -> [RPCMethod] {
                 let (address, block): (Address, BlockReference) = try (arguments.address(0), arguments.blockOrHash(1))
                 let context: RPCContext = try await context.at(block)
                 let height: Height = try context.stateHeight(block)
-                let account: Account = try context.account(address, at: height) ?? Account()
+                let isPlain: Bool =
+                    name == accountInfoMethod && context.tool(arguments).hasPlainPinnedAccounts
+                    && height == context.origin?.pinned.pin.number && block != .latest && block != .pending
+                let state: any ChainReader = isPlain ? context.chain.withoutOverrides : context.chain
+                let account: Account =
+                    try reading { () throws(ChainReadError) in try state.account(address, at: height) } ?? Account()
                 let shared: [JSONObject.Member] = [
                     .init("balance", .string(account.balance.quantity)),
                     .init("nonce", .string(UInt256(account.nonce).quantity)),
@@ -72,7 +80,7 @@ private func accountMethods(_ context: RPCContext) -> [RPCMethod] {
                 .init("storageRoot", .string((root ?? Header.emptyTrieRoot).hex)),
             ]
         },
-        method("eth_getAccountInfo", "Returns an account's balance, nonce and code.") {
+        method(accountInfoMethod, "Returns an account's balance, nonce and code.") {
             context, _, account, _ throws(RPCError) in [.init("code", .string(try context.code(of: account).hex))]
         },
     ]

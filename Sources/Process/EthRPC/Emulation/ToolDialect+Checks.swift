@@ -6,7 +6,7 @@ import ToolProfiles
 extension ToolDialect {
     func check(_ arguments: [JSONValue], for parameters: [Parameter]) throws(RPCError) {
         guard tool.hasStrictParameters else { return }
-        for (index, (argument, parameter)) in zip(arguments, parameters).enumerated() {
+        for (argument, parameter) in zip(arguments, parameters) {
             switch parameter.kind {
             case .call: try Self.refuseConflicts(in: argument)
             case .simulation:
@@ -21,10 +21,7 @@ extension ToolDialect {
                 // Clients recognize the error by the words of anvil's decoder.
                 throw .invalidParameters(
                     "the block is missing: expected tuple variant with \(parameters.count) elements")
-            default:
-                if parameter.name == "traceAddress", argument.array?.contains(where: { $0.string == nil }) == true {
-                    throw .invalidArgument(index, "expected call indices as hex strings")
-                }
+            default: break
             }
         }
     }

@@ -46,7 +46,7 @@ struct AnvilOptions: ParsableArguments {
     var autoImpersonate: Bool = false
     @Option(
         name: [.customLong("block-base-fee-per-gas"), .long],
-        help: "The base fee of the first block, in peb. With 0, it stays 0 (default: 0).")
+        help: "The base fee of the first block, in peb. With 0, it stays 0 (default: 0, or 1 gwei with --exact).")
     var baseFee: UInt64?
     @Flag(name: [.long, .customLong("no-priority-fee")], help: "Suggest no tip.")
     var disableMinPriorityFee: Bool = false
@@ -142,7 +142,7 @@ struct AnvilOptions: ParsableArguments {
         try check(order, among: ToolEmulation.TransactionOrder.allCases.map(\.rawValue), "order")
         try check(like, among: EmulatedTool.allCases.map(\.rawValue), "like")
         try check("\(mnemonicRandom ?? 12)", among: Mnemonic.lengths.map(String.init), "mnemonic-random")
-        _ = try funded()
+        _ = try (funded(), Self.isExactByDefault())
         let settings: SettingValues = try genesis.values()
         let conflicts: [(Bool, String)] = [
             (
@@ -172,6 +172,16 @@ struct AnvilOptions: ParsableArguments {
         if let (_, message) = conflicts.first(where: \.0) { throw ValidationError(message) }
     }
 
+    /// A framework that starts anvil itself may have no way to pass --exact.
+    private static func isExactByDefault() throws -> Bool {
+        let value: String = ProcessInfo.processInfo.environment["FIRETOWER_EXACT"] ?? ""
+        switch value.lowercased() {
+        case "1", "true": return true
+        case "", "0", "false": return false
+        default: throw ValidationError("FIRETOWER_EXACT: expected 1, true, 0 or false, found \(value)")
+        }
+    }
+
     private func walletPath() throws -> DerivationPath {
         guard let path = DerivationPath(derivationPath) else {
             throw ValidationError(
@@ -195,11 +205,14 @@ struct AnvilOptions: ParsableArguments {
     /// The network that the options describe. They take precedence over the genesis file.
     func plan() throws -> AnvilPlan {
         var plan: AnvilPlan = AnvilPlan()
-        plan.manifest.emulate(EmulatedTool(rawValue: like.lowercased()) ?? .anvil)
+        let tool: EmulatedTool = EmulatedTool(rawValue: like.lowercased()) ?? .anvil
+        plan.manifest.exact = try genesis.values()[given: \.exact] ?? (tool == .anvil && Self.isExactByDefault())
+        plan.manifest.emulate(tool)
         if let genesisFile { (plan.height, plan.coinbase) = try plan.manifest.adopt(genesisFile: genesisFile) }
         plan.height = number ?? plan.height
         // A fork continues with the height and the time of its pinned block.
         if !fork.arguments.isEmpty { (plan.height, plan.manifest.timestamp) = (nil, nil) }
+        if plan.manifest.exact { plan.manifest.earliestBlock = plan.height ?? 0 }
         try applyChainOptions(to: &plan.manifest)
         applyNodeOptions(to: &plan.manifest)
         return plan
@@ -217,8 +230,8 @@ struct AnvilOptions: ParsableArguments {
         manifest.mnemonic = try walletPath().wallet(of: manifest.mnemonic)
         if let baseFee { manifest.choose(\.baseFeePerGas, UInt256(baseFee)) }
         if disableBlockGasLimit {
-            // Hardhat's clients read the limit as a JavaScript number.
-            manifest.choose(\.gasLimit, manifest.tool == .anvil ? .max : TestnetManifest.transactionGasMax)
+            // Clients read the limit as a JavaScript number, or give a transaction all of it.
+            manifest.choose(\.gasLimit, manifest.exact ? .max : TestnetManifest.transactionGasMax)
         }
         manifest.timestamp = timestamp ?? manifest.timestamp
         (manifest.limitsTransactionGas, manifest.omitsCreate2Deployer) = (enableTxGasLimit, omitsCreate2Deployer)
