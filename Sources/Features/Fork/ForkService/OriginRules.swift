@@ -38,6 +38,7 @@ extension PinnedBlock {
     var hardfork: Hardfork? { hardforksBegun.map { Hardfork.allCases[max($0, 1) - 1] } }
 
     var ruleWarnings: [String] {
+        if let problem = Self.bytecodeProblem(of: chainID) { return [problem] }
         if hardforksBegun == 0 {
             return ["block \(pin.number) is before Istanbul, the earliest rules that a fork can run"]
         }
