@@ -41,7 +41,7 @@ CONTROLS = re.compile(
     r"|(debug_(setHead|clearTxpool)|council_followParent|governance_vote|istanbul_(propose|discard))$"
 )
 READS = re.compile(
-    r"(anvil|hardhat)_(get(Automine|GenesisTime|IntervalMining)|metadata|nodeInfo)$"
+    r"(anvil|hardhat)_(get(Automine|GenesisTime|IntervalMining|LastBlockWallTime)|metadata|nodeInfo)$"
     r"|testnet_(clockSkew|dryRun|explain|injection\w+|listFaults|network|snapshotContent|wait|waitForEvent)$"
 )
 

@@ -6,32 +6,21 @@ private let reasons: [(names: [String], reason: String)] = [
     (
         bothTools("dumpState") + bothTools("loadState") + bothTools("setCoinbase") + [
             "anvil_setNextBlockPrevRandao", "hardhat_setPrevRandao", "anvil_setBlockTimestampInterval",
-            "anvil_removeBlockTimestampInterval",
+            "anvil_removeBlockTimestampInterval", "anvil_getLastBlockWallTime",
+            "anvil_setNextBlockParentBeaconBlockRoot",
         ], "this chain was created without overrides; create a new network"
     ),
     (bothTools("setMinGasPrice"), "EIP-1559 is active; the minimum tip is the limit poolTipMin in the manifest"),
-    (["eth_callMany", "eth_callBundle", "trace_callMany"], "use eth_simulateV1"),
-    (["trace_rawTransaction"], "use trace_call"),
     (
-        ["trace_transactionOpcodeGas", "trace_blockOpcodeGas", "debug_accountInfoAt"],
-        "use debug_traceTransaction, which has the gas of each opcode and the state before a transaction"
+        ["eth_signTypedData_v3", "eth_getWork", "eth_submitWork", "eth_submitHashrate"],
+        "anvil does not implement it either"
     ),
-    (["debug_codeByHash", "debug_dbGet"], "use eth_getCode"),
-    (
-        ["", "Raw", "ByBlockHash", "ByBlockNumber"].map { "eth_getBlockAccessList\($0)" },
-        "anvil has these only from the origin of a fork"
-    ),
-    (
-        ["eth_signTypedData_v3", "debug_getModifiedAccountsByNumber", "debug_freeOSMemory", "eth_getWork"]
-            + ["eth_submitWork", "eth_submitHashrate"], "anvil does not implement it either"
-    ),
-    (["anvil_getLastBlockWallTime"], "each node has its own; use the block's timestamp"),
+    (["debug_getModifiedAccountsByNumber", "debug_freeOSMemory"], "it has no effect in anvil, and needs --like anvil"),
     (
         ["eth_signRawTransaction", "anvil_dealTIP20", "anvil_setFeeToken", "anvil_setValidatorFeeToken"]
             + ["anvil_setFeeAmmLiquidity", "anvil_classifyTransaction"], "it belongs to the Tempo network"
     ),
     (["anvil_setRpcUrl"], "this network is no fork; make it one with anvil_reset"),
-    (["anvil_impersonateSignature"], "every node verifies signatures; use anvil_impersonateAccount"),
     (
         ["anvil_getBlobByHash", "anvil_getBlobsByTransactionHash", "anvil_getBlobSidecarsByBlockId"],
         "the chain has no blob transactions"

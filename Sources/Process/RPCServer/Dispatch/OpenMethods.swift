@@ -15,7 +15,9 @@ package enum OpenMethods {
     private static let aliases: [String: [String]] = ["eth": ["klay", "kaia"], "klay": ["kaia"]]
 
     private static let byNamespace: [String: [String]] = [
-        "anvil": ["getAutomine", "getGenesisTime", "getIntervalMining", "metadata", "nodeInfo"],
+        "anvil": [
+            "getAutomine", "getGenesisTime", "getIntervalMining", "getLastBlockWallTime", "metadata", "nodeInfo",
+        ],
         "channel": ["nodes"],
         "council": [
             "certificate", "children", "contracts", "decision", "genesis", "health", "history", "links",
@@ -25,6 +27,7 @@ package enum OpenMethods {
             "subscribe", "unsubscribe", "waitForChange",
         ],
         "debug": [
+            "accountInfoAt", "codeByHash", "dbGet", "freeOSMemory", "getModifiedAccountsByNumber",
             "decodeConsoleLog", "executionWitness", "getBadBlocks", "getBalances", "getConsoleLogs", "getRawBlock",
             "getRawHeader", "getRawReceipts", "getRawTransaction", "getRawTransactions", "storageRangeAt", "traceBlock",
             "traceBlockByHash", "traceBlockByNumber", "traceCall", "traceTransaction",
@@ -32,9 +35,12 @@ package enum OpenMethods {
         "economy": ["contributions", "status"],
         "erigon": ["getHeaderByNumber"],
         "eth": [
-            "accounts", "baseFee", "blobBaseFee", "blockNumber", "call", "capabilities", "chainId", "coinbase",
+            "accounts", "baseFee", "blobBaseFee", "blockNumber", "call", "callBundle", "callMany", "capabilities",
+            "chainId", "coinbase",
             "config", "createAccessList", "estimateGas", "feeHistory", "fillTransaction", "gasPrice", "getAccount",
-            "getAccountInfo", "getBalance", "getBlockByHash", "getBlockByNumber", "getBlockReceipts",
+            "getAccountInfo", "getBalance", "getBlockAccessList", "getBlockAccessListByBlockHash",
+            "getBlockAccessListByBlockNumber", "getBlockAccessListRaw", "getBlockByHash", "getBlockByNumber",
+            "getBlockReceipts",
             "getBlockTransactionCountByHash", "getBlockTransactionCountByNumber", "getCode", "getFilterChanges",
             "getFilterLogs", "getHeaderByHash", "getHeaderByNumber", "getLogs", "getProof",
             "getRawTransactionByBlockHashAndIndex", "getRawTransactionByBlockNumberAndIndex", "getRawTransactionByHash",
@@ -86,7 +92,10 @@ package enum OpenMethods {
             "clockSkew", "dryRun", "explain", "injectionRecords", "injectionStatus", "injections", "listFaults",
             "network", "snapshotContent", "wait", "waitForEvent",
         ],
-        "trace": ["block", "call", "filter", "get", "replayBlockTransactions", "replayTransaction", "transaction"],
+        "trace": [
+            "block", "blockOpcodeGas", "call", "callMany", "filter", "get", "rawTransaction", "replayBlockTransactions",
+            "replayTransaction", "transaction", "transactionOpcodeGas",
+        ],
         "txpool": ["content", "contentFrom", "inspect", "status"],
         "web3": ["clientVersion", "sha3"],
     ]
