@@ -1,5 +1,12 @@
 """Which tests belong to which feature. The full run does not depend on this table: it runs every test."""
 
+# Each is the script of the same name in Tests/Clients.
+ANVIL_PARTS: list[str] = [
+    "anvil-state", "anvil-reset", "anvil-forks", "anvil-providers", "anvil-cheat-codes", "anvil-start-options",
+    "anvil-transactions", "anvil-fees", "anvil-events", "anvil-queries", "anvil-simulations", "anvil-traces",
+    "anvil-otterscan", "anvil-defaults", "anvil-exact",
+]
+
 # An entry that starts with a capital letter is a Swift test module or suite, written as `swift test list` prints it.
 # Any other entry is a part in plan.py. A feature should take at most two minutes on a warm build.
 FEATURES = {
@@ -31,6 +38,7 @@ FEATURES = {
     ],
     "court": ["CourtTests", "WasmTests", "court-tasks", "court-dogecoin", "court-market", "court-files"],
     "dashboard": ["RPCTests.PageTests", "dashboard-incidents", "dashboard-controls", "remote-health"],
+    "drop-in": ANVIL_PARTS,
     "economy": [
         "EconomyTests", "SimulatorTests.ClaimTests", "ProcessTests.Processes/`A network with an economy`",
         "economy-clients",
@@ -50,7 +58,7 @@ FEATURES = {
         "ProcessTests.Processes/`Following a council`", "follow-recordings",
     ],
     "fork": ["forks", "fork-origins", "fork-recordings"],
-    "gateway": ["GatewayTests", "request-limits", "gateway-providers", "gateway-faults", "gateway-chaos"],
+    "gateway": ["GatewayTests", "request-limits", "gateway-providers", "gateway-coverage", "gateway-faults", "gateway-chaos"],
     "health": ["HealthTests"],
     "launcher": [
         "LauncherTests", "ProcessTests.Processes/`A network of processes`",

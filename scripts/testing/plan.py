@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from features import CONTAINER_SUITES, FEATURES, GROUPS, RELEASED_CLIENTS, TRANSCRIPTS
+from features import ANVIL_PARTS, CONTAINER_SUITES, FEATURES, GROUPS, RELEASED_CLIENTS, TRANSCRIPTS
 from scheduler import Lane, Part
 from tiers import CORE_MODULES, DEFAULT_COSTS, ONLY_WITH_ALL
 
@@ -244,6 +244,8 @@ class Plan:
             client("klaytn-signing", PYTHON, "Tests/Clients/klaytn_signing.py"),
             client("anvil", *with_program("Tests/Clients/anvil.py")),
             client("anvil-compatibility", *with_program("Tests/Clients/anvil_compatibility.py")),
+            *(client(name, *with_program(f"Tests/Clients/{name.replace('-', '_')}.py")) for name in ANVIL_PARTS),
+            client("gateway-coverage", *with_program("Tests/Clients/gateway_coverage.py"), installs=["curl"]),
             client("forks", *with_program(forks, "History", "Cache", "Network", "Stored", usdc)),
             client("fork-origins", *with_program(forks, "BadOrigin")),
             client("fork-recordings", *with_program(forks, "Mainnet")),
