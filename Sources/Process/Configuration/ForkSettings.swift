@@ -18,6 +18,8 @@ public struct ForkSettings: Hashable, Sendable {
     public var prefersCache: Bool = false
     /// Whether state is asked for by block number, even if the origin takes hashes.
     public var readsByNumber: Bool = false
+    /// Whether an origin that calls itself anvil is not asked for its hardfork and its instance.
+    public var skipsNodeInfo: Bool = false
     /// A file to use instead of the shared cache.
     public var cacheFile: String?
     /// Nil for the default. Empty for a cache in the network's directory.
@@ -64,6 +66,7 @@ public struct ForkSettings: Hashable, Sendable {
         fields.defaulted("offline", \.isOffline, .bool)
         fields.defaulted("prefersCache", \.prefersCache, .bool)
         fields.defaulted("stateByNumber", \.readsByNumber, .bool)
+        fields.defaulted("noNodeInfo", \.skipsNodeInfo, .bool)
         fields.optional("cache", \.cacheFile, .string)
         fields.optional("cacheDirectory", \.cacheDirectory, .string)
         fields.defaulted("timeout", \.timeout, milliseconds)

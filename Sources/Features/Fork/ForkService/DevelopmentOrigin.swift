@@ -1,4 +1,5 @@
 import Chain
+import Configuration
 import JSON
 import Primitives
 
@@ -15,9 +16,8 @@ struct DevelopmentOrigin: Sendable {
 
     /// A proxy may refuse these methods, and the origin then counts as any other.
     static func ask(_ client: OriginClient) async -> DevelopmentOrigin {
-        let answers: [JSONValue] = await client.ask(
-            [nodeInfo().raw, metadata().raw], otherErrorsAreFinal: true, retries: 0
-        ).map {
+        guard !client.settings.skipsNodeInfo else { return DevelopmentOrigin() }
+        let answers: [JSONValue] = await client.askBriefly([nodeInfo().raw, metadata().raw]).map {
             if case .success(let value) = $0 { value } else { .null }
         }
         let name: String = answers[0]["hardFork"]?.string?.lowercased() ?? ""

@@ -12,7 +12,7 @@ struct UnusedAnvilOption {
         UnusedAnvilOption(names: [
             "--no-cors", "--no-request-size-limit", "--disable-console-log",
             "--no-console-log", "--print-traces", "--enable-trace-printing", "--verbosity", "--json", "--format-json",
-            "--md", "--markdown", "--no-rate-limit", "--no-rpc-rate-limit", "--no-fork-node-info", "--no-bal",
+            "--md", "--markdown", "--no-rate-limit", "--no-rpc-rate-limit", "--no-bal",
         ]),
         UnusedAnvilOption(
             names: [

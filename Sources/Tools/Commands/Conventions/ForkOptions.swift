@@ -36,6 +36,8 @@ package struct ForkOptions: ParsableArguments {
     var cachesLocally: Bool = false
     @Flag(name: .customLong("fork-state-by-number"), help: "Ask the origin for state by block number, not by hash.")
     var readsByNumber: Bool = false
+    @Flag(name: .customLong("no-fork-node-info"), help: "Do not call anvil_nodeInfo or anvil_metadata at the origin.")
+    var skipsNodeInfo: Bool = false
     @Option(
         help: ArgumentHelp("How often a failed request to the origin is repeated (default: 5).", valueName: "number"))
     var retries: Int?
@@ -91,6 +93,7 @@ package struct ForkOptions: ParsableArguments {
             ] + origins.map { ("fork-url", $0.text) } + headers.map { ("fork-header", $0) }
         let flags: [(String, Bool)] = [
             ("offline", isOffline), ("no-storage-caching", cachesLocally), ("fork-state-by-number", readsByNumber),
+            ("no-fork-node-info", skipsNodeInfo && !origins.isEmpty),
         ]
         return values.compactMap { name, value in value.map { "--\(name)=\($0)" } }
             + flags.filter(\.1).map { "--\($0.0)" }
@@ -111,6 +114,7 @@ package struct ForkOptions: ParsableArguments {
         if isOffline { settings.isOffline = true }
         if chainID != nil { settings.prefersCache = true }
         if readsByNumber { settings.readsByNumber = true }
+        if skipsNodeInfo { settings.skipsNodeInfo = true }
         if cachesLocally { (settings.cacheFile, settings.cacheDirectory) = (nil, "") }
         return settings
     }
