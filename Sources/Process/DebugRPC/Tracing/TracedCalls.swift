@@ -29,7 +29,7 @@ extension RPCContext {
             }
         }
         var run: CallRun = try prepare(request)
-        if tool.skipsCallChecks, request.content.maxFeePerGas < run.header.baseFee {
+        if tool.waivesLowCallPrices, request.content.maxFeePerGas < run.header.baseFee {
             run = try prepare(request.offering(cap: 0, tip: 0))
         }
         let gas: Gas = try gas(of: run, as: tool)
