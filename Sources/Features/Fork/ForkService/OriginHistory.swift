@@ -11,7 +11,7 @@ import ToolProfiles
 import Validation
 
 // The origin answers for the blocks up to the pinned one. Its results are passed on as they are, and cached.
-extension NodeOrigin: ChainHistory {
+extension NodeOrigin {
     var lastBlock: Origin.Pin { pinned.pin }
 
     func result(of request: RawRequest, about subject: HistorySubject) throws(RPCError) -> JSONValue {
