@@ -31,17 +31,20 @@ class Defaults(WithCache):
         found["further accounts"] = rpc("eth_accounts")[10:]
         rpc.pay(rpc("eth_accounts")[2], gasPrice=9 * GWEI)
         rpc("anvil_rollback")
-        return found | {"pending": rpc("txpool_status")["pending"]}
+        found["pending"] = rpc("txpool_status")["pending"]
+        found["excess gas"] = rpc.error_code("eth_sendTransaction", {"from": DEV0, "to": DEV1, "gas": hex(30_000_001)})
+        return found | {"repeated percentile": rpc.error_code("eth_feeHistory", 1, "latest", [1, 1])}
 
     def test_the_released_answers_stay(self):
         self.assertEqual(self.answers(), {
             "order": "tip", "page 0": "0x1", "witness header": dict, "proof fits": True, "unknown bytes": {"0x"},
-            "unknown block": [None] * 4, "further accounts": [], "pending": "0x0"})
+            "unknown block": [None] * 4, "further accounts": [], "pending": "0x0", "excess gas": None, "repeated percentile": None})
 
     def test_exact_gives_anvils_answers(self):
         self.assertEqual(self.answers("--exact"), {
             "order": "cap", "page 0": "0x0", "witness header": str, "proof fits": False, "unknown bytes": {None},
-            "unknown block": [-32000, -32001, -32001, -32001], "further accounts": [STRANGER], "pending": "0x1"})
+            "unknown block": [-32000, -32001, -32001, -32001], "further accounts": [STRANGER], "pending": "0x1",
+            "excess gas": -32000, "repeated percentile": -32602})
 
     def test_a_signed_transaction_may_have_all_gas_of_a_block_without_a_limit(self):
         rpc = start(self.addCleanup, "--disable-block-gas-limit")

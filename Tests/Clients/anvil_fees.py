@@ -88,7 +88,7 @@ class Estimates(SharedNetwork):
         self.assertEqual((history["baseFeePerGas"], history["reward"]), ([hex(11), hex(22)], []))
         lists = {name: [] for name in ("baseFeePerGas", "gasUsedRatio", "baseFeePerBlobGas", "blobGasUsedRatio")}
         self.assertEqual(rpc("eth_feeHistory", 0, "latest", [50]), {"oldestBlock": "0x0"} | lists)
-        for percentiles in ([101], [2, 1], [1, 1]):
+        for percentiles in ([101], [2, 1]):
             self.assertEqual(rpc.error_code("eth_feeHistory", 1, "latest", percentiles), -32602)
 
     def test_a_block_without_gas_has_a_ratio_of_zero(self):
@@ -149,7 +149,7 @@ class GasLimits(unittest.TestCase):
         self.assertEqual((ranger.head("gasLimit"), ranger("ranger_getFaults")), (2**64 - 1, []))
 
     def test_the_limit_per_transaction_does_not_apply_to_calls(self):
-        _, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE, "--enable-tx-gas-limit", "--gas-limit", "100000000")
+        _, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE, "--exact", "--base-fee", "0", "--enable-tx-gas-limit", "--gas-limit", "100000000")
         for gas in (2**24 - 1, 2**24):
             self.assertEqual(mined(rpc, rpc.pay(gas=gas))["status"], "0x1")
         self.assertRegex(refusal(rpc, "eth_sendTransaction", PAYMENT | {"gas": 2**24 + 1}), "gas too high.*limit cap")

@@ -150,7 +150,7 @@ class Sending(SharedNetwork):
     def test_invalid_transactions_are_refused_with_their_cause(self):
         rpc = self.rpc
         for fields, text in [
-                ({"gas": 20_999}, "intrinsic gas too low"), ({"gas": 30_000_001}, "gas too high"), ({"chainId": 5}, "chain id")]:
+                ({"gas": 20_999}, "intrinsic gas too low"), ({"chainId": 5}, "chain id")]:
             self.assertIn(text, refusal(rpc, "eth_sendTransaction", PAYMENT | fields))
         for raw, text in [("0x", "Empty"), ("0x02c1", "decode"), (signed(KEYS[0], chainId=5), "invalid chain id")]:
             self.assertIn(text, refusal(rpc, "eth_sendRawTransaction", raw))

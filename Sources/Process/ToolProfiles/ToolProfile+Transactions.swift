@@ -12,7 +12,7 @@ extension ToolProfile {
     public var pricesForNextBlock: Bool { tool == .anvil }
     /// The suggested gas price before London, in peb. Nil if it is the suggested tip.
     public var legacyGasPrice: UInt256? { tool == .anvil ? 1_875_000_000 : nil }
-    /// Whether invalid fees and gas limits are signed as they are, so that only the pool refuses them.
+    /// Whether invalid fees are signed as they are, so that only the pool refuses them.
     public var signsAsRequested: Bool { tool == .anvil }
     /// Whether `eth_estimateGas` returns the least sufficient gas limit, without geth's tolerance.
     public var estimatesExactly: Bool { tool == .anvil }
@@ -20,8 +20,12 @@ extension ToolProfile {
     public var limitsCallsToBalance: Bool { tool == .anvil }
     /// Whether `eth_createAccessList` sees the block's base fee even if the request names no price.
     public var listsAccessAtBaseFee: Bool { tool == .anvil }
-    /// Whether `eth_feeHistory` always has `reward`, and refuses a repeated percentile.
-    public var hasStrictFeeHistory: Bool { tool == .anvil }
+    /// Whether `eth_feeHistory` always has `reward`.
+    public var alwaysListsRewards: Bool { tool == .anvil }
+    /// Whether the percentiles of `eth_feeHistory` must all differ.
+    public var refusesRepeatedPercentiles: Bool { isExact }
+    /// Whether a request for more gas than a transaction may have is refused, instead of getting the maximum.
+    public var refusesExcessGas: Bool { isExact }
     /// Whether the raw receipts of an unknown block are an error instead of null.
     public var refusesUnknownReceipts: Bool { isExact }
 }

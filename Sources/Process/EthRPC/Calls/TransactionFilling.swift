@@ -45,7 +45,7 @@ extension RPCContext {
         let isChosen: Bool =
             cap == TransactionPolicy.ethereum(.osaka).gasMax && cap < chain.genesis.gasLimit && rules.economy == nil
             && rules.parent == nil
-        guard tool.signsAsRequested else { return cap }
+        guard tool.refusesExcessGas else { return cap }
         return try gas > nextGasLimit(after: header) || isChosen ? gas : cap
     }
 

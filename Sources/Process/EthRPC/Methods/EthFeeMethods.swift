@@ -87,7 +87,7 @@ extension RPCContext {
                 let most = profile.blobGasMax(at: header.timestamp)
                 return most == 0 ? 0 : Double(header.blobGasUsed ?? 0) / Double(most)
             },
-            rewards: rewards ?? (tool(arguments).hasStrictFeeHistory ? [] : nil))
+            rewards: rewards ?? (tool(arguments).alwaysListsRewards ? [] : nil))
         writer.feeHistory(prices)
     }
 
@@ -109,7 +109,7 @@ extension RPCContext {
         var percentiles: [Double] = []
         for value in values {
             guard let percentile = value.double else { throw .invalidArgument(2, "expected numbers") }
-            let isRepeated: Bool = percentile == percentiles.last && tool(arguments).hasStrictFeeHistory
+            let isRepeated: Bool = percentile == percentiles.last && tool(arguments).refusesRepeatedPercentiles
             guard (0...100).contains(percentile), percentile >= percentiles.last ?? 0, !isRepeated else {
                 throw .server("invalid reward percentile: \(percentile)", cause: .invalidPercentiles)
             }
