@@ -102,14 +102,14 @@ class Resets(WithCache):
         rpc, proxy = self.start("--like", "hardhat"), Proxy(self.second)
         self.addCleanup(proxy.close)
         self.assertIs(rpc("hardhat_reset", forking(proxy, enabled=True, httpHeaders={"x-key": "one"})), True)
-        self.assertEqual((rpc("eth_chainId"), rpc("eth_baseFee"), proxy.keys), (hex(31337), hex(1400), {"one"}))
+        self.assertEqual((rpc("eth_chainId"), rpc("eth_baseFee"), proxy.keys), (hex(31337), "0x0", {"one"}))
         rpc("hardhat_reset", {})
         self.assertEqual(rpc("eth_getBalance", STRANGER), "0x0")
 
     def test_a_failed_reset_changes_nothing(self):
         foreign = self.start("--chain-id", 324)
         for options in ([], ["--fork-url", self.first.url, "--retries", 0]):
-            rpc = self.start(*options)
+            rpc = self.start("--exact", *options)
             send(rpc, to=STRANGER, value="0x1")
             calls = [("anvil_metadata",), ("anvil_nodeInfo",), ("eth_getBalance", STRANGER)]
             before, closed = [rpc(*call) for call in calls], f"127.0.0.1:{free_port()}"

@@ -216,7 +216,7 @@ class Loading(WithFile):
         store(rpc, 1, 5)
         store(rpc, 1, 6)
         packed, state, expected, head, fee = rpc("anvil_dumpState", True), dump(rpc), history(rpc, range(3)), block(rpc), rpc("eth_baseFee")
-        _, other, _ = start_anvil(self.addCleanup, *ONE_NODE)
+        _, other, _ = start_anvil(self.addCleanup, *ONE_NODE, "--exact")
         self.assertIs(other("anvil_loadState", packed), True)
         self.assertEqual([node("anvil_dumpState", True) for node in (rpc, other)], [packed] * 2)
         rpc("evm_mine")
@@ -232,8 +232,23 @@ class Loading(WithFile):
         self.assertEqual(block(other)["baseFeePerGas"], fee)
         self.expect_block_hash(other, 1)
 
-    def test_replaced_blocks_are_saved_but_stay_off_the_chain(self):
+    def test_by_default_a_dump_takes_neither_height_nor_transactions_away(self):
         rpc = self.start()
+        snapshot, first = rpc("evm_snapshot"), send(rpc, to=STRANGER, value="0x1")
+        rpc("anvil_mine", 2)
+        packed = rpc("anvil_dumpState")
+        rpc("evm_revert", snapshot)
+        rpc("anvil_loadState", packed)
+        self.assertEqual(rpc("eth_getTransactionReceipt", first["transactionHash"]), first)
+        for height in (4, 3):
+            own = send(rpc, to=STRANGER, value="0x5")
+            rpc("anvil_loadState", packed)
+            found = rpc.head("number"), rpc("eth_getBalance", STRANGER), rpc("eth_getTransactionReceipt", own["transactionHash"])
+            self.assertEqual(found, (height, "0x1", own))
+            self.assertIs(rpc("evm_revert", snapshot), True)
+
+    def test_replaced_blocks_are_saved_but_stay_off_the_chain(self):
+        rpc = self.start("--exact")
         rpc("evm_mine", rpc.head("timestamp") + YEAR)
         older, first = dump(rpc), block(rpc)
         rpc("evm_mine", rpc.head("timestamp") + YEAR)
@@ -241,7 +256,7 @@ class Loading(WithFile):
         self.expect_continuation(rpc, first)
         second, state = block(rpc), self.stop()
         self.assertEqual([one["header"]["number"] for one in state["blocks"]].count("0x2"), 2)
-        rpc = self.start()
+        rpc = self.start("--exact")
         refusal = rpc.answer("anvil_loadState", encoded(state | {"best_block_number": 3}))
         self.assertIn("Best hash not found for best number 3", refusal["error"]["message"])
         self.expect_continuation(rpc, second)
@@ -301,7 +316,7 @@ class Forks(WithFile, WithOrigin):
         state = self.stop()
         for height in (4, 5):
             self.file.write_text(json.dumps(state))
-            rpc, pinned = self.start("--fork-url", f"{self.proxy.url}@{height}"), block(self.origin, height)
+            rpc, pinned = self.start("--exact", "--fork-url", f"{self.proxy.url}@{height}"), block(self.origin, height)
             self.assertEqual((rpc("eth_getBalance", STRANGER), rpc("eth_getTransactionCount", DEV1)), ("0x7", "0x1"))
             self.expect_continuation(rpc, pinned)
             self.assertEqual((store(rpc, 0, 0)["status"], slot_of(rpc, 0)), ("0x1", height + 2))

@@ -25,21 +25,10 @@ package struct EarlierChains: Sendable {
 
     /// - Parameter chain: Nil for the running chain.
     package func snapshots(of chain: Int? = nil) throws -> [UInt256] {
-        let file: String = "\(chain.map(directory(of:)) ?? network)/\(Self.snapshotsName)"
-        guard FileManager.default.fileExists(atPath: file) else { return [] }
-        let bytes: Bytes = try SettingsFile.read(file)
-        return stride(from: 32, through: bytes.count, by: 32).map { UInt256(bigEndian: bytes[$0 - 32..<$0]) }
+        try WordFile(path: "\(chain.map(directory(of:)) ?? network)/\(Self.snapshotsName)").read()
     }
 
-    /// Tests take a snapshot very often, so this does not wait for the disk.
     package func changeSnapshots(_ change: ([UInt256]) -> [UInt256]) throws {
-        let path: String = "\(network)/\(Self.snapshotsName)"
-        let file: Int32 = unsafe open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0o644)
-        defer { if file >= 0 { close(file) } }
-        if file >= 0, flock(file, LOCK_EX) == 0 {
-            let bytes: Bytes = change(try snapshots()).suffix(Self.snapshotsMax).flatMap(\.hash.bytes)
-            if Syscall.writeAll(bytes, to: file), ftruncate(file, off_t(bytes.count)) == 0 { return }
-        }
-        throw ConfigurationError.inaccessible(file: path, reason: SettingsFile.reason(path))
+        try WordFile(path: "\(network)/\(Self.snapshotsName)").change { $0 = change($0).suffix(Self.snapshotsMax) }
     }
 }

@@ -256,32 +256,26 @@ package struct RunningNode: Sendable {
             coordinator.extensions, coordinator.network
         )
         let service = HostService(host: host, board: board, accounts: readers)
-        let tool = settings.emulation.profile.clientVersionPrefix
+        let profile: ToolProfile = settings.emulation.profile
+        let (tool, shared) = (profile.clientVersionPrefix, neighbours?.impersonationPath ?? settings.dataDirectory)
         var configuration = RPCConfiguration(
             port: settings.rpc.port, clientVersion: "\(tool)Firetower/\(Self.version)/\(settings.name)", chain: chain)
         if chain.rules.isForDevelopment {
             configuration.cheatCodes = settings.cheatCodes
             configuration.cheatCodes.barrier = coordinator
             configuration.cheatCodes.impersonation = neighbours?.impersonationPath.map(ImpersonationFolder.init)
-            configuration.cheatCodes.changedGasPrice = GasPriceFile(
-                folder: neighbours?.impersonationPath ?? settings.dataDirectory)
+            configuration.cheatCodes.changedGasPrice = GasPriceFile(folder: shared)
             configuration.cheatCodes.pool = HostPool(coordinator: coordinator, token: settings.rpcToken)
         }
         if chain.rules.hasOverrides {
             configuration.cheatCodes.overrides = HostOverrides(
                 service: service, saved: SavedWork(in: settings.dataDirectory), coordinator: coordinator)
         }
-        configuration.host = settings.rpc.host
-        // Whoever finds the node by its name may also ask it there.
-        configuration.hostNames = settings.rpcHostNames + (settings.announce.map { [$0.host] } ?? [])
-        (configuration.origins, configuration.policy) = (settings.rpcOrigins, settings.accessPolicy(on: chain.rules))
-        if let webSocket = settings.webSocket {
-            (configuration.webSocketHost, configuration.webSocketPort) = (webSocket.host, webSocket.port)
-        }
-        (configuration.otherEndpoints, configuration.ipcPath) = (settings.otherRPC, settings.ipcPath)
+        configuration.listen(as: settings, under: chain.rules)
         let limits = settings.rpcLimits(isFork: origin != nil, transactionGasMax: chain.rules.transactionGasMax)
         (configuration.limits, configuration.origin) = (limits, origin)
         configuration.methodAdapters = extensions.compactMap(\.methodAdapter)
+        if profile.numbersSnapshots { configuration.methodAdapters.append(NumberedSnapshots(folder: shared).adapting) }
         if settings.pruneHistory != nil {
             configuration.methodAdapters.append { all, _ in RequestHold.applied(to: all) { readers.history.oldest } }
         }
@@ -312,7 +306,7 @@ package struct RunningNode: Sendable {
             configuration.rewardKey = { wallet.key(of: $0, among: DevelopmentWallet.rewardAccounts) }
             configuration.serviceKey = { wallet.key(of: $0, among: DevelopmentWallet.serviceAccounts) }
         }
-        let stored: StoredChain = StoredChain(chain: chain, readers: readers, board: board) { board.head }
+        let stored: StoredChain = .init(chain: chain, readers: readers, board: board, tool: profile) { board.head }
         let testnet: HostTestnet? = settings.allowFaultInjection ? HostTestnet(host: host, chain: stored) : nil
         let served: any ChainReader = extensions.compactMap(\.chainAdapter).reduce(stored) { $1($0) }
         suspended?.resume(configuration, chain: served, node: service, events: board.events, testnet: testnet)
@@ -379,6 +373,20 @@ extension NodeConfiguration {
             emulation.gasPrice, SendCoalescer(window: emulation.coalescingWindow)
         )
         return settings
+    }
+}
+
+extension RPCConfiguration {
+    /// Sets where the server listens, and whom it admits.
+    fileprivate mutating func listen(as settings: NodeConfiguration, under rules: ChainRules) {
+        host = settings.rpc.host
+        // Whoever finds the node by its name may also ask it there.
+        hostNames = settings.rpcHostNames + (settings.announce.map { [$0.host] } ?? [])
+        (origins, policy) = (settings.rpcOrigins, settings.accessPolicy(on: rules))
+        if let webSocket = settings.webSocket {
+            (webSocketHost, webSocketPort) = (webSocket.host, webSocket.port)
+        }
+        (otherEndpoints, ipcPath) = (settings.otherRPC, settings.ipcPath)
     }
 }
 

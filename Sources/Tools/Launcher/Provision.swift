@@ -6,6 +6,7 @@ internal import CourtAgents
 package import Crypto
 internal import NativeCalls
 internal import Primitives
+internal import ToolProfiles
 
 /// Makes a network on disk from a manifest: keys, genesis, one folder a node. Starts nothing.
 public struct Provision: Sendable {
@@ -91,6 +92,7 @@ public struct Provision: Sendable {
                 emulation.tool == nil && (emulation.slotsPerEpoch != nil || emulation.suggestedTip != nil),
                 "slotsPerEpoch and suggestedTip require \"like\""
             ),
+            (emulation.exact && emulation.tool != .anvil, "exact requires \"like\" to be \"anvil\" (--like anvil)"),
             (
                 manifest.timestamp != nil && (!hasOverrides || manifest.shards != nil),
                 "timestamp requires cheat codes, and a chain without shards"

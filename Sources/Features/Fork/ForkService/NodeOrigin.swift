@@ -31,7 +31,7 @@ extension NodeConfiguration {
 }
 
 /// The origin as one node reads it. Execution cannot wait asynchronously, so a read blocks its thread.
-final class NodeOrigin: OriginConnection {
+final class NodeOrigin: OriginConnection, Sendable {
     let pinned: Origin
     let fetcher: OriginFetcher
     fileprivate let signer: AccountKey

@@ -14,6 +14,11 @@ import RPCServer
 import ToolProfiles
 import Validation
 
+extension ToolProfile {
+    /// Whether a loaded dump replaces the chain even if that loses height, time or transactions.
+    fileprivate var rewindsOnLoad: Bool { isExact }
+}
+
 /// `anvil_loadState` for a dump with a latest block. Validators cannot seal blocks that another chain has hashed, so the
 /// network starts again from its own dump with the loaded one laid over it.
 struct StateLoading: Sendable {
@@ -51,6 +56,10 @@ struct StateLoading: Sendable {
             node.chain.genesis, await context.cheatCodes.overrides?.pendingWork().envelopes ?? []
         )
         let current: AnvilDump = try .init(StateDumper(context).whole(bytesMax: AnvilDump.fileBytesMax))
+        guard try context.cheatCodes.tool.rewindsOnLoad || dump.extends(current) else {
+            node.log.warning("only the accounts of the dump are loaded: its blocks do not extend the running chain")
+            return try await setAccounts(arguments, &writer)
+        }
         var fork: ForkSettings? = genesis.origin == nil ? nil : try .init(network: replacer.directory)
         fork?.blockNumber = genesis.origin.map { Int64($0.pin.number) }
         var changes: [Override.Change] = dump.coinbase(besides: genesis.council).map { [.coinbase($0)] } ?? []

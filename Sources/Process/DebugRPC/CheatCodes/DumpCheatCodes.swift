@@ -12,7 +12,7 @@ import ToolProfiles
 
 extension ToolProfile {
     /// Whether the clock continues from the latest block after a dump of accounts only is loaded.
-    fileprivate var restartsClockOnLoad: Bool { tool == .anvil }
+    fileprivate var restartsClockOnLoad: Bool { isExact }
 }
 
 /// The cheat codes that export and import accounts in anvil's format: gzipped JSON, in hex.

@@ -28,6 +28,21 @@ extension AnvilDump {
         ]).dumpText
     }
 
+    /// Whether its blocks can take the place of those of `current` without losing height, time or a transaction.
+    package func extends(_ current: AnvilDump) throws(JSONMismatch) -> Bool {
+        func hashes(in dump: AnvilDump) throws(JSONMismatch) -> Set<JSONValue?> {
+            Set(try DumpList.transactions.items(in: dump.document).map(DumpList.transactions.identity))
+        }
+        // The time of a genesis only says when the network was started.
+        let hasMined: Bool = try DumpList.blocks.items(in: current.document).contains {
+            $0["header"]?["number"]?.unsigned != 0
+        }
+        guard try !DumpList.blocks.items(in: document).isEmpty, height ?? 0 > current.height ?? 0,
+            !hasMined || environment?.timestamp ?? 0 >= current.environment?.timestamp ?? 0
+        else { return false }
+        return try hashes(in: current).isSubset(of: hashes(in: self))
+    }
+
     private func mergedAccounts(over current: AnvilDump) throws(JSONMismatch) -> JSONValue {
         var accounts: [String: JSONValue] = current.document["accounts"]?.object?.dictionary ?? [:]
         for entry in try Self.entries(document["accounts"] ?? .null) {

@@ -152,9 +152,8 @@ struct DumpedBlock: Sendable {
 
     /// - Parameter tagsTypes: Writes transactions as older versions of anvil do, so that a file keeps one format.
     static func item(of block: EthereumBlock, tagsTypes: Bool = false) -> JSONValue {
-        let header: JSONValue = JSONValue.written { $0.headerObject(block.header, hash: block.hash) }
-            // JSON-RPC hides it before London, but it is part of the hash.
-            .removing(fields: ["hash"]).setting(["baseFeePerGas": .string(block.header.baseFee.quantity)])
+        let header: JSONValue = JSONValue.written { $0.headerObject(block.header.asEncoded, hash: block.hash) }
+            .removing(fields: ["hash"])
         let item: JSONValue = [
             "header": header,
             "transactions": .array(block.transactions.map { Self.item(of: $0, tagsTypes: tagsTypes) }),

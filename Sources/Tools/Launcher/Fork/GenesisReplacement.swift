@@ -3,6 +3,12 @@ package import Configuration
 package import DebugRPC
 internal import Platform
 internal import Primitives
+internal import ToolProfiles
+
+extension ToolProfile {
+    /// Whether a reset may give a chain without fees a base fee, and may lower the gas limit.
+    fileprivate var resetsGasTerms: Bool { tool == .anvil }
+}
 
 /// Starts a network's chain again: as a fork, from a state dump, both or neither. Nodes, keys and ports stay.
 ///
@@ -39,7 +45,12 @@ package struct GenesisReplacement: Sendable {
             System.exists(folder.baselinePath)
             ? try .init(file: folder.baselinePath) : .init(old, keepsHardfork: fork?.keepsHardfork == true)
         var manifest: TestnetManifest = .init(baseline)
-        manifest.tool = try NodeConfiguration(file: folder.configPath(of: name)).tool
+        let settings: NodeConfiguration = try .init(file: folder.configPath(of: name))
+        (manifest.tool, manifest.exact) = (settings.tool, settings.exact)
+        let keepsGasTerms: Bool = dump == nil && !manifest.emulation.profile.resetsGasTerms
+        if keepsGasTerms, old.rules.hasFixedBaseFee, old.rules.hardfork >= .london {
+            manifest.choose(\.baseFeePerGas, old.baseFeePerGas)
+        }
         (manifest.economy, manifest.shards, manifest.parent) = (
             old.rules.economy, old.rules.shards?.count, old.rules.parent
         )
@@ -57,6 +68,7 @@ package struct GenesisReplacement: Sendable {
                 manifest, reading: network.record.accounts.map(\.address) + paid, in: folder)
             manifest.fork?.prefersCache = fork.prefersCache
         }
+        if keepsGasTerms { manifest.gasLimit = max(manifest.gasLimit, old.gasLimit) }
         try Self.remove(draft.path)
         try System.makeDirectory(draft.path)
         let warnings: [String] = try dump.map { try manifest.load($0, into: draft) } ?? []
@@ -127,8 +139,9 @@ package struct GenesisReplacement: Sendable {
         for node in network.record.nodes {
             let data: String = try network.dataDirectory(of: node)
             try System.makeDirectories("\(target)/\(node.name)")
+            // The node that asks may still hold locks on these files, but not on copies.
             for file in System.names(in: data) {
-                try Self.move("\(data)/\(file)", to: "\(target)/\(node.name)/\(file)")
+                try FileManager.default.copyItem(atPath: "\(data)/\(file)", toPath: "\(target)/\(node.name)/\(file)")
             }
         }
         for file in Self.chainFiles { try Self.move("\(folder.path)/\(file)", to: "\(target)/\(file)") }
