@@ -19,6 +19,8 @@ struct StoredChain: FiledChain {
     /// The newest block that this node shows.
     let head: @Sendable () -> Height
     var showsOverrides: Bool
+    /// What PREVRANDAO returns in calls at a fork's pinned block. The header that stands in for it has zero.
+    var pinnedRandao: Hash32?
     private var presentation: HeaderPresentation
     let overriddenStates: Memo<OverrideKey, OverriddenState> = Memo(generationMax: 8)
 
@@ -71,7 +73,9 @@ struct StoredChain: FiledChain {
     }
 
     func header(at height: Height) throws(ChainReadError) -> EthereumHeader? {
-        try read { (view) throws(StorageError) in try view.header(at: height) }.map { EthereumHeader($0) }
+        var header: Header? = try read { (view) throws(StorageError) in try view.header(at: height) }
+        if let pinnedRandao, height == chain.genesis.origin?.pin.number { header?.prevRandao = pinnedRandao }
+        return header.map { EthereumHeader($0) }
     }
 
     func amendments(above height: Height) throws(ChainReadError) -> Amendments {

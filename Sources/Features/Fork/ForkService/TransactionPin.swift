@@ -83,7 +83,6 @@ struct TransactionPin {
     private func headerChanges(for manifest: TestnetManifest) -> [Override.Change] {
         let gasLimit: Gas? = manifest.isChosen(\.gasLimit) ? nil : block["gasLimit"]?.word?.asUInt64
         // Before the merge, the opcode of PREVRANDAO returned this.
-        let difficulty: UInt256 = block["difficulty"]?.word ?? 0
         let changes: [Override.Change?] = [
             block["timestamp"]?.word?.asUInt64.flatMap {
                 $0 >= manifest.timestamp ?? 0 ? .timestamp(seconds: $0) : nil
@@ -92,8 +91,14 @@ struct TransactionPin {
             gasLimit.flatMap { TestnetManifest.gasLimits.contains($0) ? .gasLimit($0) : nil },
             block["miner"]?.word.map { .coinbase(Address(truncating: $0)) },
             block["parentBeaconBlockRoot"]?.word.map { .beaconRoot($0.hash) },
-            (difficulty.isZero ? block["mixHash"]?.word : difficulty).map { .prevRandao($0.hash) },
+            randao(of: block).map { .prevRandao($0) },
         ]
         return changes.compactMap(\.self)
     }
+}
+
+/// The result of the opcode DIFFICULTY or PREVRANDAO in a block of the origin (EIP-4399).
+func randao(of block: JSONValue) -> Hash32? {
+    let difficulty: UInt256 = block["difficulty"]?.word ?? 0
+    return (difficulty.isZero ? block["mixHash"]?.word : difficulty)?.hash
 }
