@@ -67,7 +67,7 @@ import Testing
         }
         // Without learning, each of the 40 requests would be refused twice.
         #expect(provider.counts["batches", default: 0] < 50)
-        #expect((clock.elapsed > .zero) == [.bareStatus500, .rate].contains(refusal))
+        #expect((clock.elapsed > .zero) == (refusal == .rate))
     }
 
     @Test func `batches stay whole, and all get through, if the provider counts requests`() async throws {

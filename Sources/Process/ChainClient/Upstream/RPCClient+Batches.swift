@@ -86,10 +86,14 @@ extension RPCClient {
     private func learnLimit(from outcomes: [Outcome], of batch: [RawRequest]) -> Int? {
         let errors: [ProviderError] = outcomes.compactMap(\.failure)
         let (count, hasFailed): (UInt64, Bool) = (UInt64(batch.count), errors.count == batch.count)
+        // Providers word this in many ways, so a size that has never worked gets the blame unless an error says more.
+        let isUnexplained: Bool =
+            hasFailed && address.isProvider && count > traits.withLock { $0.batch.accepted }
+            && errors.allSatisfy { $0.cause == .other || ($0.refusal == nil && [403, 500].contains($0.status)) }
         let firstRefused: Int? = batch.indices.first { index in
             guard count > 1, let error = outcomes[index].failure else { return false }
             return error.cause == .batchLimit || (error.cause == .sizeLimit && LogRangeCall(batch[index]) == nil)
-                || (hasFailed && error.isUnnamedLimit)
+                || (hasFailed && error.isUnnamedLimit) || isUnexplained
         }
         traits.withLock { traits in
             if firstRefused != nil {
