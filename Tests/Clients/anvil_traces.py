@@ -84,7 +84,11 @@ class Lists(SharedNode):
             self.assertEqual(rpc("trace_block", "latest"), traces)
         self.assertEqual([call["to"] for call in rpc("debug_traceTransaction", sent, CALLS)["calls"]], [IDENTITY, other])
 
-    def test_a_filter_starts_at_the_latest_block_by_default(self):
+    def test_a_filter_starts_at_the_latest_block_only_on_an_exact_node(self):
+        self.send(to=DEV1)
+        self.rpc("evm_mine")
+        self.assertEqual(self.rpc("trace_filter", {}), self.rpc("trace_filter", {"fromBlock": "0x0"}))
+        self.rpc = start(self.addCleanup, "--exact")
         rpc, first, friend = self.rpc, self.rpc.head("number") + 1, new_address()
         contract = deploy(rpc, DESTRUCTOR)
         for sender, recipient in [(DEV0, contract), (DEV1, friend), (DEV1, DEV0)]:

@@ -12,7 +12,7 @@ extension ToolProfile {
     /// Whether `trace_replayTransaction` returns null for an unknown transaction.
     var replaysUnknownAsNull: Bool { tool == .anvil }
     /// Whether `trace_filter` without `fromBlock` starts at the latest block.
-    var filtersTracesFromLatest: Bool { tool == .anvil }
+    var filtersTracesFromLatest: Bool { isExact }
     /// Whether the trace_ methods also omit a DELEGATECALL or CALLCODE of a precompile that has no value.
     var hidesDelegatedPrecompiles: Bool { tool == .anvil }
     /// Whether a block that cannot be traced has an error for each of its transactions.
