@@ -52,6 +52,13 @@ class Defaults(WithCache):
         sent = rpc("eth_sendRawTransaction", rpc("eth_signTransaction", {"from": DEV0, "to": DEV1, "gas": limit, "gasPrice": "0x0"}))
         self.assertEqual((mined(rpc, sent)["status"], rpc("eth_getTransactionByHash", sent)["gas"]), ("0x1", limit))
 
+    def test_a_fee_history_without_percentiles_crosses_the_pinned_block_only_with_exact(self):
+        origin = start(self.addCleanup, "--number", "4")
+        for options, oldest in ([], "0x5"), (["--exact"], "0x2"):
+            rpc = start(self.addCleanup, "--fork-url", origin.url, *options)
+            rpc("evm_mine")
+            self.assertEqual([rpc("eth_feeHistory", 4, "latest", asked)["oldestBlock"] for asked in ([], [50])], [oldest, "0x2"])
+
     def test_a_fork_of_zksync_starts(self):
         rpc = start(self.addCleanup, "--fork-url", start(self.addCleanup, "--chain-id", "324").url)
         self.assertEqual((rpc("eth_chainId"), send(rpc, to=DEV1)["status"]), (hex(324), "0x1"))

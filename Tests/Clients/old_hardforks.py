@@ -40,7 +40,7 @@ class OldHardforks(unittest.TestCase):
     def test_an_older_name_resumes_a_shanghai_chain(self):
         with Network(council=1, rangers=0, hardfork="shanghai") as network:
             network.run("down")
-            self.assertIn("keeps running shanghai", str(network.run("up", "--hardfork", "london")))
+            self.assertIn("keeps running shanghai", "".join(network.start("up", "--hardfork", "london").communicate()))
             self.assertEqual(network.clients[0]("eth_call", {"data": "0x5f"}, "latest"), "0x")
 
     def test_an_audit_finds_nothing(self):

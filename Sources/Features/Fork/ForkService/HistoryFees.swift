@@ -11,6 +11,8 @@ import ToolProfiles
 extension ToolProfile {
     /// Whether a fee history that ends in the chain's own blocks reaches back into earlier ones.
     fileprivate var joinsFeeHistories: Bool { tool != nil }
+    /// Whether it does so after the first own block even if the request names no percentiles.
+    fileprivate var joinsPlainFeeHistories: Bool { isExact }
 }
 
 /// `eth_feeHistory` for a range that begins before the chain's own blocks.
@@ -30,7 +32,9 @@ struct HistoryFees {
         else { return nil }
         let newest: Height = if case .height(let height) = reference { height } else { context.chain.headHeight }
         (self.context, self.history, percentiles) = (context, history, arguments[2]?.array ?? [])
-        joins = context.tool(arguments).joinsFeeHistories
+        let tool: ToolProfile = context.tool(arguments)
+        let isPlain: Bool = percentiles.isEmpty && newest > history.lastBlock.number
+        joins = isPlain ? tool.joinsPlainFeeHistories : tool.joinsFeeHistories
         heights = newest - min(newest, min(asked, UInt64(context.limits.feeHistoryBlocksMax)) - 1)...newest
         guard heights.lowerBound <= history.lastBlock.number else { return nil }
     }
