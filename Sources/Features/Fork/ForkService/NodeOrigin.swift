@@ -33,6 +33,7 @@ extension NodeConfiguration {
 /// The origin as one node reads it. Execution cannot wait asynchronously, so a read blocks its thread.
 final class NodeOrigin: OriginConnection, Sendable {
     let pinned: Origin
+    let pinnedRandao: Hash32?
     let fetcher: OriginFetcher
     fileprivate let signer: AccountKey
     private let loaded: ArchivedValues?
@@ -70,6 +71,7 @@ final class NodeOrigin: OriginConnection, Sendable {
         let clients: CurrentClient = CurrentClient(network: network)
         (pinned, self.log, self.clients, self.loaded) = (origin, log, clients, loaded)
         fetcher = OriginFetcher(origin.pin, cache: try .open(of: origin, network: network), client: clients.client)
+        pinnedRandao = try PinnedBlock.read(from: fetcher.cache).flatMap { randao(of: $0.fields) }
     }
 
     var name: String { (try? clients.client())?.address.description ?? "offline" }

@@ -1,13 +1,15 @@
 import Calls
 package import Chain
 import EthereumChain
-import Primitives
+package import Primitives
 package import RPCServer
 package import Validation
 
 /// The chain that a fork continues, as far as the methods of every chain need it. Calls may block.
 package protocol OriginService: ChainHistory {
     var pinned: Origin { get }
+    /// The pinned block's difficulty, or from Paris on its mix hash.
+    var pinnedRandao: Hash32? { get }
     /// Its URL without anything secret.
     var name: String { get }
     /// Grows while any node fetches.
