@@ -7,6 +7,7 @@
 import gzip
 import json
 import os
+from concurrent.futures import ThreadPoolExecutor
 
 import anvil
 from anvil import CONTRACT, DEADLINE, DEV0, DEV1, STRANGER, Client, start_anvil, wait_until
@@ -191,6 +192,13 @@ class Restarts(WithFile):
             self.assertEqual((done.returncode, self.file.stat().st_size), (1, size or len(text)))
             self.assertIn(cause, done.stderr)
 
+    def test_the_highest_gas_used_has_a_fee_history(self):
+        price = send(self.start(), to=DEV1)["effectiveGasPrice"]
+        state = self.stop()
+        state["blocks"][1]["header"]["gasUsed"] = hex(2**64 - 1)
+        self.file.write_text(json.dumps(state))
+        self.assertEqual(self.start()("eth_feeHistory", "0x1", "0x1", [100])["reward"], [[price]])
+
     def test_a_file_without_blocks_gets_a_lasting_head(self):
         blob = {"excess_blob_gas": 10**8, "blob_gasprice": 2**75}
         for environment in [
@@ -207,6 +215,28 @@ class Restarts(WithFile):
             self.stop()
         rpc = self.start()
         self.assertEqual([block(rpc, height) for height in range(7)], blocks)
+
+
+class DuringALoad(WithFile):
+    def begin_load(self):
+        """Returns a client, the hash of a mined transaction, and the future of a load that is under way."""
+        rpc, pool = self.start("--exact"), ThreadPoolExecutor(1)
+        self.addCleanup(pool.shutdown)
+        sent = send(rpc, to=DEV1)["transactionHash"]
+        other = Client(rpc("testnet_network")["nodes"][0]["url"])
+        return rpc, sent, pool.submit(other.answer, "anvil_loadState", rpc("anvil_dumpState"))
+
+    def test_no_accepted_payment_is_lost(self):
+        (rpc, _, load), paid = self.begin_load(), 0
+        while not load.done():
+            paid += "result" in rpc.answer("eth_sendTransaction", {"from": DEV0, "to": PROBE, "value": "0x1"})
+        self.assertEqual(rpc("eth_getBalance", PROBE), hex(paid), load.result())
+
+    def test_a_signal_still_saves_the_state(self):
+        rpc, sent, load = self.begin_load()
+        while not load.done() and "result" in rpc.answer("eth_blockNumber"):
+            pass
+        self.assertEqual([entry["info"]["transaction_hash"] for entry in self.stop()["transactions"]], [sent])
 
 
 class Loading(WithFile):

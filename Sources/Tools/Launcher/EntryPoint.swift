@@ -51,7 +51,7 @@ extension LocalNetwork {
     func ownEntryPoint() throws(ConfigurationError) -> EntryPoint? {
         let sources: [EntryPoint.Source] = EntryPoint.sources.withLock { $0 }
         guard !sources.isEmpty, !folder.children.isEmpty else { return nil }
-        let rules: ChainRules = try GenesisFile(file: folder.genesisPath).genesis.rules
+        let rules: ChainRules = try folder.genesis().rules
         return sources.compactMap { $0(self, rules) }.first
     }
 

@@ -20,7 +20,7 @@ public struct LocalNetwork: Sendable {
 
     /// What the chain began with.
     package func genesis() throws(TestnetError) -> Genesis {
-        try configured { () throws(ConfigurationError) in try GenesisFile(file: folder.genesisPath) }.genesis
+        try configured { () throws(ConfigurationError) in try folder.genesis() }
     }
 
     public func process(_ node: NodeRecord) -> NodeProcess { NodeProcess(node.name, in: folder) }

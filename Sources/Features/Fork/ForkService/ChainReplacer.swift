@@ -43,10 +43,13 @@ final class ChainReplacer: Sendable {
 
     /// The mining mode stays as it is.
     ///
-    /// - Parameter changes: The first cheat codes of the new chain.
-    func replace(forking fork: ForkSettings?, loading state: Bytes? = nil, then changes: [Override.Change] = [])
-        async throws
-    {
+    /// - Parameters:
+    ///   - changes: The first cheat codes of the new chain.
+    ///   - confirm: Runs just before the nodes stop. If it throws, the old chain continues.
+    func replace(
+        forking fork: ForkSettings?, loading state: Bytes? = nil, then changes: [Override.Change] = [],
+        confirm: () async throws -> Void = {}
+    ) async throws {
         let mode: ChainClock.Rhythm = try context.miningMode(at: context.chain.headHeight)
         try await exclusively {
             let request: ReplacementRequest = .init(in: "\(directory)/\(node.settings.name)")
@@ -58,6 +61,7 @@ final class ChainReplacer: Sendable {
             for line in try await run(command + ["--prepare"]).split(separator: "\n") {
                 node.log.warning("loaded state: \(line)")
             }
+            try await confirm()
             try await restart(with: command)
         }
         let changes: [Override.Change] = changes + (mode == context.cheatCodes.initialMining ? [] : [.miningMode(mode)])

@@ -5,6 +5,7 @@ import Configuration
 import DebugRPC
 import EVM
 import EthRPC
+import EthereumChain
 import JSON
 import Logging
 import NodeAPI
@@ -52,8 +53,8 @@ struct StateLoading: Sendable {
             return try await setAccounts(arguments, &writer)
         }
         try await context.eras?.prepareSnapshot()
-        let (genesis, pending): (Genesis, [Bytes]) = (
-            node.chain.genesis, await context.cheatCodes.overrides?.pendingWork().envelopes ?? []
+        let (genesis, pending): (Genesis, PendingWork?) = (
+            node.chain.genesis, await context.cheatCodes.overrides?.pendingWork()
         )
         let current: AnvilDump = try .init(StateDumper(context).whole(bytesMax: AnvilDump.fileBytesMax))
         guard try context.cheatCodes.tool.rewindsOnLoad || dump.extends(current) else {
@@ -67,14 +68,29 @@ struct StateLoading: Sendable {
             changes.append(.timestampInterval(seconds: seconds))
         }
         try await replacer.replace(
-            forking: fork, loading: dump.merged(over: current, above: genesis.origin?.pin), then: changes)
-        for envelope in pending {
+            forking: fork, loading: dump.merged(over: current, above: genesis.origin?.pin), then: changes
+        ) { if let pending { try await requireNoWork(besides: pending) } }
+        for envelope in pending?.envelopes ?? [] {
             // The dump may have used its nonce.
             do { _ = try await replacer.call(EthAPI.sendRawTransaction(envelope)) } catch {
                 node.log.warning("a pending transaction does not fit the loaded state: \(error.readableDescription)")
             }
         }
         writer.bool(true)
+    }
+
+    /// The next chain would lack the transactions and cheat codes that were accepted while it was being prepared.
+    private func requireNoWork(besides known: PendingWork) async throws {
+        guard let now = await context.cheatCodes.overrides?.pendingWork() else { return }
+        var (envelopes, changes): (Set<Bytes>, Set<Override.Change>) = (Set(now.envelopes), Set(now.changes))
+        var height: Height = known.height + 1
+        while let block = try context.chain.block(at: height) {
+            envelopes.formUnion(block.transactions.map(\.envelope))
+            changes.formUnion(try context.chain.overrides(at: height).filter { !$0.isMining }.map(\.change))
+            height = try (context.chain.emptyRun(at: height)?.upperBound ?? height) + 1
+        }
+        guard now.height >= known.height, envelopes.isSubset(of: known.envelopes), changes.isSubset(of: known.changes)
+        else { throw RPCError.server("another request has changed the chain, so nothing was loaded: try again") }
     }
 
     private func result(of body: RPCMethod.AskingBody, _ arguments: Arguments) async throws -> JSONValue {

@@ -73,11 +73,16 @@ struct ArchivedChain: ChainReader {
     }
 
     func block(at height: Height) throws(ChainReadError) -> EthereumBlock? {
-        if let found = try archived(height) { found.block } else { try base.block(at: height) }
+        guard let found = try archived(height) else { return try base.block(at: height) }
+        // A council's headers have the fields of all hardforks, and its nodes hide some of them.
+        guard found.isDerived || found.block.header.extraData.count == Header.extraDataBytes,
+            let presentation = try base.block(at: genesis.height)?.header.presentation
+        else { return found.block }
+        return found.block.shown(as: presentation)
     }
 
     func header(at height: Height) throws(ChainReadError) -> EthereumHeader? {
-        if let found = try archived(height) { found.block.header } else { try base.header(at: height) }
+        isArchived(height) ? try block(at: height)?.header : try base.header(at: height)
     }
 
     func hash(ofBlockAt height: Height) throws(ChainReadError) -> Hash32? {
@@ -186,6 +191,8 @@ struct ArchivedChain: ChainReader {
     }
 
     func storage(_ address: Address, _ slot: UInt256, at height: Height) throws(ChainReadError) -> UInt256 {
+        // A file has no mining mode. A rollback reads that before it is refused for its real reason.
+        if address == SystemAddress.development, isArchived(height + 1) { return 0 }
         guard let state = try state(at: height) else { return try base.storage(address, slot, at: height) }
         if let found = state.storage[address]?[slot] { return found }
         guard try inherits(address, isLoaded: archive.storage(of: address)[slot] != nil) else { return 0 }

@@ -80,6 +80,8 @@ struct AnvilStateWriter: Sendable {
 
     /// A cheat code, a rollback or a failover between two parts spoils a dump.
     private static let attemptsMax: Int = 3
+    /// How long each attempt waits for a node. All of them are down for a moment during a reset or a load.
+    private static let restartTimeout: Duration = .seconds(5)
 
     /// Runs until it is cancelled.
     func writePeriodically(from network: LocalNetwork) async {
@@ -107,7 +109,9 @@ struct AnvilStateWriter: Sendable {
     private func source(in network: LocalNetwork) async throws -> NodeRecord {
         let reader: StatusReader = StatusReader(network)
         defer { reader.close() }
-        let all: [NodeStatus] = await reader.read()
+        let poll: Poll = .init(every: .milliseconds(100), atMost: Self.restartTimeout)
+        var all: [NodeStatus] = await reader.read()
+        while all.allSatisfy({ $0.height == nil }), await poll.next() { all = await reader.read() }
         var nodes: [NodeStatus] = all.filter { $0.height != nil }
         let stop: StopReport? = nodes.compactMap(\.stopped).min { $0.lastGoodHeight < $1.lastGoodHeight }
         if let stop { nodes.removeAll { $0.stopped == nil || $0.height != stop.lastGoodHeight } }

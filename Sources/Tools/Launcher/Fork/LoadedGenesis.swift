@@ -2,6 +2,7 @@ internal import Chain
 package import Configuration
 package import DebugRPC
 internal import EthereumChain
+internal import JSON
 internal import Primitives
 
 extension TestnetManifest {
@@ -63,6 +64,17 @@ extension TestnetManifest {
 }
 
 extension NetworkFolder {
+    /// By the file's content. A command reads the genesis many times, and one with a large state takes seconds to hash.
+    private static let geneses: Memo<Bytes, Genesis> = Memo(generationMax: 1)
+
+    func genesis() throws(ConfigurationError) -> Genesis {
+        guard System.exists(archivePath) else { return try GenesisFile(file: genesisPath).genesis }
+        let text: Bytes = try SettingsFile.read(genesisPath, bytesMax: 2 * AnvilDump.fileBytesMax)
+        return try Self.geneses.value(for: text) { () throws(ConfigurationError) in
+            try GenesisFile(document: JSONValue(settings: text, file: genesisPath), file: genesisPath).genesis
+        }
+    }
+
     package var archivePath: String { "\(path)/\(StateArchive.fileName)" }
     var baselinePath: String { "\(path)/\(ChainBaseline.fileName)" }
 
