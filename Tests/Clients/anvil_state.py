@@ -276,6 +276,9 @@ class Loading(WithFile):
             found = rpc.head("number"), rpc("eth_getBalance", STRANGER), rpc("eth_getTransactionReceipt", own["transactionHash"])
             self.assertEqual(found, (height, "0x1", own))
             self.assertIs(rpc("evm_revert", snapshot), True)
+        watcher = rpc("eth_newBlockFilter")
+        rpc("anvil_loadState", packed)
+        self.assertEqual(len(rpc("eth_getFilterChanges", watcher)), 3)
 
     def test_replaced_blocks_are_saved_but_stay_off_the_chain(self):
         rpc = self.start("--exact")

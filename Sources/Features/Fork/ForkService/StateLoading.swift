@@ -48,6 +48,10 @@ struct StateLoading: Sendable {
     {
         let dump: AnvilDump = try arguments.read(0, AnvilDump.init(argument:))
         guard dump.environment != nil, dump.height != nil else { return try await setAccounts(arguments, &writer) }
+        guard context.cheatCodes.tool.rewindsOnLoad || context.filters.isEmpty else {
+            node.log.warning("only the accounts of the dump are loaded, not its blocks: a client would lose its filter")
+            return try await setAccounts(arguments, &writer)
+        }
         if let obstacle = await replacer.obstacle() {
             node.log.warning("only the accounts of the dump are loaded, not its blocks: \(obstacle)")
             return try await setAccounts(arguments, &writer)

@@ -41,6 +41,8 @@ package final class Filters: Sendable {
         try install(.pending(next: events.nextTransaction, hydrated: hydrated), of: owner)
     }
 
+    package var isEmpty: Bool { book.withLock { $0.count == 0 } }
+
     package func uninstall(_ id: UInt256) -> Bool {
         book.withLock { $0.remove(id) }
     }

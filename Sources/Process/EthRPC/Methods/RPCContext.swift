@@ -19,7 +19,7 @@ package final class RPCContext: Sendable {
     package let blocks: BlockCache
     package let limits: RPCLimits
     let tips: TipOracle
-    let filters: Filters
+    package let filters: Filters
     package let accounts: DevelopmentAccounts
     package let identity: NodeIdentity?
     package let network: (any NetworkService)?
