@@ -59,6 +59,8 @@ extension TestnetManifest {
         if !isChosen(\.gasLimit) { self.gasLimit = 30_000_000 }
         // Frameworks set the base fee to 0 after connecting, which is not possible on a running chain.
         if !isChosen(\.baseFeePerGas) { self.baseFeePerGas = self.exact ? Self.defaultBaseFee : 0 }
+        // As in anvil, block 1 has the base fee of block 0.
+        if self.exact { continuation.start.baseFee = self.baseFeePerGas }
         if self.exact, !isChosen(\.blockReward) { self.blockReward = 0 }
         if !isChosen(\.accounts) { self.accounts = tool.profile.accounts }
     }

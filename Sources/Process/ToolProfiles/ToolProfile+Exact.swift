@@ -12,6 +12,8 @@ extension ToolProfile {
     package var revertKeepsMiningMode: Bool { isExact }
     /// Whether eth_getAccountInfo leaves out the cheat codes if it names a fork's pinned block by number or hash.
     package var hasPlainPinnedAccounts: Bool { isExact }
+    /// Whether trace_transaction on a fork also finds the origin's transactions after the pinned block.
+    package var tracesLaterOriginTransactions: Bool { isExact }
     /// Whether blocks are shown without the fields of later hardforks.
     package var omitsLaterHeaderFields: Bool { isExact }
 }

@@ -73,6 +73,15 @@ struct SimulatedBlockRun: ~Copyable {
             try state.checkTime()
             try journal.open(
                 block, parentHash: header.parentHash, beaconRoot: header.parentBeaconBlockRoot ?? .zero, on: machine)
+            // A council stores block hashes before Prague too. Without a reward, nothing else sets the roots apart.
+            // Before Cancun, an empty simulated block keeps its parent's root instead, as in anvil.
+            guard followsAnvil, block.fork == .cancun, case .own(let chain) = profile.rules,
+                chain.rules.blockReward.isZero
+            else { return }
+            let environment = Environment(block: block, origin: SystemAddress.caller, gasPrice: 0, natives: natives)
+            _ = try journal.run(
+                .bySystem(to: SystemAddress.history, header.parentHash.bytes), in: environment, on: machine)
+            _ = journal.closeTransaction()
         }
     }
 

@@ -6,6 +6,7 @@ import NIOCore
 import NodeAPI
 import Primitives
 import RPCServer
+import ToolProfiles
 
 /// What a method's arguments ask about, and so whether the origin must answer.
 private enum Subject {
@@ -138,9 +139,18 @@ private struct HistoryRoute: Sendable {
         if case .account = subject { return try await account(arguments) }
         guard case .transaction = subject else { return try blockResult(arguments) }
         guard let hash = try? arguments.hash(0), try await context.envelope(of: hash) == nil,
-            try history.hasTransaction(hash)
+            try isOfHistory(hash, as: context.tool(arguments))
         else { return nil }
         return try ask([.string(hash.hex)] + arguments.values.dropFirst(), about: .transaction(hash))
+    }
+
+    /// Whether the origin answers for this transaction.
+    private func isOfHistory(_ hash: Hash32, as tool: ToolProfile) throws(RPCError) -> Bool {
+        guard tool.tracesLaterOriginTransactions, method == "trace_transaction" else {
+            return try history.hasTransaction(hash)
+        }
+        return try history.result(of: EthAPI.transaction(hash).raw, about: .transaction(hash))["blockNumber"]?.word
+            != nil
     }
 
     func blockResult(_ arguments: Arguments) throws(RPCError) -> JSONValue? {

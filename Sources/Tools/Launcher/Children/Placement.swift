@@ -61,5 +61,7 @@ extension TestnetManifest {
         if !isChosen(\.accountBalance) { self.accountBalance = 0 }
         (self.baseFeePerGas, self.blockReward) = (self.baseFeePerGas ?? 0, self.blockReward ?? 0)
         self.development = self.development ?? false
+        // A parent accepts no child with an entry in its rules that it lacks itself.
+        continuation.start.baseFee = nil
     }
 }
