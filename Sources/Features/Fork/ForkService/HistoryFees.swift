@@ -8,13 +8,6 @@ import Primitives
 import RPCServer
 import ToolProfiles
 
-extension ToolProfile {
-    /// Whether a fee history that ends in the chain's own blocks reaches back into earlier ones.
-    fileprivate var joinsFeeHistories: Bool { tool != nil }
-    /// Whether it does so after the first own block even if the request names no percentiles.
-    fileprivate var joinsPlainFeeHistories: Bool { isExact }
-}
-
 /// `eth_feeHistory` for a range that begins before the chain's own blocks.
 struct HistoryFees {
     private let context: RPCContext

@@ -5,13 +5,6 @@ import JSON
 import Primitives
 import ToolProfiles
 
-extension ToolProfile {
-    /// Whether code on a fork of Arbitrum sees the height of the parent chain, and gets its own from ArbSys.
-    fileprivate var keepsArbitrumNumbers: Bool { tool == .anvil }
-    /// Whether a fork is refused if the origin's contracts are not EVM bytecode.
-    var refusesOtherBytecode: Bool { isExact }
-}
-
 // What a fork takes from the pinned block besides the fields of its own headers.
 extension PinnedBlock {
     /// The Unix times of the two blob-parameter forks (EIP-7892) on mainnet, Sepolia, Holesky and Hoodi.

@@ -39,13 +39,6 @@ func metadataCheatCodes(_ context: RPCContext) -> [RPCMethod] {
     ]
 }
 
-extension ToolProfile {
-    /// Whether the metadata lists the snapshots, and has a new `instanceId` after each reset.
-    fileprivate var showsSession: Bool { tool != nil }
-    /// Whether `anvil_nodeInfo` has the fee and gas limit of the next block, and a capitalized hardfork.
-    fileprivate var describesNextBlock: Bool { tool == .anvil }
-}
-
 extension Origin {
     fileprivate var json: JSONValue {
         [

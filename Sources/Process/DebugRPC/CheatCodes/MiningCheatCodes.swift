@@ -99,12 +99,6 @@ private func intervalMethods(_ context: RPCContext) -> [RPCMethod] {
 
 private let intervalMillisecondsMax: UInt64 = 366 * 86_400_000
 
-extension ToolProfile {
-    /// How many blocks at the end of a mining call are sealed, so that `anvil_reorg` can replace any number of them.
-    /// These are the blocks that anvil does not yet call finalized.
-    var sealedTail: UInt64 { tool == .anvil ? 64 : 0 }
-}
-
 extension RPCContext {
     fileprivate func isAutomining() throws(RPCError) -> Bool { try miningMode(at: chain.headHeight) == .onDemand }
 

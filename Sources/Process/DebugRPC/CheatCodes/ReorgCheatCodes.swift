@@ -27,11 +27,6 @@ func reorgCheatCodes(_ context: RPCContext, _ eras: any RollbackService) -> [RPC
         }
 }
 
-extension ToolProfile {
-    /// Whether the pending transactions and the mining mode outlast `anvil_rollback` and `anvil_reorg`.
-    fileprivate var rollbackKeepsPool: Bool { isExact }
-}
-
 extension RPCContext {
     fileprivate func rollBack(_ depth: UInt64, by eras: any RollbackService, as tool: ToolProfile)
         async throws(RPCError)

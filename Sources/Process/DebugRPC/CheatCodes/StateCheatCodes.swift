@@ -51,8 +51,3 @@ func stateCheatCodes(_ context: RPCContext) -> [RPCMethod] {
     }
     return table
 }
-
-extension ToolProfile {
-    /// Whether adding too much to a balance gives the maximum instead of an error.
-    fileprivate var saturatesBalances: Bool { tool == .anvil }
-}

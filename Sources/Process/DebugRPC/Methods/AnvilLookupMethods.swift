@@ -51,11 +51,6 @@ func anvilLookupMethods(_ context: RPCContext) -> [RPCMethod] {
         + context.cheatCode(["debug_getModifiedAccountsByNumber"], summary, range) { _ in }
 }
 
-extension ToolProfile {
-    /// Whether debug_freeOSMemory and debug_getModifiedAccountsByNumber exist, although they do nothing.
-    fileprivate var acceptsIdleDebugMethods: Bool { tool == .anvil }
-}
-
 extension RPCContext {
     /// The chain's own blocks follow hardforks before Amsterdam, for which the result is null.
     fileprivate func originAccessList(_ method: String, of reference: BlockReference) throws(RPCError) -> JSONValue {

@@ -31,11 +31,6 @@ package func debugBlockMethods(_ context: RPCContext) -> [RPCMethod] {
     ]
 }
 
-extension ToolProfile {
-    /// Whether a witness has RLP headers of all blocks that BLOCKHASH can reach, and the keys of untouched accounts.
-    fileprivate var hasWideWitnesses: Bool { isExact }
-}
-
 private let witnessHeadersMax: Height = 256
 private let witnessAddressesMax: Int = 10_000
 

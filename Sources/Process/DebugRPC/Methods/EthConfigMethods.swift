@@ -67,11 +67,6 @@ struct ForkPlan {
     let last: ForkReport?
 }
 
-extension ToolProfile {
-    /// Whether eth_config describes the hardfork as Ethereum defines it, with a fork id of zero.
-    fileprivate var reportsEthereumConfig: Bool { tool == .anvil }
-}
-
 extension RPCContext {
     fileprivate func forkPlan(as tool: ToolProfile) throws(RPCError) -> ForkPlan {
         let head: EthereumHeader = try head().header

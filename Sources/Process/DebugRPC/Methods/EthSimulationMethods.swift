@@ -33,8 +33,6 @@ package func ethSimulationMethods(_ context: RPCContext) -> [RPCMethod] {
 extension ToolProfile {
     /// Whose eth_simulateV1 the node follows. Hardhat has none.
     fileprivate var simulationConventions: SimulationConventions { tool == .anvil ? .anvil : .geth }
-    /// Whether eth_fillTransaction uses the tool's defaults and names the sender, which alloy requires.
-    fileprivate var fillsWithSender: Bool { tool == .anvil }
 }
 
 extension RPCContext {

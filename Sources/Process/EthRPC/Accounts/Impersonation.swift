@@ -52,11 +52,6 @@ private final class OwnImpersonations: ImpersonationStore {
     func set(_ value: Bool?, for account: Address?) { values.withLock { $0[account] = value } }
 }
 
-extension ToolProfile {
-    /// Whether `eth_accounts` includes the impersonated accounts. ethers gives no signer for an account that it lacks.
-    var listsImpersonatedAccounts: Bool { isExact }
-}
-
 extension RPCContext {
     /// The accounts that `eth_accounts` lists after the development accounts.
     func listedImpersonations(_ arguments: Arguments) throws(RPCError) -> [Address] {

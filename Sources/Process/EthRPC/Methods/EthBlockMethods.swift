@@ -75,11 +75,6 @@ package func ethBlockMethods(_ context: RPCContext) -> [RPCMethod] {
     ]
 }
 
-extension ToolProfile {
-    /// Whether the pending block has a hash, a nonce and a miner. alloy cannot decode a block without them.
-    fileprivate var completesPendingBlock: Bool { tool == .anvil }
-}
-
 extension JSONWriter {
     fileprivate mutating func blockOrNull(_ block: LoadedBlock?, hydrated: Bool) throws(RPCError) {
         if let block { try self.block(block, hydrated: hydrated) } else { null() }

@@ -6,11 +6,6 @@ import Primitives
 package import RPCServer
 import ToolProfiles
 
-extension ToolProfile {
-    /// Whether the changes of a filter with `fromBlock` start at that block, even if it is in the past.
-    fileprivate var replaysPastLogs: Bool { tool == .anvil }
-}
-
 /// eth_new*Filter and what is asked of them: for clients that poll. Those that subscribe need none.
 package func ethFilterMethods(_ context: RPCContext) -> [RPCMethod] {
     let id: [Parameter] = [.required("filterId", .wideQuantity)]

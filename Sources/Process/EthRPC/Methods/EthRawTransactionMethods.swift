@@ -36,11 +36,6 @@ package func ethRawTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
     ]
 }
 
-extension ToolProfile {
-    /// Whether the encoding of an unknown transaction is null instead of empty.
-    fileprivate var hasNullEnvelopes: Bool { isExact }
-}
-
 extension JSONWriter {
     fileprivate mutating func envelope(_ envelope: Bytes?, as tool: ToolProfile) {
         if envelope == nil, tool.hasNullEnvelopes { null() } else { hex(envelope ?? []) }

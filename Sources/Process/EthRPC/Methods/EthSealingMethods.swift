@@ -70,13 +70,6 @@ extension RPCContext {
     }
 }
 
-extension ToolProfile {
-    /// Whether `eth_coinbase` returns the coinbase that a cheat code has set.
-    fileprivate var showsOverriddenCoinbase: Bool { tool != nil }
-    /// Whether the uncle count of an unknown block is an error instead of null.
-    fileprivate var uncleCountNeedsBlock: Bool { isExact }
-}
-
 extension JSONWriter {
     fileprivate mutating func uncleCount(_ block: LoadedBlock?, as tool: ToolProfile) throws(RPCError) {
         guard block != nil || !tool.uncleCountNeedsBlock else {

@@ -5,7 +5,7 @@ import JSON
 import NodeAPI
 package import Primitives
 package import RPCServer
-package import ToolProfiles
+import ToolProfiles
 
 /// eth_* about accounts in the state after any block.
 package func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
@@ -54,15 +54,6 @@ package func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
             EthAPI.proof.description,
             .reading { arguments, writer throws(RPCError) in try context.proof(arguments, &writer) }),
     ]
-}
-
-extension ToolProfile {
-    /// Whether `pending` includes the pool's transactions in eth_simulateV1 and eth_getStorageValues too.
-    package var alwaysBuildsPendingState: Bool { tool == .anvil }
-    /// Whether a proof of the latest state includes the cheat codes that no block has applied yet.
-    fileprivate var provesCheatCodes: Bool { isExact }
-    /// Whether eth_getStorageValues accepts a request without slots.
-    fileprivate var takesEmptyStorageRequests: Bool { tool == .anvil }
 }
 
 extension Arguments {

@@ -4,15 +4,6 @@ import Primitives
 package import RPCServer
 import ToolProfiles
 
-extension ToolProfile {
-    /// Whether `newHeads` delivers whole blocks.
-    fileprivate var announcesWholeBlocks: Bool { tool == .anvil }
-    /// Whether a subscription to `syncing` starts with the current status.
-    fileprivate var announcesSyncStatus: Bool { tool == .anvil }
-    /// Whether cancelling an unknown subscription returns false. If not, it is an error.
-    fileprivate var toleratesUnknownSubscriptions: Bool { tool == .anvil }
-}
-
 /// What eth_subscribe can, under the name of `family`: its notifications carry that name.
 package func ethSubscriptionMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
     [

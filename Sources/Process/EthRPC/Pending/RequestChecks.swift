@@ -7,11 +7,6 @@ package import RPCServer
 import ToolProfiles
 import Validation
 
-extension ToolProfile {
-    /// Whether a client gets no block that Ethereum would reject for its execution requests (EIP-7685).
-    fileprivate var checksExecutionRequests: Bool { tool == .anvil }
-}
-
 // These checks are not chain rules. Validators must go on proposing, so automine and timed blocks do not make them.
 extension RPCContext {
     /// A fork is exempt, because mining an empty block must not need its origin.
