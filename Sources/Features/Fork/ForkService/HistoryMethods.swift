@@ -146,11 +146,8 @@ private struct HistoryRoute: Sendable {
 
     /// Whether the origin answers for this transaction.
     private func isOfHistory(_ hash: Hash32, as tool: ToolProfile) throws(RPCError) -> Bool {
-        guard tool.tracesLaterOriginTransactions, method == "trace_transaction" else {
-            return try history.hasTransaction(hash)
-        }
-        return try history.result(of: EthAPI.transaction(hash).raw, about: .transaction(hash))["blockNumber"]?.word
-            != nil
+        if tool.tracesLaterOriginTransactions, method == "trace_transaction" { return true }
+        return try history.hasTransaction(hash)
     }
 
     func blockResult(_ arguments: Arguments) throws(RPCError) -> JSONValue? {
