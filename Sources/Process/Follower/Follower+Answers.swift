@@ -80,7 +80,14 @@ extension Follower {
             if !isOrigin, try await node.hash(at: block.block.header.number) != block.block.hash {
                 return .success(.untold("it has a different block"))
             }
-            return .success(try await AnswerComparison(node: node, block: block.block, result: block.result).outcome())
+            let outcome = try await AnswerComparison(node: node, block: block.block, result: block.result).outcome()
+            // The questions name the block by its number, and the node may have replaced it between two retries.
+            if !isOrigin, case .different = outcome,
+                try await node.hash(at: block.block.header.number) != block.block.hash
+            {
+                return .success(.untold("it has a different block"))
+            }
+            return .success(outcome)
         } catch {
             return .failure(error)
         }

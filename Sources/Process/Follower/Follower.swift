@@ -267,7 +267,7 @@ public actor Follower {
     func say(_ failure: RemoteFailure, of source: BlockSource) {
         reasons[source.node.name] = failure.reason
         if troubles.count >= Self.troublesMax { troubles.removeAll() }
-        guard troubles.insert("\(source.node.name) \(failure.reason)").inserted else { return }
+        guard !Task.isCancelled, troubles.insert("\(source.node.name) \(failure.reason)").inserted else { return }
         tell(.waiting(node: source.node.name, reason: failure.reason))
     }
 

@@ -147,6 +147,19 @@ struct ReluctantNodeTests {
         }
     }
 
+    @Test func `one that changes its block during a retry is not accused of wrong answers`() async throws {
+        let chain = try Landscape.chain(blocks: Self.height)
+        let other = try Landscape.chain(blocks: Self.height, value: 9).served()
+        let second = try NearbyNode(chain, name: "two")
+        second.change { method, _, _ in
+            guard method == "eth_getBalance" else { return nil }
+            second.replace(with: other)
+            return "!429"
+        }
+        let end = try await follow(chain, from: [try NearbyNode(chain), second])
+        #expect(end.findings.map(\.kind) == [.history], "\(end)")
+    }
+
     @Test func `one that tells nothing at all is named at the end`() async throws {
         let chain = try Landscape.chain(blocks: 3)
         let dead = try NearbyNode(chain, name: "two")
