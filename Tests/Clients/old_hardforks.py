@@ -49,6 +49,18 @@ class OldHardforks(unittest.TestCase):
             height = int(rpc("eth_sendTransactionSync", {"from": rpc("eth_accounts")[0], "data": PARENT_HASH})["blockNumber"], 16)
             network.run("follow", network.url, "--until", height, "--compare", "all", "--genesis", network.folder / "genesis.json", "--listen", "none")
 
+    def test_a_stored_network_with_loaded_blocks_opens_and_continues(self):
+        """It runs Berlin in anvil's place. It has two loaded blocks and a sealed one, each with a log."""
+        with Network(council=1, rangers=1) as network:
+            network.replace_with_stored("caad21d-loaded")
+            network.run("resync", "rn1")
+            validator, ranger = network.clients
+            validator("eth_sendTransactionSync", {"data": "0x43600080a1"})
+            self.assertEqual((network.wait(), network.faults()), ({}, []))
+            logs = ranger("eth_getLogs", {"fromBlock": "0x0"})
+            self.assertEqual([int(log["topics"][0], 16) for log in logs], [1, 2, 3, 4])
+            self.assertEqual(logs[2]["blockHash"], "0x1cb412281156f1618bb612f0723acea1dec3378ffef631f3e75a26bb5d4857c2")
+
 
 if __name__ == "__main__":
     main(__doc__)
