@@ -25,4 +25,19 @@ extension ToolProfile {
 
     /// Whether a client gets no block that Ethereum would reject for its execution requests (EIP-7685).
     package var checksExecutionRequests: Bool { tool == .anvil }
+
+    /// Whether any object of options makes a reset fork, whatever its fields. Hardhat needs `forking`.
+    package var forksOnAnyResetOptions: Bool { tool == .anvil }
+
+    /// Whether a loaded dump replaces the chain even if that loses height, time or transactions.
+    package var rewindsOnLoad: Bool { isExact }
+
+    /// Whether the clock continues from the latest block after a dump of accounts only is loaded.
+    package var restartsClockOnLoad: Bool { isExact }
+
+    /// Whether state dumps have blocks and transactions, and loading one replaces the chain's.
+    package var dumpsBlocks: Bool { tool != nil }
+
+    /// Whether a reset may give a chain without fees a base fee, and may lower the gas limit.
+    package var resetsGasTerms: Bool { tool == .anvil }
 }

@@ -11,11 +11,6 @@ import RPCServer
 import ToolProfiles
 import Validation
 
-extension ToolProfile {
-    /// Whether any object of options makes a reset fork, whatever its fields. Hardhat needs `forking`.
-    var forksOnAnyResetOptions: Bool { tool == .anvil }
-}
-
 /// `anvil_reset` and `hardhat_reset`. To the same block they are rollbacks. Another block, a pruned one, or a chain
 /// with a loaded state needs another genesis.
 struct ForkReset: Sendable {

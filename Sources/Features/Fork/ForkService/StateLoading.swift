@@ -15,11 +15,6 @@ import RPCServer
 import ToolProfiles
 import Validation
 
-extension ToolProfile {
-    /// Whether a loaded dump replaces the chain even if that loses height, time or transactions.
-    fileprivate var rewindsOnLoad: Bool { isExact }
-}
-
 /// `anvil_loadState` for a dump with a latest block. Validators cannot seal blocks that another chain has hashed, so the
 /// network starts again from its own dump with the loaded one laid over it.
 struct StateLoading: Sendable {

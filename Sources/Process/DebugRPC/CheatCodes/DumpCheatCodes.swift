@@ -10,11 +10,6 @@ import Primitives
 import RPCServer
 import ToolProfiles
 
-extension ToolProfile {
-    /// Whether the clock continues from the latest block after a dump of accounts only is loaded.
-    fileprivate var restartsClockOnLoad: Bool { isExact }
-}
-
 /// The cheat codes that export and import accounts in anvil's format: gzipped JSON, in hex.
 func stateDumpCheatCodes(_ context: RPCContext) -> [RPCMethod] {
     let dumper: StateDumper = .init(context)

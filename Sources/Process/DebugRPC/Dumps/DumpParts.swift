@@ -7,13 +7,8 @@ import JSON
 import NodeAPI
 package import Primitives
 package import RPCServer
-package import ToolProfiles
+import ToolProfiles
 import Validation
-
-extension ToolProfile {
-    /// Whether state dumps have blocks and transactions, and loading one replaces the chain's.
-    package var dumpsBlocks: Bool { tool != nil }
-}
 
 /// Writes a node's chain in anvil's format.
 package struct StateDumper: Sendable {

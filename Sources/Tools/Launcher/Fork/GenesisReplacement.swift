@@ -5,11 +5,6 @@ internal import Platform
 internal import Primitives
 internal import ToolProfiles
 
-extension ToolProfile {
-    /// Whether a reset may give a chain without fees a base fee, and may lower the gas limit.
-    fileprivate var resetsGasTerms: Bool { tool == .anvil }
-}
-
 /// Starts a network's chain again: as a fork, from a state dump, both or neither. Nodes, keys and ports stay.
 ///
 /// `prepare` does all that can fail while the old chain still runs, and `apply` then only moves files.
