@@ -174,11 +174,11 @@ class Coverage(unittest.TestCase):
 
 
 class Strict(unittest.TestCase):
-    def chaos(self, profile, body):
+    def chaos(self, profile, body, up=""):
         path = anvil.temporary_folder(self.addCleanup) / "faults"
         path.write_text(profile, encoding="utf-8")
         done = subprocess.run(
-            [anvil.PROGRAM, "chaos", "--up", "--council 1 --rangers 0", "--strict", "--profile", path, "--",
+            [anvil.PROGRAM, "chaos", "--up", f"--council 1 --rangers 0 {up}", "--strict", "--profile", path, "--",
              "sh", "-c", 'curl -sf --noproxy "*" -d "$0" $RPC_URL', body],
             capture_output=True, text=True, timeout=10 * DEADLINE, check=False)
         return done.returncode, done.stderr.splitlines()
@@ -191,6 +191,15 @@ class Strict(unittest.TestCase):
         code, lines = self.chaos(profile, f"[{call},{call},{call}]")
         self.assertEqual((code, len(lines)), (1, 2), lines)
         self.assertIn("never struck: batch-limit", lines[1])
+
+    def test_a_run_without_any_fault_fails(self):
+        code, lines = self.chaos("lag\nbad-gateway after=600s", '{"jsonrpc":"2.0","id":1,"method":"eth_chainId"}')
+        self.assertEqual((code, sum("never struck" in line for line in lines)), (1, 2), lines)
+
+    def test_a_fee_spike_is_refused_before_london(self):
+        code, lines = self.chaos("fee-spike", "", up="--hardfork berlin")
+        self.assertEqual((code, len(lines)), (125, 1), lines)
+        self.assertIn("London", lines[0])
 
 
 if __name__ == "__main__":

@@ -23,7 +23,7 @@ struct ChaosCommand: AsyncParsableCommand {
     var shrink: Bool = false
     @Flag(
         help:
-            "Exit with 1 if the command passes, but sent no request to the gateway, or a fault never struck. A profile's fault counts only if it had an occasion."
+            "Exit with 1 if the command passes, but sent no request to the gateway, or a fault never struck. A profile's fault counts only if it had an occasion, or if none struck."
     )
     var strict: Bool = false
     @Option(
@@ -74,6 +74,8 @@ struct ChaosCommand: AsyncParsableCommand {
         }
         let which: String = seeds == 1 ? "seed \(first)" : "\(seeds) seeds from \(first)"
         let unused: [GatewayRule] = rules.filter { !struck.contains($0.description) }
+        // A run without any fault has tested nothing, so a lack of occasions is no excuse.
+        if struck.isEmpty { expected.formUnion(rules.map(\.description)) }
         let gaps: [String] =
             requestCount == 0
             ? ["no request reached the gateway: the command must use RPC_URL or WS_URL"]

@@ -49,6 +49,10 @@ extension Gateway {
         do { _ = try await upstreams.call(RawRequest("anvil_getAutomine")) } catch {
             throw .server("\(rule.fault.rawValue) needs a chain with cheat codes: \(error.message)")
         }
+        guard rules.contains(where: { $0.fault == .feeSpike }),
+            try await upstreams.call(EthAPI.block(.latest).raw)["baseFeePerGas"]?.isNull ?? true
+        else { return }
+        throw .server("fee-spike needs the London hardfork or a later one: the chain has no base fee")
     }
 
     /// Nil if finality does not lag.
