@@ -5,6 +5,7 @@ import NodeAPI
 import Primitives
 import Providers
 import RPCServer
+import Waiting
 
 // Requests that reach an upstream unchanged.
 extension Gateway {
@@ -53,21 +54,36 @@ extension Gateway {
             if let result { upstreams.observe(result, of: call, at: reply.source?.index) }
             guard call.sendsTransaction else { continue }
             if let result {
-                let isSigned: Bool = call.name == "eth_sendRawTransaction"
+                // A plain copy would lose the conditions, and a transaction with a receipt is already in a block.
+                guard call.name != "eth_sendRawTransactionConditional", !call.traits.hasReceipts else { continue }
+                let isSigned: Bool = call.traits.submission == .signed
                 // A provider without this method cannot be replicated, and the transaction was accepted all the same.
                 let raw: JSONValue? =
                     isSigned ? call[0] : try? await upstreams.call(RawRequest("eth_getRawTransactionByHash", result))
                 if let raw, !raw.isNull { accepted.append(raw) }
             } else if isRepeated, let hash = call.transactionHash, let error = responses[index]["error"],
-                ProviderError(json: error).cause != .execution,
+                ProviderError(json: error).cause != .execution, responses[index].error?.code != Self.receiptTimeoutCode,
                 try await !upstreams.call(EthAPI.transaction(hash).raw).isNull
             {
                 // The node that has failed had passed it on, so this one calls it known.
-                responses[index] = call.response(.success(.string(hash.hex)))
+                responses[index] = call.response(try await outcome(ofAccepted: call, hash))
                 reply.body = request.reply(responses).body
             }
         }
         if !accepted.isEmpty { await upstreams.replicate(accepted) }
         return reply
+    }
+
+    /// What the node that has accepted the transaction would have returned.
+    private func outcome(ofAccepted call: GatewayCall, _ hash: Hash32) async throws(RPCError) -> Result<
+        JSONValue, RPCError
+    > {
+        guard call.traits.hasReceipts else { return .success(.string(hash.hex)) }
+        let poll: Poll = .init(every: settings.pollInterval, atMost: Self.receiptTimeout(of: call))
+        repeat {
+            let receipt: JSONValue = try await upstreams.call(EthAPI.receipt(hash).raw)
+            if !receipt.isNull { return .success(receipt) }
+        } while await poll.next()
+        return .failure(Self.notMinedInTime(hash.hex))
     }
 }

@@ -36,8 +36,8 @@ struct GatewayCall: Sendable {
 
     subscript(index: Int) -> JSONValue? { index < parameters.count ? parameters[index] : nil }
 
-    /// Whether it is a plain send, which a second node can take over. `traits` knows all methods that send.
-    var sendsTransaction: Bool { name == "eth_sendRawTransaction" || name == "eth_sendTransaction" }
+    /// Whether it sends one transaction, which a second node can take over. `traits` knows all methods that send.
+    var sendsTransaction: Bool { traits.submission == .signed || name == "eth_sendTransaction" }
     /// Whether its result promises something that the next node must keep: a transaction, or a height.
     var mustSurviveFailover: Bool { sendsTransaction || showsHeight }
     var showsHeight: Bool {
@@ -48,7 +48,7 @@ struct GatewayCall: Sendable {
 
     /// Nil unless it sends a signed transaction.
     var transactionHash: Hash32? {
-        guard name == "eth_sendRawTransaction", let raw = self[0].flatMap({ try? dataArgument($0) }) else { return nil }
+        guard traits.submission == .signed, let raw = self[0].flatMap({ try? dataArgument($0) }) else { return nil }
         return keccak256(raw)
     }
 

@@ -8,7 +8,7 @@ import Waiting
 
 extension Gateway {
     /// The error code of EIP-7966 for a transaction that was accepted, but not mined in time.
-    private static let receiptTimeoutCode: Int = 4
+    static let receiptTimeoutCode: Int = 4
     /// Klaytn's clients put it before Ethereum's typed transactions. It is not part of the hash.
     private static let klaytnEnvelopeByte: UInt8 = 0x78
 
@@ -27,12 +27,19 @@ extension Gateway {
         guard call.traits.hasReceipts else {
             return .success(call.traits.submission == .signedList ? .array(hashes.map { .string($0) }) : .string(first))
         }
+        await pause(Self.receiptTimeout(of: call))
+        return .failure(Self.notMinedInTime(first))
+    }
+
+    static func receiptTimeout(of call: GatewayCall) -> Duration {
         let limit: Duration = RPCLimits().synchronousSendTimeout
-        await pause(min(limit, call[1].flatMap { try? JSONFormat.receiptTimeout.read($0) } ?? limit))
-        return .failure(
-            RPCError(
-                code: Self.receiptTimeoutCode, message: "the transaction was accepted, but was not mined in time",
-                data: .string(first)))
+        return min(limit, call[1].flatMap { try? JSONFormat.receiptTimeout.read($0) } ?? limit)
+    }
+
+    static func notMinedInTime(_ hash: String) -> RPCError {
+        RPCError(
+            code: receiptTimeoutCode, message: "the transaction was accepted, but was not mined in time",
+            data: .string(hash))
     }
 
     private static func hash(ofEncoding bytes: Bytes) -> Hash32 {
