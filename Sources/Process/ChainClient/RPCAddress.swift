@@ -166,7 +166,8 @@ public enum RPCAddressError: Error, Hashable, Sendable, CustomStringConvertible 
         case .badHeader: "expected a header such as 'Authorization: Bearer TOKEN'"
         case .unknownProviderScheme: "the URL must begin with http://, https://, ws:// or wss://"
         case .badProxy(let variable):
-            "\(variable) must be a URL such as http://host:3128; to connect directly, list the provider in NO_PROXY"
+            "\(variable) must be a URL such as http://host:3128, because SOCKS and https:// proxies are not supported; "
+                + "to connect directly, add the provider's host to NO_PROXY, or unset \(variable)"
         case .badRedirect(let problem): "it redirects \(problem)"
         }
     }
