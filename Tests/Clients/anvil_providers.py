@@ -12,6 +12,7 @@ import json
 import os
 import select
 import socket
+import sqlite3
 import ssl
 import subprocess
 import threading
@@ -155,6 +156,65 @@ class Providers(unittest.TestCase):
 
         self.expect_logs(self.fork(self.provider(on_request=lagging).url))
 
+    def history(self, rpc):
+        calls = [("eth_getLogs", ALL_LOGS), ("eth_getTransactionReceipt", self.hashes[4]), ("eth_getTransactionByHash", self.hashes[3]),
+                 ("eth_getRawTransactionByHash", self.hashes[2]), ("eth_getTransactionByBlockNumberAndIndex", "0x4", "0x0")]
+        return [rpc.answer(*call).get("result", "error") for call in calls]
+
+    def cached_fork(self, cache, *options):
+        return start_anvil(self.addCleanup, *ONE_NODE, "--fork-retry-backoff", "1", "--fork-cache", cache, *options)[1]
+
+    def test_calls_that_lag_within_a_batch_fail_or_move_on_and_are_not_cached(self):
+        front, expected = self.gateway(self.origin.url), self.history(self.origin)
+        alone, paired = self.fork(front.url), self.fork(front.url, self.origin.url, options=["--retries", "0"])
+        front("gateway_setFaults", "lag blocks=3 methods=eth_getLogs,eth_getTransaction*,eth_getRaw*")
+        # The last one is derived from the block.
+        self.assertEqual(self.history(alone), ["error"] * 4 + expected[4:])
+        self.assertEqual(self.history(paired), expected)
+        self.assertIsNone(alone("eth_getTransactionReceipt", "0x" + "12" * 32))
+        front("gateway_setFaults", "missing-logs")
+        self.assertIn("lacks the logs of block 5", alone.answer("eth_getLogs", ALL_LOGS)["error"]["message"])
+        front("gateway_setFaults", "")
+        self.assertEqual(self.history(alone), expected)
+
+    def test_each_empty_answer_about_a_recent_block_is_retried(self):
+        empty = {"eth_getLogs": [], "eth_getTransactionReceipt": None, "eth_getTransactionByHash": None,
+                 "eth_getRawTransactionByHash": "0x", "eth_getTransactionByBlockNumberAndIndex": None}
+        provider = self.provider(on_call=lambda call: {"result": empty.pop(call["method"])} if call["method"] in empty else None)
+        rpc = self.fork(provider.url)
+        self.assertEqual((self.history(rpc), empty), (self.history(self.origin), {}))
+        provider.methods.clear()
+        self.assertEqual((self.history(rpc), provider.methods), (self.history(self.origin), set()))
+
+    def test_the_lagging_answers_in_an_older_cache_are_replaced(self):
+        cache = temporary_folder(self.addCleanup) / "cache.sqlite"
+        expected = self.history(self.cached_fork(cache, "-f", self.origin.url))
+        with contextlib.closing(sqlite3.connect(cache)) as database, database:
+            for pattern, value in (("confirmed eth_getLogs %", b"[]"), ("eth_getTransactionByHash %", b'{"blockNumber":null}')):
+                database.execute("UPDATE records SET key = replace(key, 'confirmed ', ''), value = ? WHERE key LIKE ?", (value, pattern))
+        self.assertEqual(self.history(self.cached_fork(cache, "--offline"))[:2], [[], None])
+        for options in (["-f", self.origin.url], ["--offline"]):
+            self.assertEqual(self.history(self.cached_fork(cache, *options)), expected)
+
+    def test_a_send_that_a_failed_upstream_has_passed_on_succeeds(self):
+        node = start_anvil(self.addCleanup, *ONE_NODE, "--no-mining")[1]
+        sent = node.pay()
+        raw = node("eth_getRawTransactionByHash", sent)
+
+        def send(method, option, on_call=lambda _: None):
+            failing = self.provider(node, on_request=lambda _, request: (502, {}, "") if method in str(request) else None)
+            return self.gateway(failing.url, self.provider(node, on_call=on_call).url).answer(method, raw, option)
+
+        def mining(call):
+            if call["method"] == "eth_getTransactionReceipt" and next(polls) == 1:
+                node("evm_mine")
+
+        polls = itertools.count()
+        self.assertEqual(send("eth_sendRawTransactionConditional", {}).get("result"), sent)
+        error = send("eth_sendRawTransactionSync", 50)["error"]
+        self.assertEqual((error["code"], error.get("data")), (4, sent))
+        self.assertEqual(send("eth_sendRawTransactionSync", 20000, mining)["result"]["transactionHash"], sent)
+
     def test_an_origin_may_refuse_unknown_fields(self):
         def strict(call):
             return refusal(call, -32600, "Invalid request") if set(call) - {"jsonrpc", "id", "method", "params"} else None
@@ -246,8 +306,9 @@ class Providers(unittest.TestCase):
             self.assertEqual(({path for path, _ in proxy.seen}, proxy.header("proxy-authorization")), ({target}, {basic("me:p@ss")}))
         with mock.patch.dict(os.environ, HTTPS_PROXY=proxy.url):
             self.assertIn("certificate", self.complaint("https://origin.invalid"))
-        with mock.patch.dict(os.environ, HTTPS_PROXY=f"socks5://me:{SECRET}@127.0.0.1"):
-            self.assertIn("HTTPS_PROXY", self.complaint("https://origin.invalid"))
+        for scheme in ("socks5", "https"):
+            with mock.patch.dict(os.environ, HTTPS_PROXY=f"{scheme}://me:{SECRET}@127.0.0.1:{proxy.server_port}"):
+                self.assertRegex(self.complaint("https://origin.invalid"), "cannot fork: HTTPS_PROXY .* not supported.* NO_PROXY")
 
     def test_an_alias_comes_from_foundry_toml(self):
         folder = temporary_folder(self.addCleanup)

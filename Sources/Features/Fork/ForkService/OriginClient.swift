@@ -22,6 +22,7 @@ final class OriginClient: Sendable {
         guard !settings.isOffline, let url = settings.url else { return nil }
         let upstreams: [Upstream] = try ([url] + settings.fallbackURLs).map { url throws(OriginUnavailable) in
             do { return Upstream(address: try RPCAddress(provider: url, headers: settings.headers)) } catch {
+                if case RPCAddressError.badProxy = error { throw OriginUnavailable("\(error)") }
                 throw OriginUnavailable("the origin's URL or headers are invalid: \(error)")
             }
         }
@@ -35,6 +36,8 @@ final class OriginClient: Sendable {
 
     /// The URL that has answered last.
     var address: RPCAddress { client.upstreams[client.latest].address }
+    /// Its position among the URLs.
+    var source: Int { client.latest }
 
     /// From now on, only URLs that have this block are used.
     func pinned(to pin: Origin.Pin) -> OriginClient {
@@ -49,6 +52,15 @@ final class OriginClient: Sendable {
         var policy: RetryPolicy = .init(retries: retries ?? settings.retries, backoff: settings.retryBackoff)
         if !isFinal { policy.causes.insert(.other) }
         return await client.ask(calls, retrying: policy)
+    }
+
+    /// Prepares to repeat a call whose answer was out of date, at the next URL. False if the retries are used up.
+    func retryAfterLag(at source: Int, attempt: Int, _ policy: inout RetryPolicy) async -> Bool {
+        client.preferNext(after: source)
+        guard attempt.isMultiple(of: client.upstreams.count) else { return true }
+        guard let delay = policy.nextDelay(isThrottled: false, retryAfter: nil, elapsed: .zero) else { return false }
+        await client.options.clock.wait(delay)
+        return !Task.isCancelled
     }
 
     /// For optional calls, which must not delay a start by the whole timeout.

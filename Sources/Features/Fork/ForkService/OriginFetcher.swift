@@ -18,6 +18,8 @@ final class OriginFetcher: Sendable {
     let cache: OriginCache
     /// Nil while the fork is offline.
     let client: @Sendable () throws(OriginUnavailable) -> OriginClient?
+    /// Whether retries have not brought the blocks before the pinned one, so that `OriginLagCheck` stops waiting for them.
+    let lacksRecentBlocks: Mutex<Bool> = Mutex(false)
     /// Nil until the origin has answered in one way or the other.
     private let takesHashes: Mutex<Bool?> = Mutex(nil)
 

@@ -1,5 +1,6 @@
 import Chain
 import ChainClient
+import Configuration
 import Crypto
 import EthRPC
 import JSON
@@ -15,17 +16,15 @@ extension NodeOrigin {
     var lastBlock: Origin.Pin { pinned.pin }
 
     func result(of request: RawRequest, about subject: HistorySubject) throws(RPCError) -> JSONValue {
-        // A reorganization of the origin cannot change what a block hash means.
-        let isNamedByHash: Bool = if case .blockHash = subject { true } else { false }
         let (name, fetcher): (String, OriginFetcher) = (OriginHistory.name(of: request), fetcher)
         let outcome: OriginClient.Outcome
         do throws(OriginUnavailable) {
-            if let known = try fetcher.cache.value(name).flatMap(JSONValue.init(encoded:)) { return known }
+            if let known = try OriginHistory.finalResult(of: request, name, in: fetcher.cache) { return known }
             if let revert = try OriginHistory.refusal(OriginHistory.revertPrefix + name, in: fetcher.cache) {
                 outcome = revert
             } else {
                 outcome = try wait { () throws(OriginUnavailable) in
-                    try await OriginHistory.fetch(request, name, isNamedByHash, by: fetcher)
+                    try await OriginHistory.fetch(request, name, about: subject, by: fetcher)
                 }
             }
         } catch {
@@ -76,6 +75,17 @@ enum OriginHistory {
     /// The keys of cached errors begin with these. A revert is as final as a result. A missing method or a lack of
     /// gas is believed only when the origin cannot be asked, because another provider may answer.
     fileprivate static let (revertPrefix, refusalPrefix): (String, String) = ("reverted ", "refused ")
+    /// A result that a lagging server could have given is final only under the first prefix. Under its plain name, or
+    /// under the second prefix if it is null, it is believed only when the origin cannot be asked.
+    private static let (confirmedPrefix, absencePrefix): (String, String) = ("confirmed ", "absent ")
+
+    fileprivate static func finalResult(of request: RawRequest, _ name: String, in cache: OriginCache)
+        throws(OriginUnavailable) -> JSONValue?
+    {
+        if let known = try cache.value(confirmedPrefix + name) { return JSONValue(encoded: known) }
+        guard let known = try cache.value(name).flatMap(JSONValue.init(encoded:)) else { return nil }
+        return OriginLagCheck.isSuspect(known, of: request) ? Optional.none : known
+    }
 
     fileprivate static func refusal(_ key: String, in cache: OriginCache) throws(OriginUnavailable) -> OriginClient
         .Outcome?
@@ -108,34 +118,66 @@ enum OriginHistory {
 
     /// - Returns: An error only if it is the origin's own answer to this call.
     fileprivate static func fetch(
-        _ request: RawRequest, _ name: String, _ isNamedByHash: Bool, by fetcher: OriginFetcher
+        _ request: RawRequest, _ name: String, about subject: HistorySubject, by fetcher: OriginFetcher
     )
         async throws(OriginUnavailable) -> OriginClient.Outcome
     {
-        // A provider's node may lag, so null is believed again only when the origin cannot be asked.
-        let absence: String = "absent " + name
+        let cache: OriginCache = fetcher.cache
+        let client: OriginClient
+        var outcome: OriginClient.Outcome
         do throws(OriginUnavailable) {
-            guard let client = try fetcher.client() else {
+            guard let online = try fetcher.client() else {
                 let parameters: String = String(decoding: JSONValue.array(request.parameters).json(), as: UTF8.self)
                 throw fetcher.offline("the result of \(request.method) \(parameters.prefix(200))")
             }
-            let outcome: OriginClient.Outcome =
-                isNamedByHash
-                ? await client.ask([request], otherErrorsAreFinal: true)[0]
-                : try await fetcher.askByNumber([request], client, otherErrorsAreFinal: true)[0]
-            switch outcome {
-            case .success(let result): try fetcher.cache.add([(result.isNull ? absence : name, result.encoded)])
-            case .failure(let error):
-                guard let refusal = error.refusal, error.isAnswer else {
-                    throw client.failure(request.method, error)
-                }
-                try remember(refusal, as: name, in: fetcher.cache)
-            }
-            return outcome
+            (client, outcome) = (online, try await ask(request, about: subject, online, by: fetcher))
         } catch {
-            if let known = try refusal(refusalPrefix + name, in: fetcher.cache) { return known }
-            guard try fetcher.cache.value(absence) != nil else { throw error }
+            if let known = try cache.value(name).flatMap(JSONValue.init(encoded:)) { return .success(known) }
+            if let known = try refusal(refusalPrefix + name, in: cache) { return known }
+            guard try cache.value(absencePrefix + name) != nil else { throw error }
             return .success(.null)
         }
+        let check: OriginLagCheck = .init(fetcher: fetcher, client: client)
+        var policy: RetryPolicy = .init(retries: client.settings.retries, backoff: client.settings.retryBackoff)
+        var (key, attempt): (String, Int) = (name, 0)
+        checking: while case .success(let result) = outcome, OriginLagCheck.isSuspect(result, of: request) {
+            let source: Int = client.source
+            switch try await check.verdict(on: result, of: request, about: subject) {
+            case .confirmed:
+                key = confirmedPrefix + name
+                break checking
+            case .unconfirmed:
+                if result.isNull { key = absencePrefix + name }
+                break checking
+            case .lacks(let missing):
+                attempt += 1
+                guard await client.retryAfterLag(at: source, attempt: attempt, &policy) else {
+                    throw client.failure(request.method, ProviderError(.lagging, "it lags, and lacks \(missing)"))
+                }
+                outcome = try await ask(request, about: subject, client, by: fetcher)
+            }
+        }
+        switch outcome {
+        case .success(let result):
+            let value: Bytes = result.encoded
+            if try cache.value(key) != value { try cache.add([(key, value)], replaces: true) }
+        case .failure(let error): if let refusal = error.refusal { try remember(refusal, as: name, in: cache) }
+        }
+        return outcome
+    }
+
+    private static func ask(
+        _ request: RawRequest, about subject: HistorySubject, _ client: OriginClient, by fetcher: OriginFetcher
+    )
+        async throws(OriginUnavailable) -> OriginClient.Outcome
+    {
+        // A reorganization of the origin cannot change what a block hash means.
+        let isNamedByHash: Bool = if case .blockHash = subject { true } else { false }
+        let outcome: OriginClient.Outcome =
+            isNamedByHash
+            ? await client.ask([request], otherErrorsAreFinal: true)[0]
+            : try await fetcher.askByNumber([request], client, otherErrorsAreFinal: true)[0]
+        if case .failure(let error) = outcome, !error.isAnswer { throw client.failure(request.method, error) }
+        return outcome
     }
 }

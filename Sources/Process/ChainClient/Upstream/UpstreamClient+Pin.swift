@@ -25,6 +25,9 @@ extension UpstreamClient {
         }
     }
 
+    /// Leaves the upstream at this index, whose answer the caller has found to be out of date.
+    package func preferNext(after index: Int) { state.withLock { $0.latest = (index + 1) % upstreams.count } }
+
     var pinRequest: RawRequest? { state.withLock { $0.pin }.map { EthAPI.block(.height($0.height)).raw } }
 
     /// Whether a null can only come from a server that lags.
