@@ -1,5 +1,7 @@
+import Chain
 import Coordination
 import EthRPC
+import Node
 import NodeAPI
 import Primitives
 import Synchronization
@@ -23,6 +25,18 @@ final class ObservedNetwork: NetworkService {
     func supports(command: String) -> Bool { network.supports(command: command) }
     func run(_ words: [String]) async -> Result<NetworkOutcome, FaultRefusal> { await network.run(words) }
 
+    func othersHaveProvenFault() async -> Bool {
+        let others: [PositionReport] = await coordinator.sightings().values.compactMap(\.report)
+        return isFaulty(await coordinator.host.moment { $0.eras.identity.genesis }.answer, accordingTo: others)
+    }
+
+    private func isFaulty(_ era: Hash32, accordingTo others: [PositionReport]) -> Bool {
+        if others.contains(where: { $0.position?.eraID == era && $0.node?.hasProvenFault == true }) {
+            faultyEra.withLock { $0 = era }
+        }
+        return faultyEra.withLock { $0 == era }
+    }
+
     func servingObjection(isStalled: Bool) async -> String? {
         let others: [PositionReport] = await coordinator.sightings().values.compactMap(\.report)
         let report: PositionReport = await coordinator.host.currentReport(on: PositionRequest())
@@ -32,8 +46,7 @@ final class ObservedNetwork: NetworkService {
         }
         guard report.node?.hasProvenFault != true else { return nil }
         let current: [PositionReport] = others.filter { $0.position?.eraID == own.eraID }
-        if current.contains(where: { $0.node?.hasProvenFault == true }) { faultyEra.withLock { $0 = own.eraID } }
-        if faultyEra.withLock({ $0 == own.eraID }) {
+        if isFaulty(own.eraID, accordingTo: others) {
             return "other nodes have halted at a proven fault, and this one has not"
         }
         let isLeftBehind: Bool = isStalled && current.contains { $0.position?.height ?? 0 > own.height }

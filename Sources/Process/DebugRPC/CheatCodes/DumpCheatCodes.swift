@@ -2,12 +2,12 @@ import Calls
 import Chain
 import Compression
 import EVM
-import EthRPC
+package import EthRPC
 import EthereumChain
 import JSON
 import NodeAPI
 import Primitives
-import RPCServer
+package import RPCServer
 import ToolProfiles
 
 /// The cheat codes that export and import accounts in anvil's format: gzipped JSON, in hex.
@@ -18,8 +18,9 @@ func stateDumpCheatCodes(_ context: RPCContext) -> [RPCMethod] {
             name,
             "Returns the accounts in anvil's format, with the blocks on a network like a tool, and optionally earlier states.",
             [.optional("withHistory", .flag)], result: "bytes",
-            .reading { arguments, writer throws(RPCError) in
+            .asking { arguments, writer throws(RPCError) in
                 let text: Bytes = try dumper.whole(withStates: arguments.flag(0) ?? false, bytesMax: AnvilDump.bytesMax)
+                try await context.requireValidState()
                 writer.hex(try context.compressed(text))
             })
     }
@@ -38,8 +39,24 @@ func stateDumpCheatCodes(_ context: RPCContext) -> [RPCMethod] {
 }
 
 extension RPCContext {
+    /// A load would carry a forged state into the next chain, and erase the proof.
+    package func requireNoProvenFault() async throws(RPCError) {
+        if let stop = await node.watchReport().stopped { throw .server("the chain has halted: \(stop.reason)") }
+        guard await network?.othersHaveProvenFault() == true else { return }
+        throw .server(
+            "the chain has halted: other nodes have proven a fault, so this node's state may be forged; run `recover` first"
+        )
+    }
+
+    /// A node that has halted before the invalid block still has a valid state.
+    fileprivate func requireValidState() async throws(RPCError) {
+        if let stop = await node.watchReport().stopped, chain.headHeight <= stop.lastGoodHeight { return }
+        try await requireNoProvenFault()
+    }
+
     /// Loads the accounts into the running chain. The fork feature takes the calls that replace its blocks too.
     fileprivate func load(_ dump: AnvilDump) async throws(RPCError) {
+        try await requireNoProvenFault()
         let head = try head().header
         var changes: [Override.Change] = []
         for change in dump.changes {

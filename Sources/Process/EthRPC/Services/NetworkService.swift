@@ -32,6 +32,9 @@ public protocol NetworkService: Sendable {
     /// Why clients should use another node, judged by what the others report. Nil if there is no reason.
     func servingObjection(isStalled: Bool) async -> String?
 
+    /// Whether another node has halted at a proven fault in this node's chain. Its signers do not halt.
+    func othersHaveProvenFault() async -> Bool
+
     /// The commands that features add to `testnet_command`, such as "channel inject FAULT". A word in capitals is any name.
     var featureCommands: [String] { get }
 
@@ -41,5 +44,6 @@ public protocol NetworkService: Sendable {
 
 extension NetworkService {
     public func supports(command: String) -> Bool { true }
+    public func othersHaveProvenFault() async -> Bool { false }
     public func servingObjection(isStalled: Bool) async -> String? { nil }
 }
