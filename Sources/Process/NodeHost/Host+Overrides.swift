@@ -30,6 +30,7 @@ extension Host {
         if let reason = node.halted ?? node.standstill?.1.reason, !changes.isEmpty {
             return .failure(FaultRefusal("the chain has halted: \(reason)"))
         }
+        guard changes.isEmpty || !gate.isClosed else { return .failure(FaultRefusal(WorkGate.refusal)) }
         guard let overrides = node.numbered(changes) else {
             return .failure(FaultRefusal("too many cheat codes are waiting for a block: mine one first"))
         }

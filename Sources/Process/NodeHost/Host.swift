@@ -46,6 +46,7 @@ actor Host {
     let replayFile: ReplayFile
     /// True at the start, when a file may be left over.
     var hasStoredReplay: Bool = true
+    nonisolated let gate: WorkGate
     let crew: Crew
     let patience: DiskPatiences
     let log: Logger
@@ -88,9 +89,9 @@ actor Host {
         loop: any EventLoop, node: Node<P256>, key: NodeKey, sponsor: AccountKey?, ledger: LedgerWorker,
         votes: VoteLogWorker?,
         journal: JournalWorker?, overrideJournal: OverrideJournal?, crew: Crew, patience: DiskPatiences, board: Board,
-        replayFile: ReplayFile, injections: InjectionJournal, log: Logger
+        gate: WorkGate, replayFile: ReplayFile, injections: InjectionJournal, log: Logger
     ) {
-        (self.replayFile, self.injections) = (replayFile, injections)
+        (self.gate, self.replayFile, self.injections) = (gate, replayFile, injections)
         self.loop = loop
         byzantine = ByzantineNode(node, sponsor: sponsor) { key.signed($0, on: board.chain) }
         self.key = key
@@ -365,11 +366,11 @@ actor Host {
     /// were taken: whoever is told so may rely on it, also if this process is killed.
     ///
     /// - Parameter rollbackCount: How often the chain had gone back when the senders' accounts were read.
-    /// - Returns: nil if it has gone back since.
+    /// - Returns: nil if it has gone back since, or if the gate is closed.
     func submit(
         _ entries: [OfferedTransaction], readAfter rollbackCount: Int
     ) async -> [Result<Hash32, PoolRefusal>]? {
-        guard board.rollbacks.count == rollbackCount else { return nil }
+        guard board.rollbacks.count == rollbackCount, !gate.isClosed else { return nil }
         let fates = take(entries)
         await journal?.settled()
         return fates

@@ -24,7 +24,10 @@ struct HostService: NodeService {
             let rollbackCount = board.rollbacks.count
             let entries = accounts.entries(for: transactions)
             // Where the chain has gone back meanwhile, the senders' accounts are others: they are read again.
-            guard let fates = await host.submit(entries.compactMap(\.self), readAfter: rollbackCount) else { continue }
+            guard let fates = await host.submit(entries.compactMap(\.self), readAfter: rollbackCount) else {
+                guard host.gate.isClosed else { continue }
+                return transactions.map { _ in .failure(TransactionRefusal(WorkGate.refusal)) }
+            }
             return outcomes(
                 refused: entries.map { $0 == nil ? unreadable : nil },
                 others: fates.map { $0.mapError(TransactionRefusal.init(pool:)) })

@@ -148,7 +148,7 @@ package struct RunningNode: Sendable {
             votes: votes,
             journal: journal(of: disk, on: journalLoop, log),
             overrideJournal: overrideJournal(of: disk, on: journalLoop, log), crew: crew, patience: disk.patience,
-            board: board, replayFile: ReplayFile(in: settings.dataDirectory),
+            board: board, gate: WorkGate(settings), replayFile: ReplayFile(in: settings.dataDirectory),
             injections: InjectionJournal(in: settings.dataDirectory), log: log)
         let events = HostNetwork(host: host)
         var configuration = NetworkConfiguration(

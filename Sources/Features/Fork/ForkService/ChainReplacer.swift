@@ -45,7 +45,7 @@ final class ChainReplacer: Sendable {
     ///
     /// - Parameters:
     ///   - changes: The first cheat codes of the new chain.
-    ///   - confirm: Runs just before the nodes stop. If it throws, the old chain continues.
+    ///   - confirm: Runs just before the nodes stop, when they accept no more work. If it throws, the old chain continues.
     func replace(
         forking fork: ForkSettings?, loading state: Bytes? = nil, then changes: [Override.Change] = [],
         confirm: () async throws -> Void = {}
@@ -61,8 +61,7 @@ final class ChainReplacer: Sendable {
             for line in try await run(command + ["--prepare"]).split(separator: "\n") {
                 node.log.warning("loaded state: \(line)")
             }
-            try await confirm()
-            try await restart(with: command)
+            try await restart(with: command, after: confirm)
         }
         let changes: [Override.Change] = changes + (mode == context.cheatCodes.initialMining ? [] : [.miningMode(mode)])
         if !changes.isEmpty, context.cheatCodes.overrides != nil {
@@ -104,7 +103,15 @@ final class ChainReplacer: Sendable {
         throw .server(outcome.exitCode == nil ? "the reset is late" : String(reason.trimmingPrefix("Error: ")))
     }
 
-    private func restart(with words: [String]) async throws {
+    private func restart(with words: [String], after confirm: () async throws -> Void = {}) async throws {
+        try await WorkGate(node.settings).whileClosed {
+            try await confirm()
+            try await runWhileStopped(words)
+        }
+        try await run(["wait"])
+    }
+
+    private func runWhileStopped(_ words: [String]) async throws {
         let failure: String?? = await node.runner?.restart(because: "the network is being reset") {
             [self] () -> String? in
             do throws(RPCError) { try await run(words) } catch { return error.message }
@@ -113,7 +120,6 @@ final class ChainReplacer: Sendable {
         if let reason = failure ?? .some("the node is stopping") {
             throw RPCError.server("the reset has failed: \(reason)")
         }
-        try await run(["wait"])
     }
 }
 

@@ -51,6 +51,7 @@ struct StateLoading: Sendable {
             node.log.warning("only the accounts of the dump are loaded, not its blocks: \(obstacle)")
             return try await setAccounts(arguments, &writer)
         }
+        try await context.requireNoProvenFault()
         try await context.eras?.prepareSnapshot()
         let (genesis, pending): (Genesis, PendingWork?) = (
             node.chain.genesis, await context.cheatCodes.overrides?.pendingWork()
@@ -80,6 +81,8 @@ struct StateLoading: Sendable {
 
     /// The next chain would lack the transactions and cheat codes that were accepted while it was being prepared.
     private func requireNoWork(besides known: PendingWork) async throws {
+        try await context.requireNoProvenFault()
+        try await context.eras?.prepareSnapshot()
         guard let now = await context.cheatCodes.overrides?.pendingWork() else { return }
         var (envelopes, changes): (Set<Bytes>, Set<Override.Change>) = (Set(now.envelopes), Set(now.changes))
         var height: Height = known.height + 1
