@@ -18,12 +18,19 @@ package struct DumpedChain: Sendable {
 
         /// The hash of a derived block above it.
         func hash(at height: Height) -> Hash32 { EmptyRun.hash(hash, movedBy: Int64(clamping: height - header.number)) }
+
+        /// Whether only derived blocks lie between it and `child`.
+        func precedes(_ child: EthereumHeader) -> Bool {
+            header.number < child.number && hash(at: child.number - 1) == child.parentHash
+        }
     }
 
     /// In ascending order.
     private(set) var links: [Link] = []
     /// The items of `blocks`, or the block that stands in for them if the dump has none.
     private(set) var items: [JSONValue]
+    /// Whether the dump's blocks do not descend from the pinned block of the fork.
+    private(set) var isDetached: Bool = false
 
     package var head: (header: EthereumHeader, hash: Hash32)? { links.last.map { ($0.header, $0.hash) } }
 
@@ -43,7 +50,7 @@ package struct DumpedChain: Sendable {
         {
             var parent: Hash32? = current?.links.last { $0.header.number < height }?.hash(at: height - 1)
             if parent == nil, let origin {
-                parent = EmptyRun.hash(origin.hash, movedBy: Int64(height - 1 - origin.number))
+                parent = origin.derivedHash(at: height - 1)
             }
             items += [
                 Self.checkpoint(
@@ -57,7 +64,26 @@ package struct DumpedChain: Sendable {
             throw JSONMismatch("its timestamp is after \(Override.timestampMax)")
         }
         links = Self.ancestry(
-            of: best, among: all.filter { link in origin.map { link.header.number > $0.number } ?? true })
+            of: best, among: all.filter { link in origin.map { link.header.number > $0.number } ?? true }, above: origin
+        )
+        guard let origin, let first = links.first?.header, first.number == origin.number + 1,
+            first.parentHash != origin.hash
+        else { return }
+        // Its blocks were built on another parent. They stay in the file, and empty blocks lead to its height.
+        let head: JSONValue = Self.checkpoint(
+            dump.environment, at: height, parent: origin.derivedHash(at: height - 1), now: now)
+        (items, links, isDetached) = (items + [head], [try Link(head)], true)
+    }
+
+    /// The parent of the oldest block from which the best block descends. Nil if the dump has no blocks or its own genesis.
+    package static func base(of dump: AnvilDump) throws(JSONMismatch) -> Origin.Pin? {
+        guard let height = dump.height, height <= Origin.numberMax else { return nil }
+        let all: [Link] = try links(of: DumpList.blocks.items(in: dump.document))
+        guard var oldest = all.last(where: { $0.header.number == height })?.header else { return nil }
+        for link in all.sorted(by: { $0.header.number > $1.header.number }) where link.precedes(oldest) {
+            oldest = link.header
+        }
+        return oldest.number == 0 ? nil : Origin.Pin(number: oldest.number - 1, hash: oldest.parentHash)
     }
 
     /// The parent hashes tell how the version of anvil that wrote the file has encoded headers.
@@ -86,7 +112,7 @@ package struct DumpedChain: Sendable {
         return best
     }
 
-    private static func ancestry(of best: Link, among all: [Link]) -> [Link] {
+    private static func ancestry(of best: Link, among all: [Link], above origin: Origin.Pin?) -> [Link] {
         // The sort is stable. Of several blocks at one height, anvil takes the last.
         var lower: [Link] = all.sorted { $0.header.number < $1.header.number }
         // The blocks of a run share the start of their hashes.
@@ -94,9 +120,8 @@ package struct DumpedChain: Sendable {
         var found: [Link] = [best]
         while let child = found.last?.header {
             while let last = lower.last, last.header.number >= child.number { lower.removeLast() }
-            let linked: Link? = similar[child.parentHash.word0]?.last {
-                $0.header.number < child.number && $0.hash(at: child.number - 1) == child.parentHash
-            }
+            let linked: Link? = similar[child.parentHash.word0]?.last { $0.precedes(child) }
+            if linked == nil, origin?.derivedHash(at: child.number - 1) == child.parentHash { break }
             guard var parent = linked ?? lower.last else { break }
             if parent.header.number == child.number - 1 { parent.hash = child.parentHash }
             found.append(parent)
@@ -131,6 +156,10 @@ package struct DumpedChain: Sendable {
         }
         return found
     }
+}
+
+extension Origin.Pin {
+    fileprivate func derivedHash(at height: Height) -> Hash32 { EmptyRun.hash(hash, movedBy: Int64(height - number)) }
 }
 
 extension EthereumHeader {

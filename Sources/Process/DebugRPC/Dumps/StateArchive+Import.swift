@@ -12,6 +12,9 @@ extension StateArchive {
     package func store(_ dump: AnvilDump, _ chain: DumpedChain, onFork: Bool) throws -> [String] {
         let entries: [JSONValue] = try DumpList.transactions.items(in: dump.document)
         var warnings: [String] = try index(chain, entries)
+        if chain.isDetached {
+            warnings.append("its blocks do not descend from the pinned block, so empty blocks take their place")
+        }
         warnings += try index(states: DumpList.states.items(in: dump.document))
         for list in DumpList.allCases {
             let items: [JSONValue] = list == .blocks ? chain.items : try list.items(in: dump.document)

@@ -29,13 +29,31 @@ struct AnvilPlan: Sendable {
         // As in anvil, the first block has the base fee of block 0, although that is empty.
         manifest.continuation.start.baseFee = manifest.baseFeePerGas
         if hasOriginChainID { manifest.tieChainIDToOrigin() }
-        manifest = try await temporary.pin(manifest)
+        manifest = try await pin(manifest, in: temporary)
         for warning in manifest.pinned?.warnings ?? [] { warn(warning) }
         guard let (path, dump) = state else { return manifest }
         do { for warning in try manifest.load(dump, into: temporary.folder) { warn("\(path): \(warning)") } } catch {
             throw TestnetError.operation("cannot load \(path)", reason: error.readableDescription)
         }
         return manifest
+    }
+
+    /// A fork without a block number returns to the block on which the blocks of its state file were built.
+    private func pin(_ manifest: TestnetManifest, in temporary: TemporaryNetwork) async throws -> TestnetManifest {
+        guard let fork = manifest.fork, fork.blockNumber == nil, fork.transactionHash == nil, let (path, dump) = state,
+            // Loading reports a damaged file.
+            let base = try? DumpedChain.base(of: dump)
+        else { return try await temporary.pin(manifest) }
+        var continued: TestnetManifest = manifest
+        continued.fork?.blockNumber = Int64(base.number)
+        var reason: String = "the origin has another block at that height"
+        do {
+            continued = try await temporary.pin(continued)
+            if continued.pinned?.origin.pin == base { return continued }
+        } catch { reason = error.readableDescription }
+        let latest: TestnetManifest = try await temporary.pin(manifest)
+        warn("\(path) continues block \(base.number), but the fork starts at the latest block: \(reason)")
+        return latest
     }
 
     func apply(to network: LocalNetwork) async throws {
