@@ -14,7 +14,9 @@ import Validation
 package struct StateDumper: Sendable {
     fileprivate let context: RPCContext
     /// By block. A periodic dump executes only the new blocks.
-    fileprivate let executed: Memo<Hash32, DumpedTransactions> = Memo(generationMax: 1 << 13)
+    fileprivate let executed: ExecutedBlocks<DumpedTransactions> = .init(bytesMax: Self.executedBytesMax)
+
+    private static let executedBytesMax: Int = 256 << 20
 
     package init(_ context: RPCContext) { self.context = context }
 
@@ -239,9 +241,10 @@ private struct DumpPartWriter {
 
     private func transactions(of block: LoadedBlock) throws(RPCError) -> DumpedTransactions? {
         guard !block.block.transactions.isEmpty else { return nil }
-        return try dumper.executed.value(for: block.hash) { () throws(RPCError) in
-            try DumpedTransactions(of: block, in: context)
-        }
+        if let known = dumper.executed.value(at: block.header.number, hash: block.hash) { return known }
+        let found: DumpedTransactions = try .init(of: block, in: context)
+        dumper.executed.keep(found, bytes: found.byteCount, at: block.header.number, hash: block.hash)
+        return found
     }
 
     private func archived(_ key: String) throws(RPCError) -> Bytes? {

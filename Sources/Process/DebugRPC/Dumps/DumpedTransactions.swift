@@ -15,6 +15,11 @@ struct DumpedTransactions: Sendable {
     /// The accounts and storage slots that they have read.
     let touched: [Address: Set<UInt256>]
 
+    var byteCount: Int {
+        let words: Int = touched.values.reduce(touched.count) { $0 + $1.count }
+        return items.reduce(words * MemoryLayout<UInt256>.size) { $0 + $1.count }
+    }
+
     init(of block: LoadedBlock, in context: RPCContext) throws(RPCError) {
         let (senders, receipts): ([Address], [Receipt]) = (try block.senders(), try block.receipts())
         let state: TouchRecorder = .init(context.chain)
