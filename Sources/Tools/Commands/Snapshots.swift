@@ -77,7 +77,8 @@ struct Snapshots {
         // Opening the copies takes time, and is needed only to choose among different heads.
         let height: Height =
             Set(heads).count == 1
-            ? heads[0] : try NewEra(of: folder.record().nodes, in: NetworkFolder(part)).lastBlock()
+            ? max(heads[0], try LocalNetwork(folder).genesis().height)
+            : try NewEra(of: folder.record().nodes, in: NetworkFolder(part)).lastBlock()
         let entry = Entry(name: name, height: height, savedAt: WallClock.milliseconds / 1_000)
         let note: JSONValue = Entry.note.write(entry)
         try SettingsFile.write(note.json(pretty: true), to: "\(part)/\(Self.noteName)", mode: 0o600)
