@@ -20,7 +20,7 @@ public final class DemoNarrator: Sendable {
     public init(waitsBeforeSteps: Bool) {
         state = Mutex((0, waitsBeforeSteps))
         // Closing the terminal must not kill the demo before it has removed its network. SIGTERM leads to that cleanup.
-        if Self.isInteractive { signal(SIGHUP) { _ in kill(getpid(), SIGTERM) } }
+        if Self.isInteractive { StopSignals.includeHangUp() }
     }
 
     /// Prints a paragraph.

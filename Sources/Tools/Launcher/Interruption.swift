@@ -24,6 +24,13 @@ public final class StopSignals: Sendable {
         }
     }
 
+    /// Makes closing the terminal act like SIGTERM, unless the process runs under nohup.
+    package static func includeHangUp() {
+        let previous: sig_t? = signal(SIGHUP, SIG_IGN)
+        // The default action is the null pointer.
+        if previous == nil { signal(SIGHUP) { _ in kill(getpid(), SIGTERM) } }
+    }
+
     /// Waits for the first signal, or for `stop`.
     public func first() async -> String {
         for await name in heard { return name }

@@ -36,25 +36,26 @@ struct AnvilCommand: AsyncParsableCommand {
         var plan: AnvilPlan = try options.plan()
         plan.hasOriginChainID =
             try options.fork.chainID != nil && options.chain ?? options.genesis.values()[given: \.chainID] == nil
-        plan.state = try options.state.read()
         let (writer, executable): (AnvilStateWriter?, String) = (try options.state.writer(), try ThisProgram.path())
+        plan.state = try options.state.read()
         options.genesis.warnOfHardfork()
         let signals = StopSignals()
+        if writer != nil { StopSignals.includeHangUp() }
         let temporary = try await TemporaryNetwork(executable: executable)
         var failure: (any Error)?
         do {
-            let network: LocalNetwork = try await interruptible { [plan] in
+            let (network, initial): (LocalNetwork, ChainProgress) = try await interruptible { [plan] in
                 try await start(plan, in: temporary, executable: executable)
             }
             plan = AnvilPlan()
-            let periodic: Task<Void, Never> = Task { await writer?.writePeriodically(from: network) }
+            let periodic: Task<Void, Never> = Task { await writer?.writePeriodically(from: network, since: initial) }
             let progress: Task<Void, Never>? =
                 quiet || options.fork.arguments.isEmpty ? nil : Task { await showFetching(by: network) }
             _ = await signals.first()
             progress?.cancel()
             periodic.cancel()
             await periodic.value
-            try await writer?.write(from: LocalNetwork(network.folder))
+            try await writer?.write(from: LocalNetwork(network.folder), since: initial)
         } catch {
             failure = error
         }
@@ -63,8 +64,15 @@ struct AnvilCommand: AsyncParsableCommand {
         if let failure { throw failure }
     }
 
+    /// Clients can use a port before the step that opens it has ended. Interrupting it would lose their transactions.
+    private func openingPort<Value: Sendable>(_ step: @escaping @Sendable () async throws -> Value) async throws
+        -> Value
+    {
+        options.state.isSaved ? try await Task { try await step() }.value : try await step()
+    }
+
     private func start(_ plan: AnvilPlan, in temporary: TemporaryNetwork, executable: String) async throws
-        -> LocalNetwork
+        -> (LocalNetwork, ChainProgress)
     {
         var (manifest, late): (TestnetManifest, [String]) = (
             try await plan.continuedManifest(in: temporary), options.hosts
@@ -75,20 +83,27 @@ struct AnvilCommand: AsyncParsableCommand {
             late.removeAll { $0 == manifest.rpcHost }
         }
         for host in late { try await TemporaryNetwork.requireFree(Endpoint(host: host, port: options.port)) }
-        let network: LocalNetwork = try await temporary.start(manifest, executable: executable)
+        let network: LocalNetwork =
+            plan.hasSetup
+            ? try await temporary.start(manifest, executable: executable)
+            : try await openingPort { [manifest] in try await temporary.start(manifest, executable: executable) }
         try await manifest.pinned?.prefix?.replay(on: network)
         try await plan.apply(to: network)
+        let initial: ChainProgress =
+            plan.hasSetup ? try await .init(of: network.record.nodes[0], in: network) : try .init(atGenesisOf: network)
         let port: Int = options.port == 0 ? network.record.basePort : options.port
         let ipcPath: String? = options.ipc.map { System.absolute($0) }
         if !late.isEmpty || ipcPath != nil {
-            try await temporary.open(
-                late.map { Endpoint(host: $0, port: port) }, ipcPath: ipcPath, executable: executable)
+            try await openingPort { [late] in
+                try await temporary.open(
+                    late.map { Endpoint(host: $0, port: port) }, ipcPath: ipcPath, executable: executable)
+            }
         }
         if let path = options.configOut {
             try SettingsFile.write(try configuration(of: network, manifest).json(pretty: true), to: path, mode: 0o600)
         }
         if !quiet { say(try banner(of: network, port: port, fork: manifest.pinned)) }
-        return network
+        return (network, initial)
     }
 
     /// Prints a line for each interval in which the nodes of a fork have fetched something.

@@ -26,6 +26,8 @@ struct AnvilStateOptions: ParsableArguments {
     @Flag(help: "Also write the states of recent blocks, for calls and traces after a restart.")
     var preserveHistoricalStates: Bool = false
 
+    var isSaved: Bool { dumpState ?? state != nil }
+
     func validate() throws {
         try checkOption(stateInterval, 1...Int(Duration.settingMax.inSeconds), "state-interval")
         guard state == nil || loadState ?? dumpState == nil else {
@@ -68,13 +70,40 @@ struct AnvilStateOptions: ParsableArguments {
             throw TestnetError.operation("cannot write \(path)", reason: error.description)
         }
         System.removeFile(probe)
-        return AnvilStateWriter(path: path, interval: .seconds(stateInterval), withStates: preserveHistoricalStates)
+        return AnvilStateWriter(
+            file: SharedStateFile(path), interval: .seconds(stateInterval), withStates: preserveHistoricalStates)
+    }
+}
+
+/// What blocks, cheat codes, resets and loads change. Unlike a dump, it is known before the first client connects.
+struct ChainProgress: Equatable, Sendable {
+    private let genesis: Hash32
+    private var height: Height
+    private var pendingCheatCodes: Bytes = []
+
+    /// A journal without records has only its magic number.
+    private static let emptyJournalBytes: Int = 8
+
+    init(atGenesisOf network: LocalNetwork) throws {
+        let genesis: Genesis = try network.genesis()
+        (self.genesis, height) = (genesis.hash, genesis.height)
+    }
+
+    init(of node: NodeRecord, in network: LocalNetwork) async throws {
+        try self.init(atGenesisOf: network)
+        let settings: NodeConfiguration = try .init(file: network.folder.configPath(of: node.name))
+        let journal: String = "\(settings.dataDirectory)/\(NodeConfiguration.overridesFile)"
+        if System.exists(journal) {
+            pendingCheatCodes = Bytes(
+                try SettingsFile.read(journal, bytesMax: AnvilDump.fileBytesMax).dropFirst(Self.emptyJournalBytes))
+        }
+        height = try await network.chainClient(of: node).height()
     }
 }
 
 /// Replaces a state file with a whole dump, or leaves it as it is.
 struct AnvilStateWriter: Sendable {
-    let path: String
+    let file: SharedStateFile
     let interval: Duration
     let withStates: Bool
 
@@ -83,23 +112,28 @@ struct AnvilStateWriter: Sendable {
     /// How long each attempt waits for a node. All of them are down for a moment during a reset or a load.
     private static let restartTimeout: Duration = .seconds(5)
 
+    private var path: String { file.path }
+
     /// Runs until it is cancelled.
-    func writePeriodically(from network: LocalNetwork) async {
+    func writePeriodically(from network: LocalNetwork, since initial: ChainProgress) async {
         while await Poll(every: interval).next() {
-            do { try await write(from: network) } catch { if !Task.isCancelled { warn(error.readableDescription) } }
+            do { try await write(from: network, since: initial) } catch {
+                if !Task.isCancelled { warn(error.readableDescription) }
+            }
         }
     }
 
-    func write(from network: LocalNetwork) async throws {
+    func write(from network: LocalNetwork, since initial: ChainProgress) async throws {
         for attempt in 1...Self.attemptsMax {
+            var isDumped: Bool = false
             do {
-                let text: Bytes = try await dump(of: network)
-                if text.count > AnvilDump.fileBytesMax {
-                    warn("\(path) exceeds \(AnvilDump.fileBytesMax.grouped) bytes, so it cannot be loaded")
-                }
-                return try SettingsFile.write(text, to: path, mode: SettingsFile.mode(path) ?? 0o644)
+                let node: NodeRecord = try await source(in: network)
+                let text: Bytes = try await dump(of: network.chainClient(of: node))
+                let progress: ChainProgress = try await .init(of: node, in: network)
+                isDumped = true
+                return try await file.save(text, isAsStarted: progress == initial)
             } catch {
-                guard attempt == Self.attemptsMax || Task.isCancelled else { continue }
+                guard isDumped || attempt == Self.attemptsMax || Task.isCancelled else { continue }
                 throw TestnetError.operation("the state was not written to \(path)", reason: error.readableDescription)
             }
         }
@@ -126,8 +160,7 @@ struct AnvilStateWriter: Sendable {
         return best.node
     }
 
-    private func dump(of network: LocalNetwork) async throws -> Bytes {
-        let chain: ChainClient = network.chainClient(of: try await source(in: network))
+    private func dump(of chain: ChainClient) async throws -> Bytes {
         var (text, cursor): (Bytes, DumpCursor?) = ([], nil)
         repeat {
             let part: DumpPart = try await chain.request(CheatCodeAPI.dumpState(cursor, nil, withStates))

@@ -1,0 +1,66 @@
+import Configuration
+import DebugRPC
+import Launcher
+import NodeHost
+import Platform
+import Primitives
+import Waiting
+
+/// Tells the versions of a file apart without reading it.
+struct FileVersion: Equatable, Sendable {
+    private let numbers: [UInt64?]
+    private let modified: Date?
+
+    /// Nil if there is no such file.
+    init?(of path: String) {
+        guard let found = try? FileManager.default.attributesOfItem(atPath: path) else { return nil }
+        numbers = [found[.systemFileNumber] as? UInt64, found[.size] as? UInt64]
+        modified = found[.modificationDate] as? Date
+    }
+}
+
+/// A state file that other processes may write too.
+actor SharedStateFile {
+    let path: String
+    private let bytesMax: Int
+    /// As this process found it, or last wrote it.
+    private var known: FileVersion?
+    private var savedHash: Int?
+    private var hasWarned: Bool = false
+
+    /// How long to wait for another process that is saving in the same directory.
+    private static let lockTimeout: Duration = .seconds(30)
+
+    init(_ path: String, bytesMax: Int = AnvilDump.fileBytesMax) {
+        (self.path, self.bytesMax, known) = (path, bytesMax, FileVersion(of: path))
+    }
+
+    /// - Parameter isAsStarted: Whether the chain is as it was before its first client.
+    func save(_ text: Bytes, isAsStarted: Bool) async throws {
+        let mode: UInt16 = SettingsFile.mode(path) ?? 0o644
+        guard text.count <= bytesMax else {
+            try SettingsFile.write(text, to: path + ".oversized", mode: mode)
+            throw TestnetError.operation(
+                "a file above \(bytesMax.grouped) bytes cannot be loaded", reason: "the state is in \(path).oversized")
+        }
+        let lock: AdvisoryLock = try .init(on: SettingsPath.resolve(".", besides: path))
+        defer { lock.release() }
+        if await !Poll(every: .milliseconds(10), atMost: Self.lockTimeout).until({ lock.take() }) {
+            try Task.checkCancellation()
+            warn("another process keeps the directory of \(path) locked, so the state is saved without the lock")
+        }
+        var hasher: Hasher = .init()
+        unsafe text.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
+        let hash: Int = hasher.finalize()
+        if let found = FileVersion(of: path), found != known {
+            if savedHash.map({ $0 == hash }) ?? isAsStarted {
+                if !hasWarned { warn("another process has changed \(path); it is kept, as this chain has nothing new") }
+                hasWarned = true
+                return
+            }
+            warn("another process has changed \(path); this chain has changed too, and replaces it")
+        }
+        try SettingsFile.write(text, to: path, mode: mode)
+        (known, savedHash, hasWarned) = (FileVersion(of: path), hash, false)
+    }
+}
