@@ -322,7 +322,7 @@ let tools: [Target] = [
         "ClientProfiles",
         uses: [
             "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals",
-            "Follower", "Configuration",
+            "Configuration", "Follower",
         ]),
     shell(
         "Launcher",
@@ -355,10 +355,9 @@ let tools: [Target] = [
             "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Compression", "Crypto", "Trie", "JSON",
             "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs", "ChainAccess",
             "NativeCalls", "SystemContracts", "Coordination", "Node", "Incidents", "Misconduct", "Storage", "Page",
-            "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "DebugRPC", "ChainRPC", "Follower",
-            "Configuration", "ChainClient", "IncidentClient", "NodeHost", "ServiceHost", "Lab", "Simulator",
-            "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging,
-            .arguments,
+            "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "DebugRPC", "ChainRPC", "Configuration",
+            "ChainClient", "Follower", "IncidentClient", "NodeHost", "ServiceHost", "Lab", "Simulator", "Scenarios",
+            "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging, .arguments,
         ]),
 ]
 
