@@ -185,7 +185,7 @@ class Restarts(WithFile):
     def test_a_refusal_names_its_cause_and_keeps_the_file(self):
         for text, size, cause in [
                 ('{\n"accounts": {\n,}}', None, "line 3"), ("{", 3 << 30, "larger than"),
-                (json.dumps({"accounts": {}, "best_block_number": 1, "blocks": [{"header": {}}]}), None, "blocks[0].header.parentHash")]:
+                (json.dumps({"accounts": {}, "best_block_number": 1, "blocks": 7}), None, "blocks: expected an array")]:
             self.file.write_text(text)
             os.truncate(self.file, size or len(text))
             done = run("anvil", *ONE_NODE, "--state", self.file, check=False)

@@ -128,7 +128,8 @@ enum DumpList: String, CaseIterable {
 
     func items(in document: JSONValue) throws(JSONMismatch) -> [JSONValue] {
         guard let field = document[rawValue], !field.isNull else { return [] }
-        guard let items = field.array ?? (self == .states ? field[Self.wrappedKey]?.array : nil) else {
+        let list: JSONValue = self == .states && field.object != nil ? field[Self.wrappedKey] ?? [] : field
+        guard let items = list.array else {
             throw JSONMismatch(expected: "an array", found: field, at: rawValue)
         }
         return items

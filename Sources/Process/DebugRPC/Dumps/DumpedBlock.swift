@@ -32,13 +32,16 @@ struct DumpedBlock: Sendable {
         let (header, bodies): (EthereumHeader, [JSONValue]) = (
             try Self.header(of: item), item["transactions"]?.array ?? []
         )
+        let places: [Hash32?: Int] = Dictionary(zip(bodies.map(Self.namedHash), bodies.indices)) { $1 }
         var transactions: [Transaction] = []
         for (position, entry) in entries.enumerated() {
             let info: JSONReader = try .init(entry["info"] ?? .null, at: "info")
             let name: Hash32 = try info.required("transaction_hash", .hash)
             // Some versions of anvil also count the transactions that a block has skipped.
             let index: Int =
-                entries.count == bodies.count ? position : try info.required("transaction_index", with: countArgument)
+                if entries.count == bodies.count { position } else if let place = places[name] { place } else {
+                    try info.required("transaction_index", with: countArgument)
+                }
             do throws(JSONMismatch) {
                 guard bodies.indices.contains(index) else { throw JSONMismatch("its block does not contain it") }
                 let (transaction, isForeign): (Transaction, Bool) = try Self.transaction(bodies[index])
@@ -72,9 +75,10 @@ struct DumpedBlock: Sendable {
         if let named = try JSONReader(item).optional(hashKey, .hash) { return named }
         let later: JSONReader = try .init(item["header"] ?? .null, at: "header")
         let withdrawals: Bytes? = header.withdrawalsRoot?.bytes ?? (fillsGap && header.blobGasUsed != nil ? [] : nil)
+        let gasLimit: UInt256 = try later.optional("gasLimit", with: looseWideQuantity) ?? UInt256(header.gasLimit)
         let fields: [(any RLPEncodable)?] = [
             header.parentHash, header.ommersHash, header.beneficiary, header.stateRoot, header.transactionsRoot,
-            header.receiptsRoot, header.logsBloom, header.difficulty, header.number, header.gasLimit, header.gasUsed,
+            header.receiptsRoot, header.logsBloom, header.difficulty, header.number, gasLimit, header.gasUsed,
             header.timestamp, header.extraData, header.prevRandao, Bytes(UInt256(header.nonce).hash.bytes.suffix(8)),
             header.baseFeePerGas, withdrawals, header.blobGasUsed, header.excessBlobGas, header.parentBeaconBlockRoot,
             header.requestsHash, try later.optional("blockAccessListHash", .hash),
@@ -102,6 +106,10 @@ struct DumpedBlock: Sendable {
                         field = .string(number.quantity)
                     }
                     if let flag = field.bool { field = .quantity(flag ? 1 : 0) }
+                    // Versions of 2024 allowed gas limits of 128 bits.
+                    if name == "gas" || name == "gasLimit", let wide = try? looseWideQuantity(field) {
+                        field = .quantity(wide.asUInt64 ?? UInt64.max)
+                    }
                     return JSONObject.Member(names[name] ?? name, field)
                 }))
     }

@@ -27,6 +27,8 @@ package struct DumpedChain: Sendable {
 
     /// In ascending order.
     private(set) var links: [Link] = []
+    /// Why items of `blocks` cannot be read. They count as missing.
+    private(set) var problems: [JSONMismatch] = []
     /// The items of `blocks`, or the block that stands in for them if the dump has none.
     private(set) var items: [JSONValue]
     /// Whether the dump's blocks do not descend from the pinned block of the fork.
@@ -44,11 +46,14 @@ package struct DumpedChain: Sendable {
         items = try DumpList.blocks.items(in: dump.document)
         guard let height = dump.height, origin.map({ height > $0.number }) ?? true else { return }
         guard height <= Origin.numberMax else { throw JSONMismatch("its height is above \(Origin.numberMax)") }
+        var all: [Link]
+        (all, problems) = try Self.links(of: items)
         // Like anvil, a running chain refuses blocks that lack the best one. A start still loads the accounts.
-        if items.isEmpty
-            || (current == nil && !items.contains { $0["header"]?["number"]?.unsigned ?? height == height })
-        {
-            var parent: Hash32? = current?.links.last { $0.header.number < height }?.hash(at: height - 1)
+        if items.isEmpty || ((current == nil || !problems.isEmpty) && !all.contains { $0.header.number == height }) {
+            let previous: Link? =
+                current?.links.last { $0.header.number < height }
+                ?? all.last { height > 0 && $0.header.number == height - 1 }
+            var parent: Hash32? = previous?.hash(at: height - 1)
             if parent == nil, let origin {
                 parent = origin.derivedHash(at: height - 1)
             }
@@ -56,10 +61,9 @@ package struct DumpedChain: Sendable {
                 Self.checkpoint(
                     dump.environment, at: height, parent: parent ?? (height == 0 ? .zero : dump.id), now: now)
             ]
+            all.append(try Link(items[items.count - 1]))
         }
-        let all: [Link]
-        do { all = try Self.links(of: items) } catch { throw error.within("blocks") }
-        let best: Link = try Self.best(among: all, at: height, entries: DumpList.transactions.items(in: dump.document))
+        let best: Link = try Self.best(among: all, at: height, of: dump)
         guard max(best.header.timestamp, dump.environment?.timestamp ?? 0) <= Override.timestampMax else {
             throw JSONMismatch("its timestamp is after \(Override.timestampMax)")
         }
@@ -78,8 +82,9 @@ package struct DumpedChain: Sendable {
     /// The parent of the oldest block from which the best block descends. Nil if the dump has no blocks or its own genesis.
     package static func base(of dump: AnvilDump) throws(JSONMismatch) -> Origin.Pin? {
         guard let height = dump.height, height <= Origin.numberMax else { return nil }
-        let all: [Link] = try links(of: DumpList.blocks.items(in: dump.document))
-        guard var oldest = all.last(where: { $0.header.number == height })?.header else { return nil }
+        let all: [Link] = try links(of: DumpList.blocks.items(in: dump.document)).links
+        guard all.contains(where: { $0.header.number == height }) else { return nil }
+        var oldest: EthereumHeader = try best(among: all, at: height, of: dump).header
         for link in all.sorted(by: { $0.header.number > $1.header.number }) where link.precedes(oldest) {
             oldest = link.header
         }
@@ -87,19 +92,27 @@ package struct DumpedChain: Sendable {
     }
 
     /// The parent hashes tell how the version of anvil that wrote the file has encoded headers.
-    private static func links(of items: [JSONValue]) throws(JSONMismatch) -> [Link] {
-        var links: [Link] = try JSONValue.array(items).readItems(Link.init)
+    private static func links(of items: [JSONValue]) throws(JSONMismatch) -> (links: [Link], problems: [JSONMismatch]) {
+        var (links, problems): ([Link], [JSONMismatch]) = ([], [])
+        for (index, item) in items.enumerated() {
+            do { links.append(try Link(item)) } catch { problems.append(error.within("blocks[\(index)]")) }
+        }
         let parents: Set<Hash32> = Set(links.map(\.header.parentHash))
         let older: [Hash32?] = try links.map { link throws(JSONMismatch) in
             parents.contains(link.hash) ? nil : try DumpedBlock.hash(of: link.item, link.header, fillsGap: true)
         }
-        guard older.contains(where: { $0.map(parents.contains) == true }) else { return links }
+        guard older.contains(where: { $0.map(parents.contains) == true }) else { return (links, problems) }
         for index in links.indices { links[index].hash = older[index] ?? links[index].hash }
-        return links
+        return (links, problems)
     }
 
-    private static func best(among all: [Link], at height: Height, entries: [JSONValue]) throws(JSONMismatch) -> Link {
-        guard var best = all.last(where: { $0.header.number == height }) else {
+    private static func best(among all: [Link], at height: Height, of dump: AnvilDump) throws(JSONMismatch) -> Link {
+        let entries: [JSONValue] = try DumpList.transactions.items(in: dump.document)
+        // Most versions of anvil write blocks in any order, replaced ones too. The environment is that of the last one mined.
+        let rivals: [Link] = all.filter { $0.header.number == height }
+        let timely: [Link] = rivals.filter { $0.header.timestamp == dump.environment?.timestamp }
+        let exact: Link? = timely.last { $0.header.prevRandao == dump.environment?.prevRandao }
+        guard var best = exact ?? timely.last ?? rivals.last else {
             throw JSONMismatch("Best hash not found for best number \(height)")
         }
         // The version of anvil that wrote the file may have hashed headers in another way. Receipts tell its result.
@@ -123,7 +136,9 @@ package struct DumpedChain: Sendable {
             let linked: Link? = similar[child.parentHash.word0]?.last { $0.precedes(child) }
             if linked == nil, origin?.derivedHash(at: child.number - 1) == child.parentHash { break }
             guard var parent = linked ?? lower.last else { break }
-            if parent.header.number == child.number - 1 { parent.hash = child.parentHash }
+            // After a load, older versions of anvil could name a block of another height as the parent.
+            let isTaken: Bool = similar[child.parentHash.word0]?.contains { $0.hash == child.parentHash } == true
+            if parent.header.number == child.number - 1, !isTaken { parent.hash = child.parentHash }
             found.append(parent)
         }
         return found.reversed()

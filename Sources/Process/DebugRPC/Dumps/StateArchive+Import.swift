@@ -6,7 +6,7 @@ import Primitives
 import Storage
 
 extension StateArchive {
-    /// Fills a new archive. It decodes every block of the chain, so a damaged file is refused before a node starts.
+    /// Fills a new archive. It decodes every block of the chain, so that damage is reported before a node starts.
     ///
     /// - Returns: Warnings about what is written back but cannot be served as it is.
     package func store(_ dump: AnvilDump, _ chain: DumpedChain, onFork: Bool) throws -> [String] {
@@ -66,7 +66,8 @@ extension StateArchive {
         }
         func position(_ index: Int) -> UInt64 { entries[index]["info"]?["transaction_index"]?.unsigned ?? 0 }
         var (records, numbers): ([SharedRecords.Record], [String: [UInt64]]) = ([], [Key.heights: []])
-        var (served, foreign, bare): (Int, Int, Int) = (0, 0, 0)
+        var (served, foreign, bare, unread): (Int, Int, Int, Int) = (0, 0, 0, 0)
+        var problems: [JSONMismatch] = chain.problems
         for link in chain.links {
             let (height, bodies): (Height, Int) = (link.header.number, link.item["transactions"]?.array?.count ?? 0)
             // A newer anvil may have hashed the block anew, after an older one wrote its receipts.
@@ -79,10 +80,16 @@ extension StateArchive {
             let indices: [Int] =
                 bodies == 0 || (named.count != bodies && matched.count == bodies)
                 ? matched : named.sorted { position($0) < position($1) }
-            let own: [JSONValue] = indices.map {
+            var own: [JSONValue] = indices.map {
                 entries[$0].setting(["info": entries[$0]["info"]?.removing(fields: ["traces", "out"]) ?? .null])
             }
-            let block: DumpedBlock = try .init(link.item, hash: link.hash, entries: own)
+            let block: DumpedBlock
+            do { block = try .init(link.item, hash: link.hash, entries: own) } catch {
+                // The gas and the log indexes of a receipt depend on the others in its block.
+                problems.append(error)
+                (unread, own) = (unread + own.count, [])
+                block = try .init(link.item, hash: link.hash, entries: own)
+            }
             let record: JSONValue = ["hash": .string(link.hash.hex), "block": link.item, "entries": .array(own)]
             records.append((Key.block(height), record.dumpText))
             var keys: Set<String> = [Key.heights, Key.height(ofBlock: link.hash)]
@@ -102,13 +109,17 @@ extension StateArchive {
         }
         try add(records + numbers.map { ($0.key, Self.encoded($0.value)) })
         let notes: [(count: Int, text: String)] = [
-            (entries.count - served, "in blocks that are not part of this chain, and will not be served"),
-            (bare, "without a receipt, and will not be served"),
+            (entries.count - served - unread, "in blocks that are not part of this chain, and will not be served"),
+            (bare - unread, "without a receipt, and will not be served"),
             (foreign, "not in one of Ethereum's formats, and will be shown as legacy"),
         ]
-        return notes.filter { $0.count > 0 }.map {
-            "\($0.count.counted("transaction is", "transactions are")) \($0.text)"
+        let damage: [String] = problems.prefix(1).map {
+            "\(problems.count.counted("block", "blocks")) cannot be read, and will be shown as empty: \($0)"
         }
+        return damage
+            + notes.filter { $0.count > 0 }.map {
+                "\($0.count.counted("transaction is", "transactions are")) \($0.text)"
+            }
     }
 
     private func index(states: [JSONValue]) throws -> [String] {
