@@ -5,6 +5,8 @@
 """
 
 import json
+import math
+import subprocess
 
 import anvil
 from anvil import DEV0, STRANGER, start_anvil
@@ -130,6 +132,88 @@ class Resets(WithCache):
             rpc("anvil_reset", forking(origin, blockNumber=0))
             self.assertEqual(rpc("eth_getBalance", STRANGER), balance)
             rpc("anvil_reset")
+
+
+class NodeInfoLimit:
+    """An origin that refuses anvil_nodeInfo after a number of answers."""
+
+    def __init__(self, origin, answers):
+        self.origin, self.answers = origin, answers
+
+    def answer(self, method, *parameters):
+        if method == "anvil_nodeInfo":
+            self.answers -= 1
+            if self.answers < 0:
+                return {"error": {"code": -32601, "message": "method not allowed"}}
+        return self.origin.answer(method, *parameters)
+
+
+class ExactResets(WithCache):
+    UNIDENTIFIED = "failed to determine network family from fork endpoint"
+
+    @classmethod
+    def setUpClass(cls):
+        cls.origin, cls.other = (start_anvil(cls.addClassCleanup, *ONE_NODE, "--chain-id", chain)[1] for chain in ("71", "56"))
+
+    def start(self, *options):
+        return start_anvil(self.addCleanup, *ONE_NODE, *options)[1]
+
+    def proxy(self, origin, answers=math.inf):
+        proxy = Proxy(NodeInfoLimit(origin, answers))
+        self.addCleanup(proxy.close)
+        return proxy
+
+    def expect_refusal(self, rpc, *call):
+        before = rpc("anvil_metadata"), rpc("anvil_nodeInfo")
+        self.assertIn(self.UNIDENTIFIED, rpc.answer(*call)["error"]["message"])
+        self.assertEqual((rpc("anvil_metadata"), rpc("anvil_nodeInfo")), before)
+
+    def test_block_0_gets_a_pending_base_fee_unless_one_was_chosen(self):
+        genesis = self.folder / "genesis.json"
+        genesis.write_text(json.dumps({"alloc": {}, "baseFeePerGas": hex(500)}))
+        for options, initial, kept in [([], GWEI, 77), (["--base-fee", str(GWEI)], GWEI, GWEI), (["--init", genesis], 500, 500)]:
+            rpc = self.start("--exact", *options)
+            self.assertEqual(rpc("eth_feeHistory", "0x1", "0x0", [])["baseFeePerGas"][0], hex(initial))
+            rpc("anvil_setNextBlockBaseFeePerGas", 77)
+            for fee in (kept, initial):
+                rpc("anvil_reset")
+                self.assertEqual((rpc.head("number"), rpc.head("baseFeePerGas"), rpc("eth_baseFee")), (0, fee, hex(initial)))
+                self.assertEqual(rpc("eth_feeHistory", "0x1", "0x0", [])["baseFeePerGas"], [hex(fee), hex(initial)])
+                rpc("evm_mine")
+                self.assertEqual(rpc.head("baseFeePerGas"), initial)
+
+    def test_some_starts_are_refused_only_with_exact(self):
+        proxy = self.proxy(self.origin)
+        several = ["--fork-url", self.origin.url, "--fork-chain-id", "71"]
+        for more, cause in [([], self.UNIDENTIFIED), (several, "multiple fork URLs cannot be validated")]:
+            options, proxy.origin.answers = ["--fork-url", proxy.url, *more], 1
+            command = [anvil.PROGRAM, "anvil", *ONE_NODE, "--exact", *options]
+            result = subprocess.run(command, capture_output=True, text=True, timeout=anvil.DEADLINE, check=False)
+            self.assertNotEqual(result.returncode, 0)
+            self.assertIn(cause, result.stderr)
+            proxy.origin.answers = 1
+            self.assertEqual(self.start(*options)("eth_chainId"), hex(71))
+        proxy.origin.answers = 1
+        self.start("--exact", "--fork-url", proxy.url, "--no-fork-node-info")
+        self.assertEqual(proxy.origin.answers, 1)
+
+    def test_a_url_that_has_answered_node_info_must_keep_answering(self):
+        first, mirror, later = (self.proxy(self.origin) for _ in range(3))
+        rpc = self.start("--exact", "--fork-url", first.url, "--fork-url", mirror.url)
+        self.expect_refusal(rpc, "anvil_reset", forking(self.proxy(self.other, 1)))
+        self.expect_refusal(rpc, "anvil_setRpcUrl", self.proxy(self.other, 1).url)
+        rpc("anvil_reset", {})
+        self.assertEqual(rpc("eth_chainId"), hex(71))
+        mirror.origin.answers = 0
+        self.expect_refusal(rpc, "anvil_reset", forking(mirror))
+        rpc("anvil_setRpcUrl", later.url)
+        later.origin.answers = 0
+        self.expect_refusal(rpc, "anvil_reset", {})
+        rpc("anvil_reset", forking(self.proxy(self.other, 0)))
+        self.assertEqual(rpc("eth_chainId"), hex(56))
+        rpc("anvil_reset")
+        first.origin.answers = 0
+        self.expect_refusal(rpc, "anvil_reset", forking(first))
 
 
 if __name__ == "__main__":

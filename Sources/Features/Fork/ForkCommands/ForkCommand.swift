@@ -59,12 +59,15 @@ struct ForkCommand: ParsableCommand {
                 return try await replacement.apply(returningTo: earlier, executable: ThisProgram.path())
             }
             let request: ReplacementRequest = .init(in: network.folder.directory(of: besides))
-            defer { for path in [request.origin, request.state] { System.removeFile(path) } }
+            defer { for path in [request.origin, request.state, request.baseFeePath] { System.removeFile(path) } }
             let fork: ForkSettings? = System.exists(request.origin) ? try .init(file: request.origin) : nil
             let dump: AnvilDump? =
                 System.exists(request.state)
                 ? try .init(SettingsFile.read(request.state, bytesMax: AnvilDump.fileBytesMax)) : nil
-            for warning in try await replacement.prepare(forking: fork, loading: dump) { say(warning) }
+            let baseFee: UInt256? = fork == nil && dump == nil ? try request.baseFee() : nil
+            for warning in try await replacement.prepare(forking: fork, loading: dump, baseFee: baseFee) {
+                say(warning)
+            }
         }
     }
 }

@@ -9,7 +9,7 @@ struct DevelopmentOrigin: Sendable {
     /// It changes with each reset of the origin, after which a block may have the same hash and another state.
     var instance: Hash32?
 
-    private static let nodeInfo: MethodDeclaration<Void, JSONValue> = .init(
+    static let nodeInfo: MethodDeclaration<Void, JSONValue> = .init(
         "anvil_nodeInfo", "Returns the origin's settings.", result: "object", .any)
     private static let metadata: MethodDeclaration<Void, JSONValue> = .init(
         "anvil_metadata", "Returns the origin's identity.", result: "object", .any)

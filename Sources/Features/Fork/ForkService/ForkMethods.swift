@@ -64,6 +64,8 @@ private func urlMethod(_ origin: NodeOrigin?, _ node: NodeContext) -> RPCMethod 
             let directory: String = node.settings.networkDirectory
             let settings: ForkSettings = try (origin == nil ? .init() : ForkSettings(network: directory)).moved(to: url)
             guard let client = try OriginClient(settings) else { throw OriginUnavailable("the fork is offline") }
+            try await NodeInfoCheck(tool: node.settings.emulation.profile, network: directory).run(
+                on: settings, asksUnknown: origin != nil)
             try await origin?.requireSameOrigin(client, of: node.chain.genesis)
             try settings.write(to: "\(directory)/\(ForkSettings.fileName)")
         } catch {

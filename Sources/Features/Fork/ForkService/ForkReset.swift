@@ -92,12 +92,19 @@ struct ForkReset: Sendable {
     private func replaceGenesis(ifOtherThan wanted: ForkSettings?) async throws -> Bool {
         let canRollBack: Bool = replacer.node.oldestState <= genesis.height && genesis.start.stateFile == nil
         guard var wanted else {
-            if genesis.origin == nil, canRollBack { return false }
+            let baseFee: UInt256? = try replacer.baseFeeAfterReset()
+            if genesis.origin == nil, canRollBack, baseFee == nil || baseFee == genesis.baseFeePerGas { return false }
+            if replacer.node.settings.emulation.profile.resetKeepsPendingBaseFee {
+                try ReplacementRequest(in: "\(replacer.directory)/\(replacer.node.settings.name)").write(
+                    baseFee: baseFee)
+            }
             try await replacer.replace(forking: nil)
             return true
         }
         let origin: Origin? = canRollBack ? genesis.origin : nil
         let current: ForkSettings? = genesis.origin == nil ? nil : try .init(network: replacer.directory)
+        try await NodeInfoCheck(tool: replacer.node.settings.emulation.profile, network: replacer.directory)
+            .run(on: wanted, asksUnknown: wanted.url != current?.url)
         // Test suites reset before each test, and that should not cost a request to a provider.
         if let origin, let current, wanted.url == current.url, wanted.headers == current.headers,
             wanted.blockNumber == Int64(origin.pin.number), try await !hasOriginRestarted()

@@ -24,6 +24,9 @@ extension TestnetManifest {
         if let problem = forkProblem { throw OriginUnavailable(problem) }
         // Nodes may be started with another environment.
         settings.cacheDirectory = settings.cacheDirectory ?? URL(filePath: OriginCache.usualDirectory).path
+        if !settings.prefersCache {
+            try await NodeInfoCheck(tool: emulation.profile, network: network).run(on: settings)
+        }
         var target: TransactionPin?
         if let hash = settings.transactionHash { target = try await TransactionPin(hash, settings, network: network) }
         (settings.blockNumber, settings.transactionHash) = (

@@ -222,6 +222,10 @@ struct AnvilOptions: ParsableArguments {
         if let id = chain ?? fork.chainID { manifest.choose(\.chainID, id) }
         if let blockGasLimit { manifest.choose(\.gasLimit, blockGasLimit) }
         manifest.fork = fork.settings(over: nil)
+        if manifest.emulation.profile.isExact, fork.chainID != nil, manifest.fork?.fallbackURLs.isEmpty == false {
+            throw ValidationError(
+                "multiple fork URLs cannot be validated with --fork-chain-id under --exact: omit one of these options")
+        }
         manifest.fork?.transactionHash = forkTransactionHash
         if let timeout { manifest.fork?.timeout = .milliseconds(timeout) }
         manifest.apply(try genesis.values())

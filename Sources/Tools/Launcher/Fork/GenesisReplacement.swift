@@ -2,7 +2,7 @@ internal import Chain
 package import Configuration
 package import DebugRPC
 internal import Platform
-internal import Primitives
+package import Primitives
 internal import ToolProfiles
 
 /// Starts a network's chain again: as a fork, from a state dump, both or neither. Nodes, keys and ports stay.
@@ -33,8 +33,11 @@ package struct GenesisReplacement: Sendable {
         }
     }
 
+    /// - Parameter baseFee: Replaces that of block 0 only.
     /// - Returns: Warnings about the dump.
-    package func prepare(forking fork: ForkSettings?, loading dump: AnvilDump?) async throws -> [String] {
+    package func prepare(forking fork: ForkSettings?, loading dump: AnvilDump?, baseFee: UInt256? = nil) async throws
+        -> [String]
+    {
         let old: Genesis = try network.genesis()
         let baseline: ChainBaseline =
             System.exists(folder.baselinePath)
@@ -42,6 +45,7 @@ package struct GenesisReplacement: Sendable {
         var manifest: TestnetManifest = .init(baseline)
         let settings: NodeConfiguration = try .init(file: folder.configPath(of: name))
         (manifest.tool, manifest.exact) = (settings.tool, settings.exact)
+        if let baseFee { manifest.baseFeePerGas = baseFee }
         let keepsGasTerms: Bool = dump == nil && !manifest.emulation.profile.resetsGasTerms
         if keepsGasTerms, old.rules.hasFixedBaseFee, old.rules.hardfork >= .london {
             manifest.choose(\.baseFeePerGas, old.baseFeePerGas)
