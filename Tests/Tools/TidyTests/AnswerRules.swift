@@ -15,7 +15,7 @@ enum AnswerRules {
         advice: "wait for an event: ChangeSignal, ChainFollower or a barrier",
         allowed: [
             "Bench": 2, "ChainSubscription": 1, "ChangeSignal": 1, "ChannelDemo": 1, "ChannelHost": 1,
-            "ChildProcess": 1, "DiskPatience": 1, "File": 1, "Gateway+Requests": 3,
+            "ChildProcess": 1, "DiskPatience": 1, "File": 1, "Gateway+LostTransactions": 1, "Gateway+Requests": 3,
             "LabClients": 2, "LabHands+Chain": 1, "LabWatch": 1, "LatencyProbe": 1, "LoadObserver": 2, "LoadSender": 2,
             "NetworkRollbacks": 1, "Poll": 2, "ShardLoad": 1, "Snapshots": 1, "TaskWorkers": 1, "UpstreamClock": 1,
         ])
@@ -25,7 +25,7 @@ enum AnswerRules {
         phrases: ["try? await"], advice: "handle the error, or pass it on",
         allowed: [
             "ChainClient+Parent": 2, "ChainClient+Waiting": 1, "EventFeed": 1, "FamilySurvey": 3,
-            "FollowedFolder": 1, "Follower": 1, "Gateway+Answers": 2, "Gateway+Forwarding": 1,
+            "FollowedFolder": 1, "Follower": 1, "Gateway+Forwarding": 1,
             "HostileLink": 1, "LabHands+Chain": 1, "LabTraffic": 2, "LoadSender": 1, "LoadSenders": 2,
             "NodeSelector": 1, "ParentLink": 1, "PeerNetwork": 1,
             "RPCServer": 7, "RootMonitor": 1, "ServiceClient": 1, "ServiceFolder": 1, "ShardFeature": 1,
@@ -36,7 +36,7 @@ enum AnswerRules {
     static let missingNumbers = Rule(
         phrases: [".unsigned ?? 0", ".quantity ?? 0"],
         advice: "a missing number is not zero: declare it as `required` in the document's FieldTable",
-        allowed: ["Gateway+Answers": 3, "Gateway+Chain": 1])
+        allowed: ["Gateway+Chain": 1])
 
     static func violations(of rule: Rule, in file: SourceFile) -> [Violation] {
         let name = String(file.path.split(separator: "/").last?.dropLast(".swift".count) ?? "")

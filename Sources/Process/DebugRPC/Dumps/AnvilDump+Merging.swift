@@ -1,6 +1,7 @@
 package import Chain
 import EthereumChain
 package import JSON
+import NodeAPI
 package import Primitives
 
 extension AnvilDump {
@@ -49,9 +50,10 @@ extension AnvilDump {
             let old: JSONValue = accounts[entry.name.lowercased()] ?? [:]
             // Of two equal slots the later one counts.
             let slots: [JSONObject.Member] = [old, entry.value].flatMap { $0["storage"]?.object?.members ?? [] }
-            let nonce: UInt64 = max(old["nonce"]?.unsigned ?? 0, entry.value["nonce"]?.unsigned ?? 0)
             var account: JSONValue = old.setting(entry.value.object?.dictionary ?? [:])
             if !Self.isChains(try addressArgument(.string(entry.name))) {
+                var nonce: UInt64 = try JSONReader(entry.value).required("nonce", .looseNumber)
+                if let used: UInt64 = try JSONReader(old).optional("nonce", .looseNumber) { nonce = max(nonce, used) }
                 account = account.setting(["nonce": .integer(nonce), "storage": .object(JSONObject(slots))])
             }
             accounts[entry.name.lowercased()] = account

@@ -64,13 +64,16 @@ extension StateArchive {
         let byHash: [Hash32?: [Int]] = Dictionary(grouping: entries.indices) {
             entries[$0]["info"]?.hash(named: "transaction_hash")
         }
-        func position(_ index: Int) -> UInt64 { entries[index]["info"]?["transaction_index"]?.unsigned ?? 0 }
+        // Entries without an index keep the order of the file.
+        func position(_ index: Int) -> UInt64 {
+            entries[index]["info"]?["transaction_index"]?.unsigned ?? UInt64(index)
+        }
         var (records, numbers): ([SharedRecords.Record], [String: [UInt64]]) = ([], [Key.heights: []])
         var (served, foreign, bare, unread): (Int, Int, Int, Int) = (0, 0, 0, 0)
         var problems: [JSONMismatch] = chain.problems
         for link in chain.links {
             let (height, bodies): (Height, Int) = (link.header.number, link.item["transactions"]?.array?.count ?? 0)
-            // A newer anvil may have hashed the block anew, after an older one wrote its receipts.
+            // A newer anvil may have hashed the block again, after an older one wrote its receipts.
             let named: [Int] =
                 try byBlock[link.hash]
                 ?? (bodies == 0 ? [] : byBlock[DumpedBlock.hash(of: link.item, link.header)] ?? [])
