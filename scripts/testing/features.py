@@ -4,7 +4,7 @@
 ANVIL_PARTS: list[str] = [
     "anvil-state", "anvil-reset", "anvil-forks", "anvil-providers", "anvil-cheat-codes", "anvil-start-options",
     "anvil-transactions", "anvil-fees", "anvil-events", "anvil-queries", "anvil-simulations", "anvil-traces",
-    "anvil-otterscan", "anvil-defaults", "anvil-exact", "anvil-saving",
+    "anvil-otterscan", "anvil-defaults", "anvil-exact", "anvil-saving", "anvil-state-shapes",
 ]
 
 # An entry that starts with a capital letter is a Swift test module or suite, written as `swift test list` prints it.
