@@ -38,7 +38,7 @@ class Defaults(WithCache):
     def test_the_released_answers_stay(self):
         self.assertEqual(self.answers(), {
             "order": "tip", "page 0": "0x1", "witness header": dict, "proof fits": True, "unknown bytes": {"0x"},
-            "unknown block": [None] * 4, "further accounts": [], "pending": "0x0", "excess gas": None, "repeated percentile": None})
+            "unknown block": [None] * 4, "further accounts": [STRANGER], "pending": "0x0", "excess gas": None, "repeated percentile": None})
 
     def test_exact_gives_anvils_answers(self):
         self.assertEqual(self.answers("--exact"), {

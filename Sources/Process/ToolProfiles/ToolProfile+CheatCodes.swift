@@ -21,7 +21,7 @@ extension ToolProfile {
     package var saturatesBalances: Bool { tool == .anvil }
 
     /// Whether `eth_accounts` includes the impersonated accounts. ethers gives no signer for an account that it lacks.
-    package var listsImpersonatedAccounts: Bool { isExact }
+    package var listsImpersonatedAccounts: Bool { tool == .anvil }
 
     /// Whether a client gets no block that Ethereum would reject for its execution requests (EIP-7685).
     package var checksExecutionRequests: Bool { tool == .anvil }
