@@ -43,6 +43,12 @@ EXPECTED_DIFFERENCES = [
     Difference(
         "history", r"test_old_state_is_refused_and_the_network_continues.*KeyError: 'error'",
         "with pruneHistory, evm_revert failed for a valid snapshot, which 575a88c had restored"),
+    Difference(
+        "anvil-compatibility", r"test_every_method_is_treated_as_listed.*AssertionError: Items in the second set but not the first",
+        "18 of anvil's methods were absent, and the script requires that they still are"),
+    Difference(
+        "anvil-compatibility", r"test_every_option_is_treated_as_listed.*assertLessEqual\(declared - own",
+        "some of anvil's options were refused, and the script allows no option that its manual lacks"),
 ]
 
 
