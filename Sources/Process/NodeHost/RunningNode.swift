@@ -381,7 +381,7 @@ extension RPCConfiguration {
     /// Sets where the server listens, and whom it admits.
     fileprivate mutating func listen(as settings: NodeConfiguration, under rules: ChainRules) {
         host = settings.rpc.host
-        // Whoever finds the node by its name may also ask it there.
+        // Clients may also reach the node by its host name.
         hostNames = settings.rpcHostNames + (settings.announce.map { [$0.host] } ?? [])
         (origins, policy) = (settings.rpcOrigins, settings.accessPolicy(on: rules))
         if let webSocket = settings.webSocket {

@@ -21,6 +21,7 @@ package struct WorkGate: Sendable {
     package func whileClosed(_ work: () async throws -> Void) async throws {
         if SettingsFile.mode(path) == nil { try SettingsFile.write([], to: path) }
         let lock: AdvisoryLock = try .init(on: path)
+        // Another process holds the lock, and its release sends no event.
         guard await Poll(every: .milliseconds(1), atMost: Self.closingTimeout).until({ lock.take() }) else {
             throw RPCError.server(Self.refusal)
         }

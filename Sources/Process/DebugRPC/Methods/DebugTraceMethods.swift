@@ -21,7 +21,7 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
                 let hash = try arguments.hash(0)
                 writer.mayGrow(context.largeAnswers, smallerTrace)
                 let options = try TraceOptions(arguments, 1, context)
-                // titanoboa detects tracing with this request, which anvil used to answer for any unknown hash.
+                // titanoboa detects tracing with this request, and expects an empty trace.
                 if options.tool.tracesUnknownHashes, hash == .zero, case .calls = options.watcher {
                     return writer.value(emptyTrace)
                 }

@@ -7,7 +7,7 @@ package import RPCServer
 import ToolProfiles
 import Validation
 
-// These checks are not chain rules. Validators must go on proposing, so automine and timed blocks do not make them.
+// These checks are not chain rules. Validators must keep proposing, so automine and timed blocks skip them.
 extension RPCContext {
     /// A fork is exempt, because mining an empty block must not need its origin.
     private var checksRequests: Bool {

@@ -45,6 +45,7 @@ actor SharedStateFile {
         }
         let lock: AdvisoryLock = try .init(on: SettingsPath.resolve(".", besides: path))
         defer { lock.release() }
+        // Another process holds the lock, and its release sends no event.
         if await !Poll(every: .milliseconds(10), atMost: Self.lockTimeout).until({ lock.take() }) {
             try Task.checkCancellation()
             warn("another process keeps the directory of \(path) locked, so the state is saved without the lock")
