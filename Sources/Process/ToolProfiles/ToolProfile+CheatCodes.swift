@@ -6,7 +6,7 @@ extension ToolProfile {
     package var refusesOtherBytecode: Bool { isExact }
 
     /// Whether the metadata lists the snapshots, and has a new `instanceId` after each reset.
-    package var showsSession: Bool { tool != nil }
+    package var showsSession: Bool { isDevelopmentNode }
     /// Whether `anvil_nodeInfo` has the fee and gas limit of the next block, and a capitalized hardfork.
     package var describesNextBlock: Bool { tool == .anvil }
 
@@ -36,7 +36,7 @@ extension ToolProfile {
     package var restartsClockOnLoad: Bool { isExact }
 
     /// Whether state dumps have blocks and transactions, and loading one replaces the chain's.
-    package var dumpsBlocks: Bool { tool != nil }
+    package var dumpsBlocks: Bool { isDevelopmentNode }
 
     /// Whether a reset may give a chain without fees a base fee, and may lower the gas limit.
     package var resetsGasTerms: Bool { tool == .anvil }

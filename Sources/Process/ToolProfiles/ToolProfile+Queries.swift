@@ -1,7 +1,7 @@
 // How the tools differ in queries, traces and subscriptions.
 extension ToolProfile {
     /// Whether a fee history that ends in the chain's own blocks reaches back into earlier ones.
-    package var joinsFeeHistories: Bool { tool != nil }
+    package var joinsFeeHistories: Bool { isDevelopmentNode }
     /// Whether it does so after the first own block even if the request names no percentiles.
     package var joinsPlainFeeHistories: Bool { isExact }
 
@@ -50,7 +50,7 @@ extension ToolProfile {
     package var hasNullEnvelopes: Bool { isExact }
 
     /// Whether `eth_coinbase` returns the coinbase that a cheat code has set.
-    package var showsOverriddenCoinbase: Bool { tool != nil }
+    package var showsOverriddenCoinbase: Bool { isDevelopmentNode }
     /// Whether the uncle count of an unknown block is an error instead of null.
     package var uncleCountNeedsBlock: Bool { isExact }
 

@@ -1,13 +1,22 @@
 public import Primitives
 
-/// A development node whose place a network can take.
+/// A node whose place a network can take.
 public enum EmulatedTool: String, Sendable, CaseIterable {
-    case anvil, hardhat
+    case anvil, hardhat, kaia
 
-    public var profile: ToolProfile { self == .anvil ? .anvil : .hardhat }
+    public var profile: ToolProfile {
+        switch self {
+        case .anvil: .anvil
+        case .hardhat: .hardhat
+        case .kaia: .kaia
+        }
+    }
+
+    /// Whether the tool is a local node with automine and cheat codes. Kaia's node belongs to an ordinary network.
+    public var isDevelopmentNode: Bool { self != .kaia }
 }
 
-/// Everything in which geth, anvil and Hardhat differ. The defaults are geth's.
+/// Everything in which geth, anvil, Hardhat and Kaia differ. The defaults are geth's.
 public struct ToolProfile: Sendable {
     /// The limits of a pool without geth's defenses. The tools themselves have none.
     public struct OpenPool: Sendable {
@@ -28,6 +37,7 @@ public struct ToolProfile: Sendable {
 
     /// Nil for geth.
     public var tool: EmulatedTool?
+    public var isDevelopmentNode: Bool { tool?.isDevelopmentNode == true }
     /// Whether the node also follows anvil in the cases in which `--like anvil` alone keeps a behavior of its own.
     public var isExact: Bool = false
     /// The start of `web3_clientVersion`, by which test frameworks choose their methods.
@@ -102,6 +112,8 @@ public struct ToolProfile: Sendable {
     public var takesOriginChainID: Bool = false
 
     public static let geth: ToolProfile = ToolProfile()
+
+    public static let kaia: ToolProfile = ToolProfile(tool: .kaia, errors: .kaia)
 
     private static var developmentNode: ToolProfile {
         var tool: ToolProfile = geth
