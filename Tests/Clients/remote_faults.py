@@ -132,7 +132,10 @@ class ByURL(unittest.TestCase):
             machines.stop("cn4")
             self.assertEqual(list(remote.wait()), ["cn4"])
             remote.run("inject", "double-commit", "--node", "cn2", "--wait", "10s")
-            remote.run("faults", "--expect", "double-commit")
+            # cn4 may have the only proof of another fault.
+            self.assertEqual(remote.exit_code("faults", "--expect", "double-commit"), 2)
+            self.assertEqual(remote.exit_code("faults", "--expect", "none"), 1)
+            remote.run("faults", "--expect", "double-commit", "--skip-unreadable")
             remote.run("delay", "cn1-cn4", "20ms")
             Remote(network, network.nodes["rn1"].url).run("delay", "cn2-cn4", "30ms")
             machines.start("cn4")

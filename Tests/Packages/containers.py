@@ -123,7 +123,7 @@ class DeploymentCase(ContainerCase, ABC):
             self.assertLessEqual({("validator.down", "cn4"), ("ranger.down", "rn2")}, findings)
         self.assertEqual(len(self.result("wait")["absent"]), 2)
         self.assertEqual(self.result("inject double-commit --node cn2 --wait 30s")["convicted"], ["cn2"])
-        self.firetower("faults --expect double-commit")
+        self.firetower("faults --expect double-commit --skip-unreadable")
         self.firetower("partition cn1,cn2,cn3 / rn1")
         await_peers(self.network.url("rn1"), 0)
         self.firetower("heal")

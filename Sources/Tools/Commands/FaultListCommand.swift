@@ -36,6 +36,9 @@ struct FaultListCommand: AsyncParsableCommand {
             "With --expect: how to treat faults that a rollback has undone (default: optional, which lets them match "
                 + "an expected name, and otherwise ignores them).", valueName: "mode"))
     var undone: UndoneFaults?
+    @Flag(
+        help: "With --expect: skip stopped nodes whose databases cannot be read from here, instead of exiting with 2.")
+    var skipUnreadable: Bool = false
     @Option(help: ArgumentHelp("List only faults at this height or above.", valueName: "height"))
     var since: UInt64 = 0
     @Flag(help: "Print a JSON array with one object per fault and ranger. The field \"ranger\" names the ranger.")
@@ -71,6 +74,7 @@ struct FaultListCommand: AsyncParsableCommand {
     func validate() throws {
         let wanted = try self.wanted
         guard undone == nil || !expect.isEmpty else { throw ValidationError("--undone requires --expect") }
+        guard !skipUnreadable || !expect.isEmpty else { throw ValidationError("--skip-unreadable requires --expect") }
         guard wait == nil || !wanted.isEmpty else {
             throw ValidationError("--wait requires --expect with at least one fault name")
         }
@@ -122,7 +126,14 @@ struct FaultListCommand: AsyncParsableCommand {
                 guard network.presence(of: node) == .stopped else {
                     throw TestnetError.operation("cannot check for faults", reason: "\(node.name) does not respond")
                 }
-                Console.complain("note: \(node.name) is stopped, and its database cannot be read from here\n")
+                let problem: String = "\(node.name) is stopped, and its database cannot be read from here"
+                guard skipUnreadable else {
+                    throw TestnetError.operation(
+                        "cannot check for faults",
+                        reason: "\(problem). It may have the only proof of a fault: start it, or pass --skip-unreadable"
+                    )
+                }
+                Console.complain("note: \(problem)\n")
                 continue
             }
             for fault in stored where fault.height >= since {
