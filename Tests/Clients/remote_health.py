@@ -44,6 +44,21 @@ class OwnFiles(unittest.TestCase):
                     machines.stop(name)
                 check()
 
+    def test_a_ranger_that_the_roster_lacks_is_not_taken_for_healthy(self):
+        with Network(council=1, rangers=2) as network, Machines(network):
+            remote, node = Remote(network, network.url), network.nodes["cn1"]
+            remote.wait()
+            remote.run("status", "--check")
+            path = network.directory / "cn1/cn1/roster.json"
+            current = path.read_text()
+            roster = json.loads(current)
+            ranger = roster["chains"][0]["nodes"].pop()
+            path.write_text(json.dumps(roster))
+            self.assertEqual([remote.health(), verdict(node.ask("council_health"))], [("unknown", set())] * 2)
+            self.assertIn(ranger["address"].lower(), remote.run("status").lower())
+            path.write_text(current)
+            remote.run("status", "--check")
+
     def test_only_honest_nodes_serve_after_a_sealed_fault(self):
         with Network(rangers=1) as network, Machines(network) as machines:
             remote, names = Remote(network, network.url), set(network.nodes)

@@ -14,12 +14,17 @@ package struct NetworkChecks {
     package let validatorGroups: [[String]]
     private let mayBeCutOff: Bool
     private let unlisted: [Address]
+    /// The peers of the listed nodes that are neither listed nor in the council.
+    private let unlistedRangers: [Address]
 
     /// - Parameter isRosterCopy: Whether nodes may have been added since the list of nodes was written.
     package init(_ statuses: [NodeStatus], _ condition: ChainCondition, chainID: UInt64, isRosterCopy: Bool = false) {
         (self.statuses, self.condition) = (statuses, condition)
         let assembly: Assembly = Assembly(statuses)
         (mayBeCutOff, unlisted) = (assembly.mayBeCutOff, isRosterCopy ? assembly.unlisted : [])
+        var seen: Set<Address> = Set(statuses.map(\.node.address) + assembly.unlisted)
+        let peers: [Address] = isRosterCopy ? statuses.flatMap { $0.watch?.peers ?? [] } : []
+        unlistedRangers = peers.filter { seen.insert($0).inserted }
         (hindrances, validatorGroups) = (assembly.hindrances, assembly.sides)
         subject = HealthFinding.subject(chain: chainID)
     }
@@ -33,15 +38,19 @@ package struct NetworkChecks {
         }
         let rangers: [NodeStatus] = statuses.filter { $0.node.role == .ranger }
         let judged: [NodeStatus] = statuses.filter { !mayBeCutOff || $0.reach != .lost }
-        let outdated: String? =
-            unlisted.isEmpty
-            ? nil : "the roster is out of date, and lacks \(unlisted.map(\.hex).enumeration) of the council"
         return [
             HealthCheck(HealthCheck.chain, chain, inconclusive: gap(in: statuses)),
             HealthCheck(
-                HealthCheck.nodes, judged.compactMap(node) + clashes, inconclusive: gap(in: statuses) ?? outdated),
-            HealthCheck(HealthCheck.rangers, rangers.flatMap(ranger), inconclusive: gap(in: rangers)),
+                HealthCheck.nodes, judged.compactMap(node) + clashes,
+                inconclusive: gap(in: statuses) ?? outdated(lacking: unlisted, of: "the council")),
+            HealthCheck(
+                HealthCheck.rangers, rangers.flatMap(ranger),
+                inconclusive: gap(in: rangers) ?? outdated(lacking: unlistedRangers, of: "the connected rangers")),
         ]
+    }
+
+    private func outdated(lacking nodes: [Address], of group: String) -> String? {
+        nodes.isEmpty ? nil : "the roster is out of date, and lacks \(nodes.map(\.hex).enumeration) of \(group)"
     }
 
     /// Why these nodes could not all be checked, unless a finding says so.
