@@ -155,7 +155,6 @@ public enum RPCAddressError: Error, Hashable, Sendable, CustomStringConvertible 
     case badHost
     case badHeader
     case unknownProviderScheme
-    case badProxy(variable: String)
     case badRedirect(String)
 
     public var description: String {
@@ -165,9 +164,6 @@ public enum RPCAddressError: Error, Hashable, Sendable, CustomStringConvertible 
         case .badHost: "invalid host or port; expected a URL such as http://host:8545/path"
         case .badHeader: "expected a header such as 'Authorization: Bearer TOKEN'"
         case .unknownProviderScheme: "the URL must begin with http://, https://, ws:// or wss://"
-        case .badProxy(let variable):
-            "\(variable) must be a URL such as http://host:3128, because SOCKS and https:// proxies are not supported; "
-                + "to connect directly, add the provider's host to NO_PROXY, or unset \(variable)"
         case .badRedirect(let problem): "it redirects \(problem)"
         }
     }

@@ -22,7 +22,6 @@ final class OriginClient: Sendable {
         guard !settings.isOffline, let url = settings.url else { return nil }
         let upstreams: [Upstream] = try ([url] + settings.fallbackURLs).map { url throws(OriginUnavailable) in
             do { return Upstream(address: try RPCAddress(provider: url, headers: settings.headers)) } catch {
-                if case RPCAddressError.badProxy = error { throw OriginUnavailable("\(error)") }
                 throw OriginUnavailable("the origin's URL or headers are invalid: \(error)")
             }
         }
