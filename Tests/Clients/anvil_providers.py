@@ -186,6 +186,51 @@ class Providers(unittest.TestCase):
         provider.methods.clear()
         self.assertEqual((self.history(rpc), provider.methods), (self.history(self.origin), set()))
 
+    def long_origin(self):
+        """A provider whose only log is in block 1, 80 blocks below its head, and the receipt of that log."""
+        node = start_anvil(self.addCleanup, *ONE_NODE)[1]
+        node("anvil_setCode", CONTRACT, STORE)
+        receipt = store(node, 1, 1)
+        node("anvil_mine", 80)
+        return self.provider(node), receipt
+
+    def test_lag_is_noticed_at_any_distance_from_the_head(self):
+        provider, receipt = self.long_origin()
+        empty = {"eth_getLogs": [], "eth_getBlockReceipts": [], "eth_getTransactionReceipt": None}
+        calls = [("eth_getLogs", ALL_LOGS), ("eth_getLogs", {"blockHash": receipt["blockHash"]}),
+                 ("eth_getBlockReceipts", "0x1"), ("eth_getTransactionReceipt", receipt["transactionHash"])]
+        expected = [provider.node(*call) for call in calls]
+        for pin in (5, 81):
+            rpc = self.fork(f"{provider.url}@{pin}")
+            provider.on_call = lambda call: {"result": empty[call["method"]]} if call["method"] in empty else None
+            for call in calls:
+                self.assertIn("it lags", str(rpc.answer(*call)), call)
+            provider.on_call = lambda _: None
+            self.assertEqual([rpc(*call) for call in calls], expected)
+            provider.methods.clear()
+            self.assertEqual(([rpc(*call) for call in calls], provider.methods), (expected, set()))
+
+    def test_logs_of_a_range_too_wide_to_check_are_repaired_and_never_lost(self):
+        provider, receipt = self.long_origin()
+        cache, wide = temporary_folder(self.addCleanup) / "cache.sqlite", {"fromBlock": "0x0", "toBlock": "0x51"}
+        rpc, found = self.cached_fork(cache, "-f", provider.url), []
+        for lags in (True, False, True):
+            provider.on_call = lambda call, lags=lags: {"result": []} if lags and call["method"] == "eth_getLogs" else None
+            found.append(rpc("eth_getLogs", wide))
+        found.append(self.cached_fork(cache, "--offline")("eth_getLogs", wide))
+        self.assertEqual(found[1:], [receipt["logs"]] * 3)
+
+    def test_an_origin_behind_the_pinned_block_is_not_called_another_chain(self):
+        provider = self.provider()
+        rpc = self.fork(provider.url)
+        provider.on_call = lambda call: {"result": None} if call["params"][:1] == ["0x5"] else None
+        for call in (("eth_getLogs", ALL_LOGS), ("eth_getBlockByNumber", "0x2", False), ("anvil_setRpcUrl", provider.url)):
+            message = rpc.answer(*call)["error"]["message"]
+            self.assertRegex(message, "pinned block 5 .* is behind")
+            self.assertNotIn("another chain", message)
+        provider.on_call = lambda _: None
+        self.expect_logs(rpc)
+
     def test_the_lagging_answers_in_an_older_cache_are_replaced(self):
         cache = temporary_folder(self.addCleanup) / "cache.sqlite"
         expected = self.history(self.cached_fork(cache, "-f", self.origin.url))
@@ -306,9 +351,17 @@ class Providers(unittest.TestCase):
             self.assertEqual(({path for path, _ in proxy.seen}, proxy.header("proxy-authorization")), ({target}, {basic("me:p@ss")}))
         with mock.patch.dict(os.environ, HTTPS_PROXY=proxy.url):
             self.assertIn("certificate", self.complaint("https://origin.invalid"))
-        for scheme in ("socks5", "https"):
-            with mock.patch.dict(os.environ, HTTPS_PROXY=f"{scheme}://me:{SECRET}@127.0.0.1:{proxy.server_port}"):
-                self.assertRegex(self.complaint("https://origin.invalid"), "cannot fork: HTTPS_PROXY .* not supported.* NO_PROXY")
+
+    def test_an_unsupported_proxy_is_ignored_with_a_warning(self):
+        # 127.1 resolves to 127.0.0.1, but is not among the spellings that are exempt from proxies.
+        url, proxy = self.provider().url.replace("127.0.0.1", "127.1"), self.provider()
+        for variable, scheme in (("HTTP_PROXY", "socks5"), ("http_proxy", "https"), ("ALL_PROXY", "socks5")):
+            with mock.patch.dict(os.environ, {variable: f"{scheme}://me:{SECRET}@127.0.0.1:{proxy.server_port}"}):
+                self.assertEqual([slot_of(rpc, 5) for rpc in (self.fork(url), self.gateway(url))], [15, 15])
+                self.assertEqual(self.complaint(f"{url}@99").count(f"Warning: {variable} is ignored"), 1)
+                with mock.patch.dict(os.environ, NO_PROXY="*"):
+                    self.assertNotIn(variable, self.complaint(f"{url}@99"))
+        self.assertEqual(proxy.seen, [])
 
     def test_an_alias_comes_from_foundry_toml(self):
         folder = temporary_folder(self.addCleanup)

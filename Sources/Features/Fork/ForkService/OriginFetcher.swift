@@ -162,8 +162,12 @@ final class OriginFetcher: Sendable {
 
     func requirePin(_ block: JSONValue, at client: OriginClient) throws(OriginUnavailable) {
         guard block["hash"]?.word?.hash != pin.hash else { return }
+        let cause: String =
+            block.isNull
+            ? "behind that block. Wait until it has caught up, or use another URL. If it was reset, fork it again"
+            : "another chain, or has reorganized. Fork it again"
         throw OriginUnavailable(
             "the origin \(client.address) does not have the pinned block \(pin.number) (\(pin.hash.short)): it is "
-                + "another chain, or has reorganized. Fork it again")
+                + cause)
     }
 }

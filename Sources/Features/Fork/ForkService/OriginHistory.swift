@@ -147,6 +147,9 @@ enum OriginHistory {
                 key = confirmedPrefix + name
                 break checking
             case .unconfirmed:
+                // History does not shrink, so the shorter of two lists is from a server that lags.
+                let known: JSONValue? = try cache.value(name).flatMap(JSONValue.init(encoded:))
+                if let known, known.array?.count ?? 0 > result.array?.count ?? 0 { return .success(known) }
                 if result.isNull { key = absencePrefix + name }
                 break checking
             case .lacks(let missing):

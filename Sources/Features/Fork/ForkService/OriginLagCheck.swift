@@ -11,10 +11,11 @@ import RPCServer
 import Synchronization
 import Validation
 
-/// Compares an answer that a lagging server could have given with the origin's recent blocks.
+/// Compares an answer that a lagging server could have given with the blocks that it is about.
 ///
 /// Each call of a batch may reach another server, so no second call can show that the first one's server was up to
-/// date. Only content can: the blocks that the pinned hash leads to, and the logs of a block that is named by hash.
+/// date. Only content can: the blocks, and the logs of a block that is named by hash. A server may lag by any distance,
+/// so an answer is confirmed only if it was compared with every block that it covers.
 struct OriginLagCheck {
     enum Verdict {
         case confirmed
@@ -24,17 +25,17 @@ struct OriginLagCheck {
         case lacks(String)
     }
 
-    private struct RecentBlock {
+    private struct CheckedBlock {
         let height: Height
         let hash: Hash32
         let json: JSONValue
 
         var transactions: [JSONValue] { json["transactions"]?.array ?? [] }
 
-        /// Nil unless it shows that there are logs. Some chains set all bits in every block.
+        /// Nil if it says nothing about the logs. Some chains set all bits in every block.
         var bloom: LogsBloom? {
             guard let bytes = json["logsBloom"].flatMap({ try? dataArgument($0) }), bytes.count == LogsBloom.byteCount,
-                bytes.contains(where: { $0 != 0 }), bytes.contains(where: { $0 != .max })
+                bytes.contains(where: { $0 != .max })
             else { return nil }
             return LogsBloom(bytes)
         }
@@ -43,8 +44,9 @@ struct OriginLagCheck {
     let fetcher: OriginFetcher
     let client: OriginClient
 
-    /// Every server is trusted to have the blocks that are this far below the origin's head.
-    private static let lagMax: Height = 32
+    /// One answer is compared with at most this many blocks. An answer that covers more stays unconfirmed.
+    private static let blocksMax: Height = 32
+    private static let emptyBloom: LogsBloom = .init(Bytes(repeating: 0, count: LogsBloom.byteCount))
     /// They return something for every mined transaction, or for every block with transactions.
     private static let neverEmpty: Set<String> = [
         "eth_getTransactionByHash", "eth_getTransactionReceipt", "eth_getRawTransactionByHash",
@@ -76,29 +78,38 @@ struct OriginLagCheck {
     func verdict(on result: JSONValue, of request: RawRequest, about subject: HistorySubject)
         async throws(OriginUnavailable) -> Verdict
     {
-        let (blocks, isComplete): ([RecentBlock], Bool) = try await recentBlocks()
-        if request.method == EthAPI.logs.name {
-            let found: Verdict = try await verdict(onLogs: result, of: request, in: blocks)
-            if case .confirmed = found, !isComplete { return .unconfirmed }
-            return found
-        }
-        let block: RecentBlock? = blocks.first { block in
+        if request.method == EthAPI.logs.name { return try await verdict(onLogs: result, of: request) }
+        // What the origin does not know at all is most likely in its newest blocks.
+        let heights: ClosedRange<Height> = try height(of: subject).map { $0...$0 } ?? 0...fetcher.pin.number
+        let block: CheckedBlock? = try await newestBlocks(in: heights).first { block in
             switch subject {
             case .height(let height): block.height == height
             case .blockHash(let hash): block.hash == hash
             case .transaction(let hash): block.transactions.contains { $0.word?.hash == hash }
             }
         }
-        guard let block else {
-            // A transaction that is unknown or pending may still be mined.
-            if case .transaction = subject { return .unconfirmed }
-            return isComplete && result.array != nil ? .confirmed : .unconfirmed
-        }
+        guard let block else { return .unconfirmed }
         if Self.contradicts(result, of: request, block) { return .lacks("block \(block.height)") }
         return result.array != nil && block.transactions.isEmpty ? .confirmed : .unconfirmed
     }
 
-    private static func contradicts(_ result: JSONValue, of request: RawRequest, _ block: RecentBlock) -> Bool {
+    /// Nil unless it is known to be that of a block up to the pinned one.
+    private func height(of subject: HistorySubject) throws(OriginUnavailable) -> Height? {
+        let height: Height? =
+            switch subject {
+            case .height(let height): height
+            case .blockHash(fetcher.pin.hash): fetcher.pin.number
+            case .blockHash(let hash): try cached(EthAPI.block(.hash(hash)).raw)?["number"]?.word?.asUInt64
+            case .transaction(let hash): try cached(EthAPI.transaction(hash).raw)?["blockNumber"]?.word?.asUInt64
+            }
+        return height.flatMap { $0 <= fetcher.pin.number ? $0 : nil }
+    }
+
+    private func cached(_ request: RawRequest) throws(OriginUnavailable) -> JSONValue? {
+        try fetcher.cache.value(OriginHistory.name(of: request)).flatMap(JSONValue.init(encoded:))
+    }
+
+    private static func contradicts(_ result: JSONValue, of request: RawRequest, _ block: CheckedBlock) -> Bool {
         let method: String = request.method
         if method.hasSuffix("AndIndex") {
             let items: [JSONValue] = method.contains("Uncle") ? block.json["uncles"]?.array ?? [] : block.transactions
@@ -109,27 +120,36 @@ struct OriginLagCheck {
     }
 
     /// A range may have been split between servers, so any block can be missing, and not only the last ones.
-    private func verdict(onLogs result: JSONValue, of request: RawRequest, in blocks: [RecentBlock])
+    private func verdict(onLogs result: JSONValue, of request: RawRequest)
         async throws(OriginUnavailable) -> Verdict
     {
         guard let logs = result.array, let filter = request.parameters.first.flatMap({ try? LogFilter($0) }) else {
             return .unconfirmed
         }
+        let heights: ClosedRange<Height>
+        switch filter.bounds {
+        case (.height(let first), .height(let last)) where first <= last: heights = first...last
+        case (.hash(let hash), _):
+            guard logs.isEmpty else { return .confirmed }
+            guard let height = try height(of: .blockHash(hash)) else { return .unconfirmed }
+            heights = height...height
+        default: return .unconfirmed
+        }
+        let blocks: [CheckedBlock] = try await newestBlocks(in: heights)
+        if case .hash(let hash) = filter.bounds.0, blocks.first?.hash != hash { return .unconfirmed }
         let shown: Set<Height> = Set(logs.compactMap { $0["blockNumber"]?.word?.asUInt64 })
-        for block in blocks where !shown.contains(block.height) && block.bloom.map(filter.mayMatch) == true {
-            switch filter.bounds {
-            case (.height(let first), .height(let last)) where first <= block.height && block.height <= last: break
-            case (.hash(block.hash), _): break
-            default: continue
-            }
+        var isComplete: Bool = blocks.last?.height == heights.lowerBound
+        for block in blocks where !shown.contains(block.height) {
+            if block.bloom == nil, !block.transactions.isEmpty { isComplete = false }
+            guard let bloom = block.bloom, bloom != Self.emptyBloom, filter.mayMatch(bloom) else { continue }
             guard let all = try await self.logs(of: block) else { return .unconfirmed }
             if all.isEmpty || all.contains(where: filter.matches) { return .lacks("the logs of block \(block.height)") }
         }
-        return .confirmed
+        return isComplete ? .confirmed : .unconfirmed
     }
 
     /// All logs of a block that has some. Empty if the server lags, and nil if the origin does not serve this query.
-    private func logs(of block: RecentBlock) async throws(OriginUnavailable) -> [Log]? {
+    private func logs(of block: CheckedBlock) async throws(OriginUnavailable) -> [Log]? {
         func read(_ result: JSONValue) -> [Log]? { try? result.array?.map { try ChainLog(json: $0).log } }
         let name: String = "logs \(block.hash.hex)"
         if let known = try fetcher.cache.value(name).flatMap(JSONValue.init(encoded:)) { return read(known) }
@@ -149,29 +169,29 @@ struct OriginLagCheck {
         }
     }
 
-    /// The blocks up to the pinned one that a server may lack, newest first, as far as the origin serves them.
-    private func recentBlocks() async throws(OriginUnavailable) -> (blocks: [RecentBlock], isComplete: Bool) {
-        let pin: Origin.Pin = fetcher.pin
-        // A head that is unknown or too low only makes the check wider.
-        let reported: OriginClient.Outcome = await client.askBriefly([EthAPI.blockNumber().raw])[0]
-        let head: Height = max(pin.number, (try? reported.get())?.word?.asUInt64 ?? 0)
-        let first: Height = head - min(head, Self.lagMax - 1)
-        guard first <= pin.number else { return ([], true) }
-        var (blocks, hash): ([RecentBlock], Hash32) = ([], pin.hash)
-        var fetched: [JSONValue]?
-        for height in (first...pin.number).reversed() where hash != .zero {
-            let name: String = OriginHistory.name(of: EthAPI.block(.hash(hash)).raw)
-            var json: JSONValue? = try fetcher.cache.value(name).flatMap(JSONValue.init(encoded:))
+    /// The last `blocksMax` of these blocks, newest first, as far as the origin serves them.
+    private func newestBlocks(in heights: ClosedRange<Height>) async throws(OriginUnavailable) -> [CheckedBlock] {
+        let (pin, last): (Origin.Pin, Height) = (fetcher.pin, heights.upperBound)
+        guard last <= pin.number else { return [] }
+        let first: Height = max(heights.lowerBound, last - min(last, Self.blocksMax - 1))
+        // Near the pinned block, a server may be on another branch, so parent hashes must lead to the blocks.
+        let top: Height = pin.number - last < Self.blocksMax ? pin.number : last
+        let anchor: JSONValue? = top == pin.number ? Optional.none : await download(top...top).first
+        guard var hash = top == pin.number ? pin.hash : anchor?["hash"]?.word?.hash else { return [] }
+        var (blocks, fetched): ([CheckedBlock], [JSONValue]?) = ([], first == top ? anchor.map { [$0] } : nil)
+        for height in (first...top).reversed() where hash != .zero {
+            let request: RawRequest = EthAPI.block(.hash(hash)).raw
+            var json: JSONValue? = try cached(request)
             if json == nil {
                 if fetched == nil { fetched = await download(first...height) }
                 json = fetched?.first { $0["hash"]?.word?.hash == hash }
-                if let json { try fetcher.cache.add([(name, json.encoded)]) }
+                if let json { try fetcher.cache.add([(OriginHistory.name(of: request), json.encoded)]) }
             }
-            guard let json, let parent = json["parentHash"]?.word?.hash else { return (blocks, false) }
-            blocks.append(RecentBlock(height: height, hash: hash, json: json))
+            guard let json, let parent = json["parentHash"]?.word?.hash else { break }
+            if height <= last { blocks.append(CheckedBlock(height: height, hash: hash, json: json)) }
             hash = parent
         }
-        return (blocks, true)
+        return blocks
     }
 
     private func download(_ heights: ClosedRange<Height>) async -> [JSONValue] {

@@ -48,7 +48,7 @@ extension UpstreamClient {
         state.withLock { _ = $0.admitted.remove(index) }
         let problem: String = "it does not have the pinned block \(pin.height) (\(pin.hash.short))"
         return block.isNull
-            ? ProviderError(.lagging, problem)
+            ? ProviderError(.lagging, "\(problem): it is behind that block")
             : ProviderError(.unsupported, "\(problem): it is another chain, or has reorganized")
     }
 
