@@ -19,6 +19,7 @@ from vyper import compile_code
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 COMPILED = REPOSITORY / "configs/court"
 BRIDGE = REPOSITORY / "configs/bridge/contracts.json"
+REWARDS = REPOSITORY / "configs/bridge/rewards.json"
 CHANNELS = REPOSITORY / "configs/channels/contracts.json"
 CHANNEL_FORMATS = dict.fromkeys(["SecretRegistry", "TokenNetwork", "WrappedKLAY"], "bytecode")
 PLASMA = REPOSITORY / "configs/plasma/contracts.json"
@@ -55,6 +56,14 @@ def bridge() -> dict[str, str]:
     return creation_codes(BRIDGE_FORMATS)
 
 
+def rewards() -> dict[str, str]:
+    """The runtime code of a reward token and its bridge. The chain rules fix their hashes (RewardContracts.swift)."""
+    codes = creation_codes(dict.fromkeys(["RewardToken", "TokenBridge"], "bytecode_runtime"))
+    # The bridge's three immutables are zero: it has no deployer, and no blueprints with which to wrap other tokens.
+    codes["TokenBridge"] += "00" * 3 * 32
+    return codes
+
+
 def channels() -> dict[str, str]:
     return creation_codes(CHANNEL_FORMATS)
 
@@ -81,7 +90,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     makers: dict[pathlib.Path, Callable[[], dict[str, Any]]] = {
         COMPILED / "dogecoin.json": dogecoin, COMPILED / "TaskMarket.json": market, BRIDGE: bridge, CHANNELS: channels,
-        PLASMA: plasma, RESERVE: reserve}
+        PLASMA: plasma, RESERVE: reserve, REWARDS: rewards}
     parser.add_argument("only", nargs="?", choices=sorted({path.parent.name for path in makers}), help="a directory of configs")
     only = parser.parse_args().only
     for path, make in makers.items():

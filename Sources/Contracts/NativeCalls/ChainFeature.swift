@@ -82,6 +82,7 @@ extension [ChainFeature] {
     package func enabled(in genesis: Genesis) throws(FeatureError) -> [ChainFeature] {
         let features = try named(by: genesis.rules)
         guard !features.isEmpty else { return [] }
+        try RewardContracts.check(genesis)
         var taken = Set(
             (Predeploys.accounts + Genesis.accounts(impliedBy: genesis.rules, genesis.council)).map(\.address))
         for feature in features {

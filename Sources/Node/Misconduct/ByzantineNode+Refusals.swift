@@ -29,7 +29,7 @@ extension ByzantineNode {
         }
         if fault == .custom { return refusalOfFile(order) }
         let rules = node.rules
-        if fault == .wrongReward, rules.blockReward.isZero, rules.hasFixedBaseFee {
+        if fault == .wrongReward, rules.blockReward.isZero, rules.hasFixedBaseFee, rules.rewardToken == nil {
             return "this chain pays no block rewards or fees, so there is no reward to redirect"
         }
         guard fault.takesFeePayer else { return nil }
