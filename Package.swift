@@ -354,10 +354,11 @@ let tools: [Target] = [
         uses: [
             "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Compression", "Crypto", "Trie", "JSON",
             "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs", "ChainAccess",
-            "NativeCalls", "SystemContracts", "Coordination", "Node", "Incidents", "Misconduct", "Storage", "Page",
-            "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "DebugRPC", "ChainRPC", "Configuration",
-            "ChainClient", "Follower", "IncidentClient", "NodeHost", "ServiceHost", "Lab", "Simulator", "Scenarios",
-            "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging, .arguments,
+            "NativeCalls", "Governance", "SystemContracts", "Coordination", "Node", "Incidents", "Misconduct",
+            "Storage", "Page", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "DebugRPC", "ChainRPC",
+            "Configuration", "ChainClient", "Follower", "IncidentClient", "NodeHost", "ServiceHost", "Lab", "Simulator",
+            "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging,
+            .arguments,
         ]),
 ]
 
@@ -397,8 +398,8 @@ let featureCommands: [Target] = [
         "EconomyCommands",
         uses: [
             "Platform", "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "Calls", "ChainAccess",
-            "EconomyContracts", "SystemContracts", "Storage", "NodeAPI", "Configuration", "ChainClient", "NodeHost",
-            "EconomyService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
+            "Governance", "EconomyContracts", "SystemContracts", "Storage", "NodeAPI", "Configuration", "ChainClient",
+            "NodeHost", "EconomyService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
         ], excluding: ["Dashboard"]),
 
     shell(

@@ -8,6 +8,8 @@ extension FeatureEntry {
     package static let overrides = FeatureEntry(name: "overrides")
     /// The amendment with which a cross-chain message runs like a transaction of its own, and cannot block its lane.
     package static let isolatedMessages: FeatureEntry = FeatureEntry(name: "isolatedMessages")
+    /// The amendment with which the council approves services whose rewards are not capped by their fees (partners.md).
+    package static let servicePartners: FeatureEntry = FeatureEntry(name: "servicePartners")
     /// The option with which overrides can also set a beacon root or a very low gas limit, and impersonate signatures.
     package static let extendedOverrides: FeatureEntry = FeatureEntry(name: "extendedOverrides")
 }
@@ -16,6 +18,7 @@ extension ChainRules {
     package var hasSafeSlashing: Bool { feature(named: FeatureEntry.safeSlashing.name) != nil }
     package var hasStagedProofs: Bool { feature(named: FeatureEntry.stagedProofs.name) != nil }
     package var hasIsolatedMessages: Bool { feature(named: FeatureEntry.isolatedMessages.name) != nil }
+    package var hasServicePartners: Bool { economy != nil && feature(named: FeatureEntry.servicePartners.name) != nil }
     package var hasOverrides: Bool { isForDevelopment && feature(named: FeatureEntry.overrides.name) != nil }
     package var hasExtendedOverrides: Bool {
         hasOverrides && feature(named: FeatureEntry.extendedOverrides.name) != nil

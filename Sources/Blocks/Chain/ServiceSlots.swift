@@ -6,6 +6,12 @@ public enum ServiceSlots {
     /// Which of the registered services a contract is, counted from 1; zero where it is none.
     public static func place(of contract: Address) -> UInt256 { slot(1, contract.bytes) }
 
+    /// The place of a contract that is not registered, but whose use is measured because it is or was a partner.
+    package static let unlistedPlace: UInt256 = .max
+
+    /// The account that the service's registration has named.
+    package static func payee(of contract: Address) -> UInt256 { slot(23, contract.bytes) }
+
     /// In one epoch: its number and how many accounts have used the service, and what they have paid for gas.
     public static func users(of contract: Address) -> UInt256 { slot(2, contract.bytes) }
     public static func fees(of contract: Address) -> UInt256 { slot(2, contract.bytes) &+ 1 }

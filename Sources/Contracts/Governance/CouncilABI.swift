@@ -20,6 +20,16 @@ public enum CouncilABI {
     public static let parameter = ABIMethod<(String, UInt64), [UInt256]>.view(
         "parameter", "name", "height", returns: "values")
 
+    public static let voteToAddPartner: ABIMethod<(Address, Address, Bool), Void> = .nonpayable(
+        "voteToAddPartner", "service", "payee", "agrees")
+    public static let voteToRemovePartner: ABIMethod<(Address, Bool), Void> = .nonpayable(
+        "voteToRemovePartner", "service", "agrees")
+    public static let partners: ABIMethod<Void, ([Address], [Address])> = .view(
+        "partners", returns: "services", "payees")
+    package static let partnerAdded: ContractEvent<Address, Address> = .init(
+        "PartnerAdded", .indexed("service"), .plain("payee"))
+    package static let partnerRemoved: ContractEvent<Address> = .init("PartnerRemoved", .indexed("service"))
+
     public static let motionCount = ABIMethod<Void, UInt64>.view("motionCount", returns: "motions")
     public static let motion = ABIMethod<UInt64, (Bytes, [Address])>.view(
         "motion", "position", returns: "vote", "agreeing")

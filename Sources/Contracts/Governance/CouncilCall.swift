@@ -9,6 +9,7 @@ public enum CouncilDecision: Hashable, Sendable {
     case remove(Address)
     /// Values of a parameter from a height on; zero: from the height after the vote that decides.
     case set(ChainParameter, [UInt256], from: Height)
+    case partner(PartnerChange)
 
     /// The input of a transaction by which a voter agrees, or takes that back.
     public func vote(agrees: Bool) -> Bytes {
@@ -19,6 +20,10 @@ public enum CouncilDecision: Hashable, Sendable {
             CouncilABI.voteToRemove.data((node, agrees))
         case .set(let parameter, let values, let height):
             CouncilABI.voteToSet.data((parameter.name, values, height, agrees))
+        case .partner(.add(let service, let payee)):
+            CouncilABI.voteToAddPartner.data((service, payee, agrees))
+        case .partner(.remove(let service)):
+            CouncilABI.voteToRemovePartner.data((service, agrees))
         }
     }
 
@@ -32,6 +37,10 @@ public enum CouncilDecision: Hashable, Sendable {
         } else if let (name, words, height, _) = CouncilABI.voteToSet.arguments(ofCall: input) {
             guard let parameter = ChainParameter(name: name) else { return nil }
             self = .set(parameter, words, from: height)
+        } else if let (service, payee, _) = CouncilABI.voteToAddPartner.arguments(ofCall: input) {
+            self = .partner(.add(service, payee: payee))
+        } else if let (service, _) = CouncilABI.voteToRemovePartner.arguments(ofCall: input) {
+            self = .partner(.remove(service))
         } else {
             return nil
         }

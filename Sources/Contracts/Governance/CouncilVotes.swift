@@ -18,6 +18,7 @@ package struct CouncilVotes: SystemContract {
         + [votedToSet.declaration, parameterSet.declaration]
 
     let rules: ChainRules
+    package var amendedEvents: [ABIEvent] { rules.hasServicePartners ? Self.partnerEvents : [] }
 
     package init(_ rules: ChainRules) { self.rules = rules }
 
@@ -54,6 +55,7 @@ package struct CouncilVotes: SystemContract {
     package func functions<State: StateReader>() -> [SystemFunction<State>] {
         (rules.hasParameterVotes ? parameterFunctions() + motionFunctions() : [])
             + (rules.economy != nil ? recordFunctions() : []) + seatFunctions()
+            + (rules.hasServicePartners ? partnerFunctions() : [])
     }
 
     private func seatFunctions<State: StateReader>() -> [SystemFunction<State>] {

@@ -11,13 +11,14 @@ enum Motion: Hashable {
     case remove(Address)
     /// From a height on; zero: from the one after the vote that decides.
     case set(ChainParameter, to: UInt256, from: Height)
+    case partner(PartnerChange)
 
     /// What votes about it are kept under.
     var subject: Hash32 {
         switch self {
         case .add(let x, let y, let reward): keccak256([1] + x.bytes + y.bytes + reward.bytes)
         case .remove(let node): keccak256([0] + node.bytes)
-        case .set: keccak256([2] + words.flatMap(\.bigEndianBytes))
+        case .set, .partner: keccak256([2] + words.flatMap(\.bigEndianBytes))
         }
     }
 
@@ -35,6 +36,7 @@ enum Motion: Hashable {
             (try? NodePublicKey(checking: x.bytes + y.bytes)).map { .add($0, rewardAddress: reward) }
         case .remove(let node): .remove(node)
         case .set(let parameter, let word, let height): .set(parameter, parameter.values(of: word), from: height)
+        case .partner(let change): .partner(change)
         }
     }
 
@@ -57,6 +59,8 @@ enum Motion: Hashable {
         case .remove(let node): [0, UInt256(node), 0, 0]
         case .add(let x, let y, let reward): [1, UInt256(reward), UInt256(x), UInt256(y)]
         case .set(let parameter, let word, let height): [2, UInt256(parameter.rawValue), word, UInt256(height)]
+        case .partner(.add(let service, let payee)): [3, UInt256(service), UInt256(payee), 0]
+        case .partner(.remove(let service)): [4, UInt256(service), 0, 0]
         }
     }
 
@@ -65,6 +69,8 @@ enum Motion: Hashable {
         switch words[0] {
         case 0: self = .remove(second)
         case 1: self = .add(x: words[2].hash, y: words[3].hash, second)
+        case 3: self = .partner(.add(second, payee: Address(truncating: words[2])))
+        case 4: self = .partner(.remove(second))
         default:
             guard let parameter = words[1].asUInt64.flatMap(ChainParameter.init(rawValue:)),
                 let height = words[3].asUInt64

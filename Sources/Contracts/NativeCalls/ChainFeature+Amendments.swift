@@ -7,6 +7,7 @@ extension ChainFeature {
         amendment(FeatureEntry.isolatedMessages.name),
         amendment(FeatureEntry.overrides.name),
         amendment(FeatureEntry.safeSlashing.name),
+        amendment(FeatureEntry.servicePartners.name),
         amendment(FeatureEntry.stagedProofs.name),
         amendment(ChainTreeRules.featureName) { $0.tree == nil ? "its parameters are invalid" : nil },
     ]

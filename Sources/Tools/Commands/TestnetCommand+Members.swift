@@ -1,6 +1,7 @@
 import ArgumentParser
 import Chain
 import Configuration
+import Governance
 import Incidents
 import JSON
 import Launcher
@@ -8,8 +9,9 @@ import Primitives
 
 struct VoteCommand: ResultCommand {
     static let configuration = CommandConfiguration(
-        commandName: "vote", abstract: "Change a chain parameter by a council vote.",
+        commandName: "vote", abstract: "Change a chain parameter or the service partners by a council vote.",
         discussion: ChainParameter.allCases.map { "\($0.name): \($0.meaning)." }.joined(separator: "\n\n")
+            + PartnerChange.Kind.allCases.map { "\n\n\($0.rawValue): \($0.meaning)." }.joined()
             + "\n\nExample: vote block.gaslimit 90000000 --height +10")
 
     @Argument(help: "The name of the parameter, from the list above.")
@@ -27,9 +29,23 @@ struct VoteCommand: ResultCommand {
 
     private var known: ChainParameter? { ChainParameter(name: parameter) }
 
+    /// Nil for a vote on a parameter.
+    private func partnerChange() throws -> PartnerChange? {
+        guard let kind = PartnerChange.Kind(name: parameter) else { return nil }
+        guard let change = PartnerChange(kind, value: value) else {
+            throw ValidationError("\(kind.rawValue) takes \(kind.meaning); found \"\(value)\"")
+        }
+        guard height == nil else {
+            throw ValidationError("\(kind.rawValue) takes no --height, because it applies at once")
+        }
+        return change
+    }
+
     func validate() throws {
+        guard try partnerChange() == nil else { return }
         guard let known else {
-            let names = ChainParameter.allCases.map(\.name).joined(separator: ", ")
+            let names = (ChainParameter.allCases.map(\.name) + PartnerChange.Kind.allCases.map(\.rawValue)).joined(
+                separator: ", ")
             throw ValidationError("unknown parameter \"\(parameter)\"; the parameters are \(names)")
         }
         guard known.values(named: value) != nil else {
@@ -37,7 +53,18 @@ struct VoteCommand: ResultCommand {
         }
     }
 
+    private func result(of change: PartnerChange) async throws -> JSONValue {
+        let network: any NetworkView = try await options.open()
+        let payee: Address? = try await interruptible { () throws(TestnetError) in try await network.vote(for: change) }
+        say("\(change.service) is " + (payee.map { "a partner; its rewards go to \($0)" } ?? "no longer a partner"))
+        return [
+            "parameter": .string(change.kind.rawValue), "values": .texts(change.values), "height": .null,
+            "payee": payee.map { .string($0.hex) } ?? .null,
+        ]
+    }
+
     func result() async throws -> JSONValue {
+        if let change = try partnerChange() { return try await result(of: change) }
         guard let known, let values = known.values(named: value) else {
             preconditionFailure("`validate` has checked them")
         }

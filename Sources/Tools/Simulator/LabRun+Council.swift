@@ -86,6 +86,8 @@ extension LabRun {
         switch decision {
         case .add(let key, _): members.contains(key.address)
         case .remove(let node): !members.contains(node)
+        case .partner(let change):
+            world.sight().read(CouncilABI.partners, (), of: SystemAddress.council).map(change.isInForce) ?? false
         case .set(let parameter, let values, _):
             world.sight().read(CouncilABI.parameter, (parameter.name, .max), of: SystemAddress.council) == values
         }

@@ -30,6 +30,7 @@ extension Processes {
             let parts = [
                 "Dashboard: http://", "The staker has earned", "left the council", "earned nothing",
                 "received nothing.", "to the last peb",
+                "The game had 3 users and received", "The shop had 1 user and received", "made no profit",
             ]
             for part in parts {
                 #expect(story.output.contains(part), "\(part): \(story.output)")

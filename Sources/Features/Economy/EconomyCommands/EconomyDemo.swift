@@ -5,6 +5,7 @@ import Configuration
 import Crypto
 import EconomyContracts
 import EconomyService
+import Governance
 import JSON
 import Launcher
 import Primitives
@@ -44,8 +45,10 @@ struct EconomyDemo: Sendable {
         )
         try await narrator.step("A staker, a service and a third ranger join")
         let service = try await settle(cast)
+        try await narrator.step("The council approves two service partners")
+        let partners: [Address] = try await approvePartners(cast)
         try await narrator.step("The chain pays contribution rewards for an epoch")
-        try await payday(cast, service)
+        try await payday(cast, service, partners)
         try await narrator.step("A validator double-signs and is slashed")
         try await offence(cast)
         try await narrator.step("A drill tests which rangers really check blocks")
@@ -58,15 +61,17 @@ struct EconomyDemo: Sendable {
 
     private struct Cast {
         let investor, author, user, copier: AccountKey
+        /// The developers of the two partners.
+        let partners: [AccountKey]
     }
 
     private func cast() throws(TestnetError) -> Cast {
         let keys = try network.developmentKeys()
-        guard keys.count >= 4 else {
+        guard keys.count >= 6 else {
             throw .operation(
-                "cannot run the demo", reason: "expected at least 4 development accounts, found \(keys.count)")
+                "cannot run the demo", reason: "expected at least 6 development accounts, found \(keys.count)")
         }
-        return Cast(investor: keys[0], author: keys[1], user: keys[2], copier: keys[3])
+        return Cast(investor: keys[0], author: keys[1], user: keys[2], copier: keys[3], partners: [keys[4], keys[5]])
     }
 
     private func node(_ name: String) throws(TestnetError) -> NodeRecord { try network.record.node(name) }
@@ -82,14 +87,7 @@ struct EconomyDemo: Sendable {
         let amount = UInt64(500).klay
         let deposit = ContractCall(StakingABI.delegate, .zero, to: SystemAddress.staking, value: amount)
         try await chain.send(deposit, from: cast.investor)
-        let receipt = try await chain.send(ContractCall(to: nil, data: Self.counter), from: cast.author)
-        guard let service = receipt.createdContract else {
-            throw TestnetError.operation("the service was not deployed", reason: "its receipt has no contract address")
-        }
-        let nonce = try await chain.nonce(of: cast.author.address, at: .height(receipt.height)) - 1
-        try await chain.send(
-            ContractCall(ContributionsABI.registerService, (service, nonce), to: SystemAddress.contributions),
-            from: cast.author)
+        let service: Address = try await deployService(by: cast.author)
         try await chain.send(
             ContractCall(RangersABI.register, (), to: SystemAddress.rangers, value: economy.rangerBond.klay),
             from: cast.copier)
@@ -99,16 +97,75 @@ struct EconomyDemo: Sendable {
         return service
     }
 
+    private func deployService(by author: AccountKey) async throws -> Address {
+        let receipt = try await chain.send(ContractCall(to: nil, data: Self.counter), from: author)
+        guard let service = receipt.createdContract else {
+            throw TestnetError.operation("the service was not deployed", reason: "its receipt has no contract address")
+        }
+        let nonce = try await chain.nonce(of: author.address, at: .height(receipt.height)) - 1
+        try await chain.send(
+            ContractCall(ContributionsABI.registerService, (service, nonce), to: SystemAddress.contributions),
+            from: author)
+        return service
+    }
+
+    private func approvePartners(_ cast: Cast) async throws -> [Address] {
+        var services: [Address] = []
+        for developer in cast.partners {
+            let service: Address = try await deployService(by: developer)
+            try await network.vote(for: .add(service, payee: .zero))
+            services.append(service)
+        }
+        narrator.say(
+            "Two more developers registered a game and a shop, and the validators voted to make both partners. The "
+                + "first service stays unapproved, so its developer will try to earn by calling it.")
+        return services
+    }
+
     // MARK: Payday
 
-    private func payday(_ cast: Cast, _ service: Address) async throws {
-        // Rangers are asked about whole epochs only: the first answers come in the third.
-        // The calls must fall into one epoch, so wait for the start of the next one however late this step runs.
-        let epoch = max(2, economy.epoch(of: try await chain.height()) + 1)
-        try await reach(epoch * economy.epochLength + 1)
-        for user in [cast.user, cast.investor, cast.author] {
-            try await chain.send(ContractCall(to: service), from: user)
+    /// On a busy machine, calls that are sent together can still fall into two epochs.
+    private static let epochAttemptsMax: Int = 3
+
+    /// Makes all calls in one epoch, and returns that epoch. Each needs a different user.
+    private func use(_ calls: [(user: AccountKey, service: Address)]) async throws -> UInt64 {
+        for _ in 0..<Self.epochAttemptsMax {
+            // Rangers are asked about whole epochs only: the first answers come in the third.
+            let epoch: UInt64 = max(2, economy.epoch(of: try await chain.height()) + 1)
+            try await reach(epoch * economy.epochLength + 1)
+            let last: Height = try await withThrowingTaskGroup(of: Height.self) { group in
+                for (user, service) in calls {
+                    group.addTask { try await chain.send(ContractCall(to: service), from: user).height }
+                }
+                return try await group.reduce(0) { max($0, $1) }
+            }
+            if economy.epoch(of: last) == epoch { return epoch }
         }
+        throw TestnetError.operation("the demo failed", reason: "the calls of the services did not fit into one epoch")
+    }
+
+    private func compareServices(_ cast: Cast, _ paid: EpochRewards, in epoch: UInt64) async throws {
+        let amounts: [UInt256] = cast.partners.map { paid.amount(to: $0.address, in: .services) }
+        try check(
+            amounts[1] >= UInt64(1).klay && amounts[0] / 3 == amounts[1],
+            "the partner with three times the users earns three times as much")
+        let author: Address = cast.author.address
+        let before: UInt256 = try await chain.balances(of: [author], at: .height(epoch * economy.epochLength))[0]
+        let after: UInt256 = try await chain.balances(of: [author], at: .height(economy.lastHeight(of: epoch)))[0]
+        try check(after < before, "calling one's own unapproved service makes no profit")
+        let refund: UInt256 = paid.amount(to: author, in: .services)
+        narrator.say(
+            "The game had 3 users and received \(amounts[0].formattedKLAY). The shop had 1 user and received "
+                + "\(amounts[1].formattedKLAY). The developer of the unapproved service paid "
+                + "\((before - after + refund).formattedKLAY) to call it and got \(refund.formattedKLAY) back, so it "
+                + "made no profit.")
+    }
+
+    private func payday(_ cast: Cast, _ service: Address, _ partners: [Address]) async throws {
+        let epoch: UInt64 = try await use([
+            (cast.user, partners[0]), (cast.investor, partners[0]), (cast.copier, partners[0]),
+            (cast.partners[0], partners[1]), (cast.author, service),
+        ])
         try await reach(economy.lastHeight(of: epoch))
         let paid = try await EpochRewards(of: epoch, on: chain)
         for group in EpochRewards.paidGroups {
@@ -118,11 +175,12 @@ struct EconomyDemo: Sendable {
         try check(!earned.isZero, "the staker earns a reward")
         func sum(_ group: EpochPayments.Group) -> String { paid.total(of: group).formattedKLAY }
         narrator.say(
-            "Epoch \(epoch) has ended. The validators' operators received \(sum(.operators)), and the service's "
-                + "developer \(sum(.services)) (never more than the fees that its users burned). The rangers that "
+            "Epoch \(epoch) has ended. The validators' operators received \(sum(.operators)), and the services "
+                + "\(sum(.services)). The rangers that "
                 + "proved that they had executed the blocks received \(sum(.rangers)). The staker has earned "
                 + "\(earned.formattedKLAY) so far."
         )
+        try await compareServices(cast, paid, in: epoch)
     }
 
     // MARK: An offence
@@ -206,7 +264,7 @@ struct EconomyDemo: Sendable {
         try await chain.send(ContractCall(StakingABI.collect, .zero, to: SystemAddress.staking), from: cast.investor)
         let accounts =
             network.record.nodes.compactMap(\.rewardAddress)
-            + [cast.investor, cast.author, cast.user, cast.copier].map(\.address)
+            + [cast.investor, cast.author, cast.user, cast.copier].map(\.address) + cast.partners.map(\.address)
         let head = try await chain.height()
         let statement = try await AccountStatement(of: accounts, through: head, in: economy, on: chain)
         let found = try await chain.balances(of: accounts, at: .height(head))

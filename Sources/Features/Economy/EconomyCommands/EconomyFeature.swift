@@ -21,7 +21,7 @@ extension Feature {
             demos: [
                 Demo(
                     "economy",
-                    summary: "Staking, contribution rewards, slashing and a drill for rangers. Under two minutes."
+                    summary: "Staking, rewards, service partners, slashing and a drill for rangers. Under two minutes."
                 ) {
                     stage in
                     var wishes = Up.Wishes()

@@ -2,6 +2,7 @@ import Calls
 import Chain
 import EVM
 import EconomyContracts
+import EconomyService
 import JSON
 import Launcher
 import NodeHost
@@ -44,18 +45,25 @@ struct EpochAccount: Sendable {
             try sandbox.call(SystemAddress.contributions, question, inBlock: last)?.output ?? []
         }
         var payments: [EpochPayments.Group: [EpochPayments.Payment]] = [:]
-        for group in EpochPayments.Group.allCases {
-            payments[group] = EpochPayments(answer: try ask(EpochPayments.question(group)))?.payments ?? []
+        let pots: [UInt256] = EpochPayments.pots(in: try ask(EpochPayments.potsQuestion)) ?? []
+        for (group, pot) in zip(EpochPayments.Group.allCases, pots) {
+            guard let found = try EpochPayments.explained(group, pot: pot, under: chain.rules, asking: ask) else {
+                return .failure(Gap(text: "the Contributions contract did not list the \(group) after block \(last)"))
+            }
+            payments[group] = found
         }
         var payees: [Address: Address] = [:]
         for service in ServiceCall.services(in: try ask(ServiceCall.question)) ?? [] {
             let answer = try ask(ServiceCall.payeeQuestion(service))
             payees[service] = (try? Hash32(checking: Bytes(answer.prefix(32)))).map { Address(lastBytesOf: $0) }
         }
+        for payment in payments[.services] ?? [] where payment.basis == .partner {
+            if let service = payment.service { payees[service] = payment.account }
+        }
         let heights = last - economy.epochLength + 1...last
         return .success(
             EpochAccount(
-                epoch: epoch, heights: heights, pots: EpochPayments.pots(in: try ask(EpochPayments.potsQuestion)) ?? [],
+                epoch: epoch, heights: heights, pots: pots,
                 payments: payments, recount: try ContributionRecount(heights, in: view, payees)))
     }
 
@@ -74,9 +82,7 @@ struct EpochAccount: Sendable {
 
     var fields: [String: JSONValue] {
         let groups: [JSONValue] = zip(EpochPayments.Group.allCases, pots).map { group, pot in
-            let paid: [JSONValue] = (payments[group] ?? []).map {
-                ["account": .string($0.account.hex), "amount": .string($0.amount.description)]
-            }
+            let paid: [JSONValue] = (payments[group] ?? []).map { Self.json(of: $0, in: group) }
             return ["name": .string("\(group)"), "budget": .string(pot.description), "payments": .array(paid)]
         }
         return [
@@ -84,6 +90,17 @@ struct EpochAccount: Sendable {
             "lastBlock": .integer(heights.upperBound),
             "groups": .array(groups),
         ]
+    }
+
+    private static func json(of payment: EpochPayments.Payment, in group: EpochPayments.Group) -> JSONValue {
+        let fields: [(String, JSONValue?)] = [
+            ("account", .string(payment.account.hex)), ("amount", .string(payment.amount.description)),
+            (group.jsonNames.main, .number("\(payment.main)")),
+            (group.jsonNames.other, group == .services ? .string("\(payment.other)") : .number("\(payment.other)")),
+            ("service", payment.service.map { .string($0.hex) }), ("basis", payment.basis.map { .string($0.rawValue) }),
+            ("reason", payment.reason.map { .string($0) }),
+        ]
+        return .object(JSONObject(fields.compactMap { name, value in value.map { JSONObject.Member(name, $0) } }))
     }
 
     func lines(naming record: NetworkRecord) -> [String] {
@@ -105,6 +122,12 @@ struct EpochAccount: Sendable {
                 table.add(name ?? payment.account.hex, payment.main.grouped, other, payment.amount.formattedKLAY)
             }
             lines += table.lines
+            let reasons: [String] = found.compactMap { payment in
+                let subject: String =
+                    payment.service.map { "Service \($0.hex)" } ?? "A service of \(payment.account.hex)"
+                return payment.reason.map { "\(subject) earned \(payment.amount.formattedKLAY) (\($0))." }
+            }
+            if !reasons.isEmpty { lines += [""] + reasons }
         }
         let words =
             isConfirmed ? "matches the contract" : "does not match the contract. This is a bug; please report it"

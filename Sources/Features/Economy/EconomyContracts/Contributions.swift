@@ -13,10 +13,7 @@ import Validation
 struct Contributions: SystemContract {
     static let name = "Contributions"
     static let address = SystemAddress.contributions
-    static let events = [serviceRegistered.declaration]
-
-    static let serviceRegistered = ContractEvent<Address, Address>(
-        "ServiceRegistered", .indexed("service"), .indexed("payee"))
+    static let events = [ContributionsABI.serviceRegistered.declaration]
 
     /// Where it stands how much of the balance is for rangers alone: what finds have brought all of them.
     static let rangersPool: UInt256 = 1
@@ -70,7 +67,7 @@ struct Contributions: SystemContract {
             },
             SystemFunction(ContributionsABI.closeEpoch, body: closeEpoch),
             SystemFunction(ContributionsABI.pay, body: pay),
-        ] + serviceFunctions() + rollCallFunctions()
+        ] + serviceFunctions() + rollCallFunctions() + (rules.hasServicePartners ? partnerFunctions() : [])
     }
 
     // MARK: Payday

@@ -16,6 +16,11 @@ public enum ContributionsABI {
     public static let services = ABIMethod<Void, [Address]>.view("services", returns: "services")
     public static let service = ABIMethod<Address, (Address, UInt64, UInt256)>.view(
         "service", "service", returns: "payee", "users", "fees")
+    /// The contract behind each entry of `payments(1)`, with the `servicePartners` amendment.
+    public static let rewardedServices: ABIMethod<Void, ([Address], [Bool])> = .view(
+        "rewardedServices", returns: "services", "arePartners")
+    package static let serviceRegistered: ContractEvent<Address, Address> = .init(
+        "ServiceRegistered", .indexed("service"), .indexed("payee"))
 
     public static let calledUp = ABIMethod<Void, (UInt64, [UInt64])>.view("calledUp", returns: "epoch", "heights")
     public static let answered = ABIMethod<UInt64, UInt256>.view("answered", "place", returns: "members")

@@ -42,6 +42,11 @@ public struct EpochPayments: Sendable {
         public var other: UInt256
         /// In peb.
         public var amount: UInt256
+        /// The contract of a service. Nil on a chain without the `servicePartners` amendment.
+        package var service: Address?
+        /// Only of services: the rule that has determined the amount, and the same in words.
+        package var basis: ServiceRewardBasis?
+        package var reason: String?
 
         package static let blank: Payment = .init(account: .zero, main: 0, other: 0, amount: 0)
     }

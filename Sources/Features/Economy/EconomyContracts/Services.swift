@@ -2,6 +2,7 @@ import ABI
 import Chain
 import Crypto
 import EVM
+import Governance
 import NativeCalls
 import Primitives
 import Validation
@@ -15,7 +16,6 @@ extension Contributions {
     private static func serviceSlot(_ index: UInt64) -> UInt256 {
         UInt256(keccak256([22] + UInt256(index).bigEndianBytes))
     }
-    private static func payeeSlot(_ service: Address) -> UInt256 { UInt256(keccak256([23] + service.bytes)) }
 
     func serviceFunctions<State: StateReader>() -> [SystemFunction<State>] {
         [
@@ -35,10 +35,20 @@ extension Contributions {
             SystemFunction(ContributionsABI.services, body: services),
             SystemFunction(ContributionsABI.service) {
                 (call: inout SystemCall<State>, service: Address) throws(NativeFailure<State.Failure>) in
-                let payee = Address(truncating: try call.storage(Self.payeeSlot(service)))
+                let payee = Address(truncating: try call.storage(ServiceSlots.payee(of: service)))
                 let (users, fees) = try tally(of: service, in: economy.epoch(of: call.block.number), &call)
                 return (payee, users, fees)
             },
+        ]
+    }
+
+    func partnerFunctions<State: StateReader>() -> [SystemFunction<State>] {
+        [
+            SystemFunction(ContributionsABI.rewardedServices) {
+                (call: inout SystemCall<State>) throws(NativeFailure<State.Failure>) in
+                let found: [MeasuredService] = try measured(in: economy.epoch(of: call.block.number), &call)
+                return (found.map(\.service), found.map(\.isPartner))
+            }
         ]
     }
 
@@ -47,13 +57,14 @@ extension Contributions {
     ) throws(NativeFailure<State.Failure>) {
         try call.require(payee != .zero, "the payee is zero")
         try call.require(try call.hasCode(service), "\(service) is no contract")
-        if try call.storage(ServiceSlots.place(of: service)).isZero {
+        let place: UInt256 = try call.storage(ServiceSlots.place(of: service))
+        if place.isZero || rules.hasServicePartners && place == ServiceSlots.unlistedPlace {
             let index = try freePlace(&call)
             try call.setStorage(Self.serviceSlot(index), to: UInt256(service))
             try call.setStorage(ServiceSlots.place(of: service), to: UInt256(index + 1))
         }
-        try call.setStorage(Self.payeeSlot(service), to: UInt256(payee))
-        try call.emit(Self.serviceRegistered, service, payee)
+        try call.setStorage(ServiceSlots.payee(of: service), to: UInt256(payee))
+        try call.emit(ContributionsABI.serviceRegistered, service, payee)
     }
 
     /// A place for a new service: where all are taken, that of one which nobody has used in this epoch or the one before.
@@ -66,7 +77,8 @@ extension Contributions {
             return count
         }
         let current = economy.epoch(of: call.block.number)
-        for (index, service) in try services(&call).enumerated() {
+        let partners: [Address] = rules.hasServicePartners ? try PartnerList.services(&call) : []
+        for (index, service) in try services(&call).enumerated() where !partners.contains(service) {
             let word = try call.storage(ServiceSlots.users(of: service))
             guard word.isZero || ServiceSlots.epoch(in: word) + 1 < current else { continue }
             try call.setStorage(ServiceSlots.place(of: service), to: 0)
@@ -93,21 +105,44 @@ extension Contributions {
         return services
     }
 
-    /// Each service gets its part by the number of its users, but never more than was burnt of what they have paid for
-    /// gas: whoever uses his own service gains nothing by it, with however many accounts.
+    private struct MeasuredService {
+        let service, payee: Address
+        let users, fees: UInt256
+        let isPartner: Bool
+    }
+
+    /// All partners, and then the other registered services that were used in `epoch`.
+    private func measured<State: StateReader>(
+        in epoch: UInt64, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) -> [MeasuredService] {
+        var found: [MeasuredService] = []
+        for (service, payee) in rules.hasServicePartners ? try PartnerList.entries(&call) : [] {
+            let (users, fees) = try tally(of: service, in: epoch, &call)
+            found.append(.init(service: service, payee: payee, users: UInt256(users), fees: fees, isPartner: true))
+        }
+        let partners: Set<Address> = Set(found.map(\.service))
+        for service in try services(&call) where !partners.contains(service) {
+            let (users, fees) = try tally(of: service, in: epoch, &call)
+            guard users > 0 else { continue }
+            let payee = Address(truncating: try call.storage(ServiceSlots.payee(of: service)))
+            found.append(.init(service: service, payee: payee, users: UInt256(users), fees: fees, isPartner: false))
+        }
+        return found
+    }
+
+    /// A service that is not a partner gets its part by the number of its users, but never more than was burned of
+    /// their fees, so that calling it gains nothing, with however many accounts. The partners share the rest by users.
     func servicePayments<State: StateReader>(
         for epoch: UInt64, from pot: UInt256, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> [Payment] {
-        var found: [(payee: Address, users: UInt64, fees: UInt256)] = []
-        for service in try services(&call) {
-            let (users, fees) = try tally(of: service, in: epoch, &call)
-            guard users > 0 else { continue }
-            found.append((Address(truncating: try call.storage(Self.payeeSlot(service))), users, fees))
-        }
-        let all = UInt256(found.reduce(0) { $0 + $1.users })
-        return found.map { payee, users, fees in
-            let users = UInt256(users)
-            return Payment(account: payee, main: users, other: fees, amount: min(pot &* users / all, fees >> 1))
+        let found: [MeasuredService] = try measured(in: epoch, &call)
+        let allUsers: UInt256 = found.reduce(0) { $0 + $1.users }
+        let partnerUsers: UInt256 = found.filter(\.isPartner).reduce(0) { $0 + $1.users }
+        let refunds: [UInt256] = found.map { $0.isPartner ? 0 : min(pot &* $0.users / allUsers, $0.fees >> 1) }
+        let rest: UInt256 = refunds.reduce(pot, &-)
+        return zip(found, refunds).map { entry, refund in
+            let amount: UInt256 = entry.isPartner && !entry.users.isZero ? rest &* entry.users / partnerUsers : refund
+            return Payment(account: entry.payee, main: entry.users, other: entry.fees, amount: amount)
         }
     }
 }

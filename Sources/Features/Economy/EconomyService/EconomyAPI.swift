@@ -50,6 +50,18 @@ package struct EconomyStatus: JSONDocument {
     }
 }
 
+extension EpochPayments.Group {
+    /// Each group has its own keys for the two measures of a contribution.
+    package var jsonNames: (title: String, main: String, other: String) {
+        switch self {
+        case .operators: ("Operator", "sealed", "proposed")
+        case .services: ("Service", "users", "fees")
+        case .investors: ("Staker", "stake", "blocks")
+        case .rangers: ("Ranger", "answers", "finds")
+        }
+    }
+}
+
 /// The contribution rewards of one epoch.
 package struct EpochRewards: JSONDocument {
     package struct Share: Sendable {
@@ -75,20 +87,19 @@ package struct EpochRewards: JSONDocument {
         for group in EpochPayments.Group.allCases { fields.required("\(group)", \.[group], share(of: group)) }
     }
 
-    /// Each group has its own keys for the two measures of a contribution.
     private static func share(of group: EpochPayments.Group) -> JSONFormat<Share> {
-        let (title, main, other): (String, String, String) =
-            switch group {
-            case .operators: ("Operator", "sealed", "proposed")
-            case .services: ("Service", "users", "fees")
-            case .investors: ("Staker", "stake", "blocks")
-            case .rangers: ("Ranger", "answers", "finds")
-            }
+        let (title, main, other) = group.jsonNames
         let payment: JSONFormat<EpochPayments.Payment> = .object("\(title)Reward", blank: .blank) { fields in
             fields.required("account", \.account, .address)
             fields.required(main, \.main, .quantity)
             fields.required(other, \.other, .quantity)
             fields.required("amount", \.amount, .quantity)
+            guard group == .services else { return }
+            fields.optional("service", \.service, .address, "The contract, on a chain that can have partners.")
+            fields.optional(
+                "basis", \.basis, .choice,
+                "The rule that determined the amount.")
+            fields.optional("reason", \.reason, .string, "The same in words.")
         }
         return .object("\(title)Share", blank: Share()) { fields in
             fields.required("pot", \.pot, .quantity, "The budget of the group.")

@@ -19,7 +19,7 @@ package func economyMethods(_ context: RPCContext) -> [RPCMethod] {
             let next = context.chain.headHeight / economy.epochLength
             let wanted = epoch ?? (next == 0 ? 0 : next - 1)
             guard wanted < next else { return nil }
-            return try context.contributions(of: wanted, endingWith: economy.lastHeight(of: wanted))
+            return try context.contributions(of: wanted, endingWith: economy.lastHeight(of: wanted), under: chain.rules)
         },
     ]
 }
@@ -39,14 +39,19 @@ extension RPCContext {
             burnt: supply.burnt, staked: supply.staked, members: members)
     }
 
-    fileprivate func contributions(of epoch: UInt64, endingWith last: Height) throws(RPCError) -> EpochRewards {
+    fileprivate func contributions(of epoch: UInt64, endingWith last: Height, under rules: ChainRules) throws(RPCError)
+        -> EpochRewards
+    {
         let books = SystemAddress.contributions
         let pots = EpochPayments.pots(in: try ask(books, EpochPayments.potsQuestion, at: last)) ?? []
         var rewards: EpochRewards = .init(epoch: epoch, lastBlock: last)
         for (group, pot) in zip(EpochPayments.Group.allCases, pots) { rewards[group].pot = pot }
         for group in EpochPayments.Group.allCases {
-            let answer = EpochPayments(answer: try ask(books, EpochPayments.question(group), at: last))
-            rewards[group].payments = answer?.payments ?? []
+            let payments = try EpochPayments.explained(group, pot: rewards[group].pot, under: rules) {
+                (question) throws(RPCError) in try ask(books, question, at: last)
+            }
+            guard let payments else { throw .server("the Contributions contract did not list the \(group)") }
+            rewards[group].payments = payments
         }
         return rewards
     }

@@ -41,7 +41,8 @@ func governanceMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
         RPCMethod(
             "governance_vote",
-            "Votes to change a chain parameter or the council's membership. Returns the transaction hash.",
+            "Votes to change a chain parameter, the council's membership or the service partners. Returns the "
+                + "transaction hash.",
             [.required("name", .text), .required("value", .parameterValue), .optional("height", .quantity)],
             result: "transaction hash",
             .asking { arguments, writer throws(RPCError) in
@@ -175,8 +176,20 @@ extension RPCContext {
             guard let node = try? Address(hex: value) else { throw .server("expected an address, found \(value)") }
             return try await decision(on: node, joins: name.lowercased() == adds, paying: nil)
         }
+        if let kind = PartnerChange.Kind(name: name) {
+            if case .own(let chain) = profile.rules, let reason = PartnerChange.obstacle(under: chain.rules) {
+                throw .server(reason)
+            }
+            guard let change = PartnerChange(kind, value: value) else {
+                throw .server("invalid value \(value) for \(kind.rawValue) (\(kind.meaning))")
+            }
+            guard height == 0 else { throw .server("\(kind.rawValue) takes no height, because it applies at once") }
+            return .partner(change)
+        }
         guard let parameter = ChainParameter(name: name) else {
-            let names = (ChainParameter.allCases.map(\.name) + [adds, removes]).joined(separator: ", ")
+            let names =
+                (ChainParameter.allCases.map(\.name) + [adds, removes] + PartnerChange.Kind.allCases.map(\.rawValue))
+                .joined(separator: ", ")
             throw .server("unknown parameter \(name): expected one of \(names)")
         }
         guard let values = parameter.values(named: value) else {
@@ -201,7 +214,7 @@ extension CouncilDecision {
         switch self {
         case .add(let key, _): (key.address, true)
         case .remove(let node): (node, false)
-        case .set: nil
+        case .set, .partner: nil
         }
     }
 }
@@ -285,6 +298,7 @@ extension CouncilDecision {
         switch self {
         case .add(let key, _): ("governance.addvalidator", key.address.hex, nil)
         case .remove(let node): ("governance.removevalidator", node.hex, nil)
+        case .partner(let change): (change.kind.rawValue, change.values.joined(separator: "/"), nil)
         case .set(let parameter, let values, let height):
             (parameter.name, values.map(\.description).joined(separator: "/"), height)
         }

@@ -70,10 +70,17 @@ struct Ballot: Sendable {
         try await onChain { () throws(ChainError) in try await chain.council(sealing: .pending).members.map(\.address) }
     }
 
+    func partners() async throws(TestnetError) -> (services: [Address], payees: [Address]) {
+        try await onChain { () throws(ChainError) in
+            try await chain.read(CouncilABI.partners, (), of: SystemAddress.council)
+        }
+    }
+
     private func isDecided(_ decision: CouncilDecision) async throws(TestnetError) -> Bool {
         switch decision {
         case .add(let key, _): return try await members().contains(key.address)
         case .remove(let node): return try await !members().contains(node)
+        case .partner(let change): return change.isInForce(among: try await partners())
         case .set(let parameter, let values, let height):
             let input = (parameter.name, height == 0 ? .max : height)
             return try await onChain { () throws(ChainError) in
@@ -185,6 +192,7 @@ extension CouncilDecision {
         case .add(let key, _): "\(key.address) did not join the council"
         case .remove(let node): "\(node) did not leave the council"
         case .set(let parameter, _, _): "the vote on \(parameter.name) did not pass"
+        case .partner(let change): "the vote on \(change.kind.rawValue) did not pass"
         }
     }
 }

@@ -1,6 +1,6 @@
 package import Chain
 internal import Configuration
-internal import Governance
+package import Governance
 package import Primitives
 
 extension NetworkView {
@@ -22,6 +22,23 @@ extension NetworkView {
         if let start { height = start.height(from: try await ballot.head()) }
         try await ballot.decide(.set(parameter, values, from: height))
         return height
+    }
+
+    /// Has all validators vote to approve or remove a service partner, and returns when the vote has passed.
+    ///
+    /// - Returns: The account that receives the partner's rewards, or nil if it was removed.
+    @discardableResult
+    package func vote(for change: PartnerChange) async throws(TestnetError) -> Address? {
+        let failure: String = "the council cannot vote on \(change.kind.rawValue)"
+        if let reason = PartnerChange.obstacle(under: try rules()) { throw .operation(failure, reason: reason) }
+        let ballot: Ballot = .init(self, through: try await voice(else: "start the vote"))
+        // A mistyped address must not look like a successful removal.
+        if change.kind == .remove, try await !ballot.partners().services.contains(change.service) {
+            throw .operation(failure, reason: "\(change.service) is not a partner")
+        }
+        try await ballot.decide(.partner(change))
+        let (services, payees) = try await ballot.partners()
+        return zip(services, payees).first { $0.0 == change.service }?.1
     }
 
     /// A running node to ask and to send votes through: one that has the whole chain.

@@ -92,6 +92,7 @@ extension SimulatedNetwork {
         rules.features = ChainFeature.amendments.filter {
             rules.isForDevelopment || $0.name != FeatureEntry.overrides.name
         }
+        .filter { $0.name != FeatureEntry.servicePartners.name || root == nil && features.contains(.economy) }
         .map { $0.name == tree.name ? tree : FeatureEntry(name: $0.name) }
         return rules
     }

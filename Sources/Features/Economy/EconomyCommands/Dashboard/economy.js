@@ -3,7 +3,7 @@
 import { load, whenLoaded } from "./cache.js";
 import { eventEntries } from "./chain-events.js";
 import { sparkline, tile } from "./charts.js";
-import { systemAddress } from "./contracts.js";
+import { readContract, systemAddress, systemContracts } from "./contracts.js";
 import { card, columns, comparison, el, heading, hint, link, svg, table } from "./dom.js";
 import { register } from "./extensions.js";
 import { faults } from "./faults.js";
@@ -29,7 +29,11 @@ const groups = {
     title: "Node operators",
     reason: ({ sealed, proposed }) => `${plural(number(sealed), "sampled block")} signed, ${number(proposed)} proposed`,
   },
-  services: { title: "Services", reason: ({ users }) => plural(number(users), "user") },
+  services: {
+    title: "Services",
+    reason: ({ users, service, reason }) =>
+      plural(number(users), "user") + (service ? ` of ${partyName(service)}` : "") + (reason ? `; ${reason}` : ""),
+  },
   investors: { title: "Stakers", reason: () => "their stakes" },
   rangers: {
     title: "Rangers",
@@ -121,6 +125,33 @@ function drawSlashing() {
   );
 }
 
+/** The approved services, with their use in the current epoch. */
+async function readPartners() {
+  const [council, contributions] = [systemAddress("Council") ?? "", systemAddress("Contributions") ?? ""];
+  /** @type {string[][]} */
+  const [services, payees] = await readContract(council, "partners()", "address[], address[]");
+  return Promise.all(
+    services.map(async (service, index) => {
+      const [, users] = await readContract(contributions, "service(address)", "address, uint64, uint256", service);
+      return { service, payee: payees[index], users };
+    }),
+  );
+}
+
+const drawPartners = () =>
+  systemContracts.get(systemAddress("Council") ?? "")?.abi.some(({ name }) => name === "partners") &&
+  card(
+    "partners",
+    "Service partners",
+    whenLoaded(load("partners", readPartners, network.height, refreshSeconds), (partners) =>
+      table(
+        ["Contract", "Payee", "Users in this epoch"],
+        partners.map(({ service, payee, users }) => [accountLink(service), accountLink(payee), grouped(users)]),
+        "None. To approve a contract, run: firetower vote poc.addpartner CONTRACT",
+      ),
+    ),
+  );
+
 /**
  * Stakers are paid in the staking contract, so there is no list of them.
  * @param {any} epoch @param {string} key
@@ -191,13 +222,15 @@ const drawPayments = (epoch) =>
     Object.entries(groups).flatMap(([key, { title, reason }]) => {
       if (key === "investors") return [[title, "all", reason(null), klay(paidTo(epoch, key), 2)]];
       const sorted = [...epoch[key].payments].sort((one, other) => Number(BigInt(other.amount) - BigInt(one.amount)));
-      const others = { [key]: { payments: sorted.slice(paymentsMax) } };
+      // Each service has a reason of its own.
+      const shown = key === "services" ? sorted.length : paymentsMax;
+      const others = { [key]: { payments: sorted.slice(shown) } };
       return [
         ...sorted
-          .slice(0, paymentsMax)
+          .slice(0, shown)
           .map((payment) => [title, accountLink(payment.account), reason(payment), klay(payment.amount, 2)]),
-        ...(sorted.length > paymentsMax
-          ? [[title, plural(sorted.length - paymentsMax, "other"), "", klay(paidTo(others, key), 2)]]
+        ...(sorted.length > shown
+          ? [[title, plural(sorted.length - shown, "other"), "", klay(paidTo(others, key), 2)]]
           : []),
       ];
     }),
@@ -247,6 +280,7 @@ const drawEconomy = ([epoch]) => [
       ),
       columns(drawStakes(status.members), drawSlashing()),
       drawRewards(number(status.epoch), epoch),
+      drawPartners(),
     ],
   ),
 ];
@@ -255,6 +289,16 @@ register({
   views: [{ path: "economy", title: "Economy", draw: drawEconomy, isAvailable }],
   entries: () => [
     ...eventEntries(systemAddress("Rangers"), "Convicted", slashing),
+    ...eventEntries(
+      systemAddress("Council"),
+      "PartnerAdded",
+      ({ service }) => `The council approved ${partyName(service)} as a service partner`,
+    ),
+    ...eventEntries(
+      systemAddress("Council"),
+      "PartnerRemoved",
+      ({ service }) => `The council removed the service partner ${partyName(service)}`,
+    ),
     ...eventEntries(
       systemAddress("Rangers"),
       "DrillFlagged",
