@@ -192,7 +192,7 @@ final class BlockSource: Sendable {
 }
 
 extension RPCRequest {
-    fileprivate func value(of answer: JSONValue, at height: Height) throws(RemoteFailure) -> Value {
+    func value(of answer: JSONValue, at height: Height) throws(RemoteFailure) -> Value {
         do { return try value(of: answer) } catch {
             throw RemoteFailure(.malformed, "block \(height) cannot be decoded: \(error)")
         }

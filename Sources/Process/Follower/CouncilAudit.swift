@@ -39,7 +39,7 @@ struct CouncilAudit: ChainAudit {
     }
 
     var next: Height { head.height + 1 }
-    var firstState: Height? { 0 }
+    var firstState: Height? { chain.genesis.height }
     /// A certificate is final.
     var depth: Height { 0 }
     /// There is one implementation of these rules, and it is this one.
@@ -113,7 +113,8 @@ struct CouncilAudit: ChainAudit {
         let valid: ValidatedBlock
         do throws(ValidationFailure<StorageError>) {
             valid = try validate(
-                block, after: ancestry, reading: store.ledger, on: chain, round: .sealed(certified.certificate.round),
+                block, after: ancestry, reading: store.councilLedger, on: chain,
+                round: .sealed(certified.certificate.round),
                 senders: Dictionary(senders) { first, _ in first })
         } catch {
             switch error {
@@ -137,7 +138,8 @@ struct CouncilAudit: ChainAudit {
 
     /// What a wrong block leads to; nil where it cannot run.
     private func consequences(of block: Block) -> BlockConsequences? {
-        let outcome = try? Validation.execute(block, reading: store.ledger, on: chain.inForce(after: head.extension))
+        let outcome = try? Validation.execute(
+            block, reading: store.councilLedger, on: chain.inForce(after: head.extension))
         return outcome.map { BlockConsequences(receipts: $0.receipts, changes: $0.changes) }
     }
 
@@ -156,7 +158,8 @@ struct CouncilAudit: ChainAudit {
     func bundle(_ prepared: PreparedBlock, against flaw: BlockFlaw) throws(StorageError) -> Bytes? {
         let certified = Self.certified(prepared)
         let proof = proveInvalid(
-            certified.block, by: .sealed(certified.certificate), after: ancestry, reading: store.ledger, on: chain)
+            certified.block, by: .sealed(certified.certificate), after: ancestry, reading: store.councilLedger,
+            on: chain)
         return proof.map { FaultBundle(proof: $0, genesis: chain.genesis, history: councils.history).rlp }
     }
 

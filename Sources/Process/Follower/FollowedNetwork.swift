@@ -24,9 +24,15 @@ public enum FollowedNetwork: Sendable {
         }
     }
 
+    /// The height that the first audited block follows: 0, or the last block of a state file.
+    public var start: Height {
+        if case .council(let chain) = self { chain.genesis.height } else { 0 }
+    }
+
     /// The chain at `path`; made where there is no file.
     func store(at path: String, progress: @escaping (String) -> Void = { _ in }) throws(StorageError) -> ForeignStore {
-        try ForeignStore(path: path, chainID: chainID, genesis: try firstBlock, accounts: accounts, progress: progress)
+        try ForeignStore(
+            path: path, chainID: chainID, genesis: try firstBlock, accounts: accounts, at: start, progress: progress)
     }
 
     /// Goes on where `store` stands.

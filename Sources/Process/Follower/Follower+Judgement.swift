@@ -14,6 +14,8 @@ extension Follower {
             guard try await !compareHistory(with: source), try await !resumeAfterRecovery(source) else { return }
             return report(Discrepancy(flaw, of: block, toldBy: source.node.name))
         }
+        // Seals are made for one genesis, and `anvil_loadState` gives the same blocks another.
+        if case .council = network, flaw.kind == .seals, try await compareGenesis(with: source) { return }
         let sealers = audit.quorum(of: block)
         let following =
             try await asking(source) { source throws(RemoteFailure) in
@@ -131,15 +133,7 @@ extension Follower {
             last = min(last, try await asking(source) { source throws(RemoteFailure) in try await source.head() })
         }
         guard let (_, found) = try await difference(from: source, at: last) else { return false }
-        if let (ours, theirs) = try await difference(from: source, at: 0) {
-            // Until a block has been verified, nothing shows that the genesis is the right one.
-            if audit.next == 1 {
-                doubt = Doubt(otherGenesis: theirs, at: source.node.name, expected: ours)
-            } else {
-                report(Discrepancy(historyAt: 0, checked: ours, toldNow: theirs, by: source.node.name))
-            }
-            return true
-        }
+        if try await compareGenesis(with: source) { return true }
         // Below `low` both agree, at `high` they do not.
         var (low, high, theirs) = (Height(0), last, found)
         while low + 1 < high {
@@ -155,10 +149,28 @@ extension Follower {
         return true
     }
 
+    /// - Returns: Whether the node has another genesis.
+    private func compareGenesis(with source: BlockSource) async throws(Setback) -> Bool {
+        guard let (ours, theirs) = try await difference(from: source, at: 0) else { return false }
+        // Until a block has been verified, nothing shows that the genesis is the right one.
+        if audit.next == network.start + 1 {
+            doubt = Doubt(otherGenesis: theirs, at: source.node.name, expected: ours)
+        } else {
+            report(Discrepancy(historyAt: 0, checked: ours, toldNow: theirs, by: source.node.name))
+        }
+        return true
+    }
+
     /// Our hash and the node's of one height, where they differ.
     private func difference(
         from source: BlockSource, at height: Height
     ) async throws(Setback) -> (ours: Hash32, theirs: Hash32)? {
+        if case .council = network, height <= network.start {
+            let theirs: Hash32 = try await asking(source) { source throws(RemoteFailure) in
+                try await source.node.councilGenesis()
+            }
+            return theirs == network.genesisHash ? nil : (network.genesisHash, theirs)
+        }
         let ours: Hash32?
         do throws(StorageError) {
             ours = try store.hash(at: height)

@@ -1,5 +1,8 @@
+import Chain
 import JSON
+import NodeAPI
 public import Primitives
+import Validation
 
 /// What a node says about itself and its network. A field is nil if the node does not answer that question.
 public struct RemoteIdentity: Sendable {
@@ -32,6 +35,8 @@ public struct RemoteIdentity: Sendable {
         chainID = reported == 0 ? nil : reported
         let first = await ask(RemoteCall("eth_getBlockByNumber", .quantity(0), .bool(false)))
         genesisHash = first?["hash"]?.string.flatMap { try? Hash32(hex: $0) }
+        guard clientVersion?.contains("Firetower") == true, let status = await ask(ForkAPI.status().raw) else { return }
+        genesisHash = try? ForkAPI.status().value(of: status).genesisHash
     }
 }
 
@@ -39,6 +44,9 @@ extension FollowedNetwork {
     /// Checks that the nodes belong to this network, before any block is judged by its rules.
     public func confirm(with nodes: [RemoteIdentity]) throws(Doubt) {
         if case .ethereum(let network) = self, let doubt = network.genesisDoubt { throw doubt }
+        if case .council(let chain) = self, chain.genesis.origin != nil {
+            throw Doubt(at: 0, "the network is a fork", cause: "its blocks cannot be executed without its origin")
+        }
         for node in nodes {
             if let found = node.chainID, found != chainID {
                 throw Doubt(

@@ -1,5 +1,6 @@
 package import ChainClient
 import JSON
+import NodeAPI
 import Primitives
 import Providers
 
@@ -50,6 +51,15 @@ package struct RemoteNode: Sendable {
     func leadingResults(of calls: [RemoteCall]) async throws(RemoteFailure) -> [JSONValue] {
         let answers: [Result<JSONValue, RemoteFailure>] = await ask(calls)
         return [try answers[0].get()] + answers.dropFirst().map { (try? $0.get()) ?? .null }.prefix { !$0.isNull }
+    }
+
+    /// The genesis of a Firetower node. It is not block 0 if the chain continues a state file.
+    func councilGenesis() async throws(RemoteFailure) -> Hash32 {
+        let request: RPCRequest<ForkStatus> = ForkAPI.status()
+        do throws(RemoteFailure) { return try request.value(of: await ask(request.raw), at: 0).genesisHash } catch {
+            guard error.kind == .unknownMethod || error.kind == .absent else { throw error }
+            return try await hash(at: 0)
+        }
     }
 
     /// The hash that the node has for the block at `height`.

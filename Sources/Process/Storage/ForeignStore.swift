@@ -47,10 +47,11 @@ public final class ForeignStore {
     ///
     /// - Parameters:
     ///   - genesis: Its first block, which `accounts` is the state of.
+    ///   - start: The height of that state, which is above 0 if the chain continues a state file.
     ///   - progress: Receives lines about the conversion of an earlier version's file.
     /// - Throws: A `StorageError` that names the file, what was expected and found.
     public init(
-        path: String, chainID: UInt64, genesis: ForeignBlock, accounts: [GenesisAccount],
+        path: String, chainID: UInt64, genesis: ForeignBlock, accounts: [GenesisAccount], at start: Height = 0,
         progress: @escaping (String) -> Void = { _ in }
     ) throws(StorageError) {
         self.path = path
@@ -59,7 +60,7 @@ public final class ForeignStore {
         let database = try Database(path: path, mode: .owner)
         let compression = BlockCompression(dictionary: genesis.header)
         if try ChainStore.isEmpty(database) {
-            try ChainStore.create(database, identity, GenesisState(holding: accounts), compression) {
+            try ChainStore.create(database, identity, GenesisState(holding: accounts), compression, at: start) {
                 (tables) throws(StorageError) in
                 try Self.write(
                     Row(
@@ -95,6 +96,9 @@ public final class ForeignStore {
             return hash
         }
     }
+
+    /// The same for a Firetower chain, whose state has the block hashes, including those from before its genesis.
+    package var councilLedger: StoredLedger { state.ledger }
 
     public func reader() throws(StorageError) -> StoreReader {
         try StoreReader(path: path, recent: state.recent)

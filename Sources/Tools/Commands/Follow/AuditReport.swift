@@ -16,9 +16,11 @@ struct AuditReport {
     /// How many of them are of earlier runs.
     let earlierCount: Int
 
+    private var start: UInt64 { subject.network.start }
+
     /// Whether everything that was asked for was checked.
     private var isWhole: Bool {
-        guard end.doubt == nil else { return false }
+        guard end.doubt == nil, start == 0 || last ?? .max > start else { return false }
         return last == nil || (end.isComplete && end.firstState != nil && end.silent.isEmpty && !isMissingAnswers)
     }
 
@@ -32,7 +34,7 @@ struct AuditReport {
 
     var lines: [String] {
         let tally = end.tally
-        let blocks = end.height == 0 ? "no blocks" : "blocks 1 to \(end.height)"
+        let blocks = end.height == start ? "no blocks" : "blocks \(start + 1) to \(end.height)"
         var lines = [
             "checked   \(blocks), \(tally.transactions.counted("transaction")), \(end.accounts.counted("account"))",
             "network   chain \(subject.network.chainID), genesis \(subject.network.genesisHash)",
@@ -66,14 +68,14 @@ struct AuditReport {
         }
         if let doubt = end.doubt { return lines + [doubt.description] }
         guard findings.isEmpty else { return lines }
-        guard end.height > 0 else { return lines + ["nothing was checked"] }
+        guard end.height > start else { return lines + ["nothing was checked"] }
         return lines + [isWhole && last != nil ? "everything agrees" : "what was checked agrees"]
     }
 
     /// Which blocks were executed, where it is not all of them.
     private var executed: String? {
         guard let first = end.firstState else { return "none: the state from --state matches no block so far" }
-        guard first > 0 || end.executed < end.height else { return nil }
+        guard first > start || end.executed < end.height else { return nil }
         let range = end.executed > first ? "blocks \(first + 1) to \(end.executed)" : "none"
         return "\(range); of the other blocks, headers and seals were verified"
     }

@@ -54,7 +54,10 @@ struct AuditSubject {
 
     /// What nobody can check who has only the genesis and the blocks, in sentences.
     var trusted: [String] {
-        guard case .ethereum(let network) = network else { return [] }
+        guard case .ethereum(let network) = network else {
+            return network.start == 0
+                ? [] : ["the blocks up to \(network.start) and their state: they precede the genesis"]
+        }
         var trusted: [String] = []
         if network.seals == nil { trusted.append("who produced the blocks: the genesis names no validators") }
         if network.rules.permissioned?.values.contains(where: { $0.baseFee == .chosen }) == true {
