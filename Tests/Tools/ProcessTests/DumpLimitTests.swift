@@ -19,6 +19,25 @@ import Testing
         #expect(try SettingsFile.read(path + ".oversized") == [1, 2, 3])
     }
 
+    @Test func displacedVersionsAreKeptWithinTheirLimit() async throws {
+        let folder: URL = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        func versions() throws -> [UInt8] {
+            try FileManager.default.contentsOfDirectory(atPath: folder.path)
+                .flatMap { try SettingsFile.read("\(folder.path)/\($0)") }.sorted()
+        }
+        let limit: Int = SharedStateFile.displacedMax
+        let files: [SharedStateFile] = (0..<limit + 2).map { _ in .init(folder.path + "/state.json") }
+        for turn in 0..<6 { try await files[turn % 2].save([UInt8(turn)], isAsStarted: false) }
+        #expect(try versions() == [4, 5])
+        for index in 2...limit { try await files[index].save([UInt8(index + 4)], isAsStarted: false) }
+        #expect(try versions() == Array(4...UInt8(limit + 4)))
+        try await files[limit + 1].save([255], isAsStarted: false)
+        #expect(try versions().count == limit + 1)
+        #expect(try versions().suffix(2) == [UInt8(limit + 4), 255])
+    }
+
     @Test func executedBlocksStayWithinTheirBytes() {
         let (cache, other): (ExecutedBlocks<String>, Hash32) = (.init(bytesMax: 10), UInt256(1).hash)
         cache.keep("first", bytes: 6, at: 1, hash: .zero)

@@ -9,7 +9,7 @@ import Waiting
 /// Tells the versions of a file apart without reading it.
 struct FileVersion: Equatable, Sendable {
     private let numbers: [UInt64?]
-    private let modified: Date?
+    let modified: Date?
 
     /// Nil if there is no such file.
     init?(of path: String) {
@@ -30,6 +30,8 @@ actor SharedStateFile {
 
     /// How long to wait for another process that is saving in the same directory.
     private static let lockTimeout: Duration = .seconds(30)
+    /// The number of side files for the versions of other processes.
+    static let displacedMax: Int = 32
 
     init(_ path: String, bytesMax: Int = AnvilDump.fileBytesMax) {
         (self.path, self.bytesMax, known) = (path, bytesMax, FileVersion(of: path))
@@ -59,9 +61,35 @@ actor SharedStateFile {
                 hasWarned = true
                 return
             }
-            warn("another process has changed \(path); this chain has changed too, and replaces it")
+            let side: String = try keepDisplaced(found)
+            warn(
+                "another process has changed \(path); this chain has changed too, and replaces it. "
+                    + "The other version is kept in \(side)")
         }
         try SettingsFile.write(text, to: path, mode: mode)
+        // This save continues the previous one, so processes that take turns do not fill the side files.
+        if savedHash != nil, let known, let side = sideFile(with: known) { System.removeFile(side) }
         (known, savedHash, hasWarned) = (FileVersion(of: path), hash, false)
+    }
+
+    private var sideFiles: [String] { (1...Self.displacedMax).map { "\(path).displaced-\($0)" } }
+
+    /// - Parameter version: Nil for a name that is free.
+    private func sideFile(with version: FileVersion?) -> String? { sideFiles.first { FileVersion(of: $0) == version } }
+
+    /// Gives the file a second name, and returns that. The file itself must never be missing.
+    private func keepDisplaced(_ version: FileVersion) throws -> String {
+        if let side = sideFile(with: version) { return side }
+        func time(_ file: String) -> Date { FileVersion(of: file)?.modified ?? .distantPast }
+        let side: String = sideFile(with: nil) ?? sideFiles.sorted { time($0) < time($1) }[0]
+        if System.exists(side) {
+            warn("\(path) has \(Self.displacedMax) displaced versions, so the oldest, \(side), is deleted")
+            System.removeFile(side)
+        }
+        do { try FileManager.default.linkItem(atPath: path, toPath: side) } catch {
+            // Some file systems have no hard links.
+            try FileManager.default.copyItem(atPath: path, toPath: side)
+        }
+        return side
     }
 }
