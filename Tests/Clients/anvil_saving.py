@@ -4,6 +4,7 @@
     anvil_saving.py --program PATH [TEST ...]
 """
 
+import json
 import os
 import signal
 import socket
@@ -65,6 +66,31 @@ class Saving(WithFile):
             self.process = first
             self.assertEqual(self.stop()["accounts"][STRANGER]["balance"], balance)
             self.assertIn(warning, first.stderr.read())
+
+    def test_the_version_of_another_process_is_kept_beside_the_file(self):
+        running = [(self.launch(), self.process) for _ in range(3)]
+        saved, warnings = [], []
+        for rpc, process in running:
+            send(rpc, to=STRANGER, value=hex(len(saved) + 1))
+            self.process = process
+            saved.append(self.stop())
+            warnings.append(process.stderr.read())
+        for number in (1, 2):
+            side = self.folder / f"state.json.displaced-{number}"
+            self.assertIn(side.name, warnings[number])
+            self.assertEqual(json.loads(side.read_bytes()), saved[number - 1])
+
+    def test_the_console_says_once_that_blocks_were_not_loaded(self):
+        rpc = self.launch()
+        send(rpc, to=DEV1)
+        packed = rpc("anvil_dumpState")
+        for _ in range(2):
+            rpc("anvil_reset")
+            send(rpc, to=STRANGER)
+            self.assertIs(rpc("anvil_loadState", packed), True)
+        rpc("anvil_reset")
+        self.stop()
+        self.assertEqual(self.process.stderr.read().count("the dump lacks a transaction"), 1)
 
     def test_blocks_before_paris_stay_the_same(self):
         for options in (["berlin"], ["berlin", "--exact"], ["london", "--exact"]):

@@ -14,7 +14,6 @@ import RPCServer
 struct NumberedSnapshots: Sendable {
     let folder: String
 
-    private typealias Body = @Sendable (Arguments, inout JSONWriter) async throws(RPCError) -> Void
     private typealias Entry = (number: UInt256, id: UInt256)
 
     private static let snapshotsMax: Int = 65_536
@@ -23,30 +22,25 @@ struct NumberedSnapshots: Sendable {
     func adapting(_ table: [RPCMethod], _ context: RPCContext) -> [RPCMethod] {
         let session: DevelopmentSession = context.cheatCodes.session
         return table.map { method in
-            guard case .asking(let inner) = method.body else { return method }
-            let body: Body
             switch method.name {
             case RollbackAPI.snapshot.name, RollbackAPI.anvilSnapshot.name:
-                body = { arguments, writer throws(RPCError) in try await writer.value(take(arguments, inner, session)) }
+                return method.wrapped { try await take($0, session) }
             case RollbackAPI.revert.name, RollbackAPI.anvilRevert.name:
-                body = { arguments, writer throws(RPCError) in try await writer.value(revert(arguments, inner, session))
-                }
+                return method.wrapped { try await revert($0, session) }
             case _ where Self.resetNames.contains(method.name):
-                body = { arguments, writer throws(RPCError) in
-                    try await inner(arguments, &writer)
+                return method.wrapped { call in
+                    let answer: JSONValue = try await call.forward()
                     try change { _, entries in entries = [] }
+                    return answer
                 }
             default: return method
             }
-            return method.replacing(.asking(body))
         }
     }
 
-    private func take(_ arguments: Arguments, _ inner: Body, _ session: DevelopmentSession) async throws(RPCError)
-        -> JSONValue
-    {
-        let answer: JSONValue = try await result(of: inner, arguments)
-        guard arguments.usesDialect else { return answer }
+    private func take(_ call: WrappedCall, _ session: DevelopmentSession) async throws(RPCError) -> JSONValue {
+        let answer: JSONValue = try await call.forward()
+        guard call.arguments.usesDialect else { return answer }
         let id: UInt256 = try Arguments(values: [answer]).read(0, looseWideQuantity)
         let number: UInt256? = try change { next, entries in
             guard entries.count < Self.snapshotsMax else { return nil }
@@ -62,25 +56,19 @@ struct NumberedSnapshots: Sendable {
         return .string(number.quantity)
     }
 
-    private func revert(_ arguments: Arguments, _ inner: Body, _ session: DevelopmentSession) async throws(RPCError)
-        -> JSONValue
-    {
-        guard arguments.usesDialect else { return try await result(of: inner, arguments) }
+    private func revert(_ call: WrappedCall, _ session: DevelopmentSession) async throws(RPCError) -> JSONValue {
+        let arguments: Arguments = call.arguments
+        guard arguments.usesDialect else { return try await call.forward() }
         let number: UInt256 = try arguments.read(0, looseWideQuantity)
         guard let id = try change({ _, entries in entries.last { $0.number == number }?.id }) else { return false }
-        let answer: JSONValue = try await result(
-            of: inner, Arguments(values: [.string(id.quantity)], caller: arguments.caller, access: arguments.access))
+        var call: WrappedCall = call
+        call.arguments = Arguments(values: [.string(id.quantity)], caller: arguments.caller, access: arguments.access)
+        let answer: JSONValue = try await call.forward()
         // A revert that has failed can be tried again.
         guard answer == true else { return answer }
         try change { _, entries in entries.removeAll { $0.number >= number } }
         session.reverted(to: number)
         return answer
-    }
-
-    private func result(of body: Body, _ arguments: Arguments) async throws(RPCError) -> JSONValue {
-        var writer: JSONWriter = .init()
-        try await body(arguments, &writer)
-        return writer.finishedValue()
     }
 
     private func change<Value>(_ body: (_ next: inout UInt256, inout [Entry]) -> Value) throws(RPCError) -> Value {

@@ -97,6 +97,11 @@ public final class TransactionJournal {
         return Opening(journal: journal, envelopes: envelopes, bytesCut: found - end)
     }
 
+    /// The envelopes in the content of a journal that another process owns.
+    package static func envelopes(in content: Bytes) -> [Bytes] {
+        records(of: content, bytesMax: Transaction.envelopeBytesMax).envelopes
+    }
+
     /// The envelopes up to the first damage, and where that is; 0 where not even the magic is whole.
     private static func records(of bytes: Bytes, bytesMax: Int) -> (envelopes: [Bytes], end: Int) {
         guard bytes.starts(with: mark.bytes) else { return ([], 0) }

@@ -41,6 +41,14 @@ final class ChainReplacer: Sendable {
         return nil
     }
 
+    /// Tells the user what a load has left out. The load has happened, so this cannot make it fail.
+    func note(_ lines: [String]) {
+        for line in lines { node.log.warning("\(line)") }
+        do { try node.loadNotes.add(lines) } catch {
+            node.log.error("cannot save the notes about a load: \(error.readableDescription)")
+        }
+    }
+
     /// The mining mode stays as it is.
     ///
     /// - Parameters:
@@ -58,10 +66,9 @@ final class ChainReplacer: Sendable {
             }
             try fork?.write(to: request.origin)
             if let state { try SettingsFile.write(state, to: request.state) }
-            for line in try await run(command + ["--prepare"]).split(separator: "\n") {
-                node.log.warning("loaded state: \(line)")
-            }
+            let warnings: String = try await run(command + ["--prepare"])
             try await restart(with: command, after: confirm)
+            note(warnings.split(separator: "\n").map { "loaded state: \($0)" })
         }
         let changes: [Override.Change] = changes + (mode == context.cheatCodes.initialMining ? [] : [.miningMode(mode)])
         if !changes.isEmpty, context.cheatCodes.overrides != nil {
@@ -107,6 +114,7 @@ final class ChainReplacer: Sendable {
         try await WorkGate(node.settings).whileClosed {
             try await confirm()
             try await runWhileStopped(words)
+            try node.loadNotes.clear()
         }
         try await run(["wait"])
     }
@@ -120,22 +128,5 @@ final class ChainReplacer: Sendable {
         if let reason = failure ?? .some("the node is stopping") {
             throw RPCError.server("the reset has failed: \(reason)")
         }
-    }
-}
-
-extension RPCMethod {
-    typealias AskingBody = @Sendable (Arguments, inout JSONWriter) async throws(RPCError) -> Void
-
-    /// The same row with a body that is given the present one.
-    func wrapped(_ wrapper: @escaping @Sendable (Arguments, inout JSONWriter, AskingBody) async throws -> Void)
-        -> RPCMethod
-    {
-        guard case .asking(let inner) = body else { return self }
-        return replacing(
-            .asking { arguments, writer throws(RPCError) in
-                do { try await wrapper(arguments, &writer, inner) } catch {
-                    throw error as? RPCError ?? .server(error.readableDescription)
-                }
-            })
     }
 }

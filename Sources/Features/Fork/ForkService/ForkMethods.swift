@@ -25,6 +25,11 @@ package func forkExtension(in node: NodeContext) throws -> NodeExtension {
         guard let origin else { return table }
         return passingOnHistory(table, context, origin)
     }
+    result.healthChecks = { _ in
+        let checks: [HealthCheck] = node.loadNotes.healthChecks(chainID: node.chain.rules.chainID)
+        guard let origin else { return checks }
+        return checks + [HealthCheck("fork", origin.healthFinding(of: node.settings.name).map { [$0] } ?? [])]
+    }
     guard let origin else {
         result.methods = { _ in
             (node.chain.genesis.pin == nil ? [] : [statusMethod(nil, node.chain.genesis)])
@@ -35,8 +40,6 @@ package func forkExtension(in node: NodeContext) throws -> NodeExtension {
     result.methods = { context in
         [statusMethod(origin, node.chain.genesis)]
             + (node.chain.rules.isForDevelopment ? [urlMethod(origin, node), fixedBlockMethod(context)] : [])
-    }
-    result.healthChecks = { _ in [HealthCheck("fork", origin.healthFinding(of: node.settings.name).map { [$0] } ?? [])]
     }
     return result
 }

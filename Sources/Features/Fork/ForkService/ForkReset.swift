@@ -24,16 +24,20 @@ struct ForkReset: Sendable {
 
     func adapting(_ method: RPCMethod) -> RPCMethod {
         guard let tool = Self.names[method.name] else { return method }
-        return method.wrapped { arguments, writer, rollBack in
+        return method.wrapped { call in
             let wanted: ForkSettings? =
-                try arguments.readOptional(0) { options throws(JSONMismatch) in try settings(options, as: tool) } ?? nil
+                try call.arguments.readOptional(0) { options throws(JSONMismatch) in try settings(options, as: tool) }
+                ?? nil
+            let answer: JSONValue
             if try await replaceGenesis(ifOtherThan: wanted) {
-                if tool.confirmsWithTrue { writer.bool(true) } else { writer.null() }
+                answer = tool.confirmsWithTrue ? true : .null
             } else {
-                try await rollBack(arguments, &writer)
+                answer = try await call.forward()
+                try replacer.node.loadNotes.clear()
                 if try !replacer.earlier.snapshots().isEmpty { try replacer.earlier.changeSnapshots { _ in [] } }
             }
             if genesis.rules.hardfork < .london { try replacer.context.cheatCodes.changedGasPrice?.set(nil) }
+            return answer
         }
     }
 

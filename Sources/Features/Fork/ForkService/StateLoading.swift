@@ -25,41 +25,55 @@ struct StateLoading: Sendable {
     private var node: NodeContext { replacer.node }
     private var context: RPCContext { replacer.context }
 
+    /// Why no load can replace this chain. Nil if one may.
+    private var lastingObstacle: String? {
+        guard context.cheatCodes.tool.dumpsBlocks else { return "the network is not like anvil or Hardhat" }
+        guard node.network?.hasOwnProcesses == true else { return "the network was not started by `up` or `anvil`" }
+        return node.chain.rules.allowsEmptyRuns ? nil : "the rules of this chain need every block to be sealed"
+    }
+
     func adapting(_ method: RPCMethod) -> RPCMethod {
-        guard context.cheatCodes.tool.dumpsBlocks, node.network?.hasOwnProcesses == true,
-            node.chain.rules.allowsEmptyRuns
-        else { return method }
         switch method.name {
         case RollbackAPI.snapshot.name, RollbackAPI.anvilSnapshot.name:
-            return method.wrapped { try await snapshot($0, &$1, $2) }
+            lastingObstacle == nil ? method.wrapped(snapshot) : method
         case RollbackAPI.revert.name, RollbackAPI.anvilRevert.name:
-            return method.wrapped { try await revert($0, &$1, $2) }
-        default: return Self.names.contains(method.name) ? method.wrapped { try await load($0, &$1, $2) } : method
+            lastingObstacle == nil ? method.wrapped(revert) : method
+        default: Self.names.contains(method.name) ? method.wrapped(load) : method
         }
     }
 
-    private func load(_ arguments: Arguments, _ writer: inout JSONWriter, _ setAccounts: RPCMethod.AskingBody)
-        async throws
-    {
-        let dump: AnvilDump = try arguments.read(0, AnvilDump.init(argument:))
-        guard dump.environment != nil, dump.height != nil else { return try await setAccounts(arguments, &writer) }
-        guard context.cheatCodes.tool.rewindsOnLoad || context.filters.isEmpty else {
-            node.log.warning("only the accounts of the dump are loaded, not its blocks: a client would lose its filter")
-            return try await setAccounts(arguments, &writer)
+    private func load(_ call: WrappedCall) async throws -> JSONValue {
+        let dump: AnvilDump = try call.arguments.read(0, AnvilDump.init(argument:))
+        guard let obstacle = try await replaceChain(with: dump) else { return true }
+        let answer: JSONValue = try await call.forward()
+        if lacksBlocks(of: dump) {
+            replacer.note(["anvil_loadState has set the accounts, but not the blocks, receipts and logs: \(obstacle)"])
         }
-        if let obstacle = await replacer.obstacle() {
-            node.log.warning("only the accounts of the dump are loaded, not its blocks: \(obstacle)")
-            return try await setAccounts(arguments, &writer)
+        return answer
+    }
+
+    private func lacksBlocks(of dump: AnvilDump) -> Bool {
+        do {
+            guard try dump.hasBlocks(), dump.height != 0 else { return false }
+            guard let head = try DumpedChain(dump, above: node.chain.genesis.origin?.pin, now: 0).head else {
+                return true
+            }
+            return try context.chain.height(ofBlock: head.hash) == nil
+        } catch {
+            // The accounts are valid, and blocks that cannot be read are missing like any others.
+            return true
         }
-        try await context.requireNoProvenFault()
-        try await context.eras?.prepareSnapshot()
-        let (genesis, pending): (Genesis, PendingWork?) = (
-            node.chain.genesis, await context.cheatCodes.overrides?.pendingWork()
-        )
+    }
+
+    /// - Returns: Why the running chain must stay. Nil if it was replaced.
+    private func replaceChain(with dump: AnvilDump) async throws -> String? {
+        if let lastingObstacle { return lastingObstacle }
+        guard dump.environment != nil, dump.height != nil else { return "the dump does not name its latest block" }
+        if let obstacle = await replacer.obstacle() { return obstacle }
+        let (genesis, pending): (Genesis, PendingWork?) = (node.chain.genesis, try await pendingWork())
         let current: AnvilDump = try .init(StateDumper(context).whole(bytesMax: AnvilDump.fileBytesMax))
-        guard try context.cheatCodes.tool.rewindsOnLoad || dump.extends(current) else {
-            node.log.warning("only the accounts of the dump are loaded: its blocks do not extend the running chain")
-            return try await setAccounts(arguments, &writer)
+        if !context.cheatCodes.tool.rewindsOnLoad, let conflict = try dump.conflict(with: current) {
+            return "\(conflict) (call anvil_reset first, or start with --exact)"
         }
         var fork: ForkSettings? = genesis.origin == nil ? nil : try .init(network: replacer.directory)
         fork?.blockNumber = genesis.origin.map { Int64($0.pin.number) }
@@ -70,20 +84,40 @@ struct StateLoading: Sendable {
         try await replacer.replace(
             forking: fork, loading: dump.merged(over: current, above: genesis.origin?.pin), then: changes
         ) { if let pending { try await requireNoWork(besides: pending) } }
-        for envelope in pending?.envelopes ?? [] {
-            // The dump may have used its nonce.
+        try await submitAgain(pending?.envelopes ?? [])
+        return nil
+    }
+
+    /// Of all nodes. A cheat code is confirmed only when every quorum has it, so no absent node has one to add.
+    private func pendingWork() async throws -> PendingWork? {
+        try await context.requireNoProvenFault()
+        try await context.eras?.prepareSnapshot()
+        guard let own = await context.cheatCodes.overrides?.pendingWork() else { return nil }
+        return PendingWork(
+            height: own.height, block: own.block, changes: own.changes,
+            envelopes: try await node.addingTransactionsOfAbsentNodes(to: own.envelopes))
+    }
+
+    /// The dump may have used the nonce of a transaction, or lowered its sender's balance.
+    private func submitAgain(_ envelopes: [Bytes]) async throws {
+        var dropped: [String] = []
+        for envelope in envelopes {
             do { _ = try await replacer.call(EthAPI.sendRawTransaction(envelope)) } catch {
-                node.log.warning("a pending transaction does not fit the loaded state: \(error.readableDescription)")
+                let hash: Hash32 = try Transaction(envelope: envelope).hash
+                guard try await replacer.call(EthAPI.transaction(hash)) == nil else { continue }
+                dropped.append("\(hash) (\(error.readableDescription))")
+                node.log.warning("the pending transaction \(hash) is dropped: \(error.readableDescription)")
             }
         }
-        writer.bool(true)
+        guard let first = dropped.first else { return }
+        let rest: String =
+            dropped.count == 1 ? "" : ", and \(dropped.count - 1) more in the log of \(node.settings.name)"
+        replacer.note(["anvil_loadState has dropped the pending transaction \(first)\(rest)"])
     }
 
     /// The next chain would lack the transactions and cheat codes that were accepted while it was being prepared.
     private func requireNoWork(besides known: PendingWork) async throws {
-        try await context.requireNoProvenFault()
-        try await context.eras?.prepareSnapshot()
-        guard let now = await context.cheatCodes.overrides?.pendingWork() else { return }
+        guard let now = try await pendingWork() else { return }
         var (envelopes, changes): (Set<Bytes>, Set<Override.Change>) = (Set(now.envelopes), Set(now.changes))
         var height: Height = known.height + 1
         while let block = try context.chain.block(at: height) {
@@ -95,35 +129,26 @@ struct StateLoading: Sendable {
         else { throw RPCError.server("another request has changed the chain, so nothing was loaded: try again") }
     }
 
-    private func result(of body: RPCMethod.AskingBody, _ arguments: Arguments) async throws -> JSONValue {
-        var writer: JSONWriter = .init()
-        try await body(arguments, &writer)
-        return writer.finishedValue()
-    }
-
-    private func snapshot(_ arguments: Arguments, _ writer: inout JSONWriter, _ take: RPCMethod.AskingBody) async throws
-    {
-        let answer: JSONValue = try await result(of: take, arguments)
+    private func snapshot(_ call: WrappedCall) async throws -> JSONValue {
+        let answer: JSONValue = try await call.forward()
         let id: UInt256 = try looseWideQuantity(answer)
         try replacer.earlier.changeSnapshots { $0 + [id] }
-        writer.value(answer)
+        return answer
     }
 
-    private func revert(_ arguments: Arguments, _ writer: inout JSONWriter, _ rollBack: RPCMethod.AskingBody)
-        async throws
-    {
+    private func revert(_ call: WrappedCall) async throws -> JSONValue {
         // The method itself says what is wrong with the argument.
-        guard let id = try? arguments.read(0, looseWideQuantity) else { return try await rollBack(arguments, &writer) }
+        guard let id = try? call.arguments.read(0, looseWideQuantity) else { return try await call.forward() }
         let earlier: EarlierChains = replacer.earlier
         if let chain = try earlier.numbers().last(where: { try earlier.snapshots(of: $0).contains(id) }),
             try !earlier.snapshots().contains(id)
         {
             try await replacer.return(to: chain)
-            return writer.bool(try await replacer.call(RollbackAPI.revert(id)))
+            return .bool(try await replacer.call(RollbackAPI.revert(id)))
         }
-        let answer: JSONValue = try await result(of: rollBack, arguments)
+        let answer: JSONValue = try await call.forward()
         if answer == true { try earlier.changeSnapshots { $0.prefix { $0 != id } + [id] } }
-        writer.value(answer)
+        return answer
     }
 }
 

@@ -29,8 +29,10 @@ extension AnvilDump {
         ]).dumpText
     }
 
-    /// Whether its blocks can take the place of those of `current` without losing height, time or a transaction.
-    package func extends(_ current: AnvilDump) throws(JSONMismatch) -> Bool {
+    package func hasBlocks() throws(JSONMismatch) -> Bool { try !DumpList.blocks.items(in: document).isEmpty }
+
+    /// Why its blocks cannot take the place of those of `current`. Nil if that loses no height, time or transaction.
+    package func conflict(with current: AnvilDump) throws(JSONMismatch) -> String? {
         func hashes(in dump: AnvilDump) throws(JSONMismatch) -> Set<JSONValue?> {
             Set(try DumpList.transactions.items(in: dump.document).map(DumpList.transactions.identity))
         }
@@ -38,10 +40,13 @@ extension AnvilDump {
         let hasMined: Bool = try DumpList.blocks.items(in: current.document).contains {
             $0["header"]?["number"]?.unsigned != 0
         }
-        guard try !DumpList.blocks.items(in: document).isEmpty, height ?? 0 > current.height ?? 0,
-            !hasMined || environment?.timestamp ?? 0 >= current.environment?.timestamp ?? 0
-        else { return false }
-        return try hashes(in: current).isSubset(of: hashes(in: self))
+        guard try hasBlocks() else { return "the dump has no blocks" }
+        guard try hashes(in: current).isSubset(of: hashes(in: self)) else {
+            return "the dump lacks a transaction of the running chain"
+        }
+        guard height ?? 0 > current.height ?? 0 else { return "the dump is not ahead of the running chain" }
+        return hasMined && environment?.timestamp ?? 0 < current.environment?.timestamp ?? 0
+            ? "the dump is older than the latest block" : nil
     }
 
     private func mergedAccounts(over current: AnvilDump) throws(JSONMismatch) -> JSONValue {

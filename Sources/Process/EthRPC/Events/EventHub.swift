@@ -79,6 +79,16 @@ public final class EventHub: Sendable {
     /// The number that the next transaction to become pending will have: where a new filter begins.
     package var nextTransaction: UInt64 { state.withLock { $0.transactionCount } }
 
+    /// Continues the numbering of `old`, so that its filters stay valid.
+    func prependTransactions(of old: EventHub) {
+        let (ring, count): ([Hash32], UInt64) = old.state.withLock { ($0.transactions, $0.transactionCount) }
+        state.withLock { state in
+            let own: [Hash32] = state.transactions
+            (state.transactions, state.transactionCount) = (ring, count)
+            for hash in own { state.remember(hash) }
+        }
+    }
+
     /// The transactions that became pending from the one with number `start` on, oldest first.
     ///
     /// - Returns: Their hashes, the `start` for the next question, and whether some between were forgotten.

@@ -122,6 +122,15 @@ struct FilterBook {
         return entry.subject
     }
 
+    /// Moves all filters to a chain that has other blocks above `height`, and counts its own rollbacks.
+    mutating func changeChain(keepingThrough height: Height, from old: RollbackHistory, to new: RollbackHistory) {
+        for (id, var entry) in entries {
+            entry.subject.rollBack(to: min(height, old.lastKept(since: entry.rollbackCount) ?? height) + 1)
+            entry.rollbackCount = new.count
+            entries[id] = entry
+        }
+    }
+
     /// The filter is about `subject` from now on: the same, from another place on.
     mutating func move(_ id: UInt256, to subject: Subject) {
         entries[id]?.subject = subject

@@ -43,6 +43,14 @@ package final class Filters: Sendable {
 
     package var isEmpty: Bool { book.withLock { $0.count == 0 } }
 
+    /// Adopts the filters of a chain whose blocks above `height` were replaced.
+    package func takeOver(from old: Filters, keepingThrough height: Height) {
+        var adopted: FilterBook = old.book.withLock { $0 }
+        adopted.changeChain(keepingThrough: height, from: old.rollbacks(), to: rollbacks())
+        events.prependTransactions(of: old.events)
+        book.withLock { $0 = adopted }
+    }
+
     package func uninstall(_ id: UInt256) -> Bool {
         book.withLock { $0.remove(id) }
     }

@@ -51,7 +51,10 @@ struct AnvilCommand: AsyncParsableCommand {
             let periodic: Task<Void, Never> = Task { await writer?.writePeriodically(from: network, since: initial) }
             let progress: Task<Void, Never>? =
                 quiet || options.fork.arguments.isEmpty ? nil : Task { await showFetching(by: network) }
+            let notes: Task<Void, Never> = Task { await showLoadNotes(of: network) }
             _ = await signals.first()
+            notes.cancel()
+            await notes.value
             progress?.cancel()
             periodic.cancel()
             await periodic.value
@@ -117,6 +120,21 @@ struct AnvilCommand: AsyncParsableCommand {
             if let shown, count > shown { say("fetched \((count - shown).counted("value")) from the origin") }
             shown = count
         } while await poll.next()
+    }
+
+    /// A test framework may never read the pipe that the warnings go to.
+    private static let loadNotesMax: Int = 64
+
+    /// Prints each note once, until it is cancelled.
+    private func showLoadNotes(of network: LocalNetwork) async {
+        var (shown, isRunning): (Set<String>, Bool) = ([], true)
+        while isRunning {
+            // The nodes write the file, which sends no event.
+            isRunning = await Poll(every: .milliseconds(500)).next()
+            let notes: [String]
+            do { notes = try LoadNotes(in: network.folder.path).all() } catch { notes = [error.readableDescription] }
+            for note in notes where shown.count < Self.loadNotesMax && shown.insert(note).inserted { warn(note) }
+        }
     }
 
     /// What anvil writes for --config-out.
