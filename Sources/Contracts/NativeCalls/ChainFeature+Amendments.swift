@@ -6,6 +6,7 @@ extension ChainFeature {
     package static let amendments: [ChainFeature] = [
         amendment(FeatureEntry.isolatedMessages.name),
         amendment(FeatureEntry.overrides.name),
+        .rewardTokens,
         amendment(FeatureEntry.safeSlashing.name),
         amendment(FeatureEntry.servicePartners.name),
         amendment(FeatureEntry.stagedProofs.name),
