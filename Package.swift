@@ -188,8 +188,8 @@ let process: [Target] = [
     shell(
         "ChainRPC",
         uses: [
-            "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
-            "FaultProofs", "NativeCalls", "Governance", "EconomyContracts", "Ranger", "RPCServer", "NodeAPI",
+            "Platform", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
+            "Calls", "FaultProofs", "NativeCalls", "Governance", "EconomyContracts", "Ranger", "RPCServer", "NodeAPI",
             "ToolProfiles", "EthRPC", "DebugRPC", .nio, .nioPosix,
         ]),
     // Which of several nodes to use, and what their errors mean.

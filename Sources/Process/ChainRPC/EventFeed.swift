@@ -1,3 +1,4 @@
+import Calls
 import Chain
 import EthRPC
 import EthereumChain
@@ -120,8 +121,9 @@ final class EventFeed: NotificationSource {
                     throw .internalError("block \(height) is missing")
                 }
                 if height >= first {
-                    piece.add(listeners) { writer in writer.headerObject(block.header, hash: block.hash) }
-                    try piece.add(blockListeners) { writer throws(RPCError) in try writer.block(block, hydrated: false)
+                    try announce(to: listeners, &piece) { writer throws(RPCError) in try writer.headerOrNull(block) }
+                    try announce(to: blockListeners, &piece) { writer throws(RPCError) in
+                        try writer.block(block, hydrated: false)
                     }
                 }
                 try logs(of: block, filters, &piece)
@@ -138,6 +140,21 @@ final class EventFeed: NotificationSource {
                 // Whoever goes on without this block would not know that something is missing.
                 return piece.giveUp(subscribed)
             }
+        }
+    }
+
+    /// Subscriptions in Klaytn's namespaces get the fields that a block has in Klaytn's methods.
+    private func announce(
+        to listeners: [Subscription<Topic>], _ piece: inout NotificationBatch,
+        _ block: (inout JSONWriter) throws(RPCError) -> Void
+    ) throws(RPCError) {
+        func isKlaytn(_ listener: Subscription<Topic>) -> Bool {
+            context.profile.hasKlaytnTransactions && ["klay_", "kaia_"].contains(where: listener.method.hasPrefix)
+        }
+        try piece.add(listeners.filter { !isKlaytn($0) }, block)
+        try piece.add(listeners.filter(isKlaytn)) { writer throws(RPCError) in
+            writer.dialect = KlaytnDialect(context)
+            try block(&writer)
         }
     }
 

@@ -27,23 +27,28 @@ private func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) 
     if case .ethereum(let rules) = context.profile.rules { table += testingMethods(context, under: rules) }
     if let testnet { table += testnetMethods(context, testnet) }
     if let eras = context.eras { table += snapshotMethods(context, eras) + eraMethods(context, eras) }
-    var hasCheatCodes: Bool = false
     if case .own(let chain) = context.profile.rules, chain.rules.isForDevelopment {
         table += developmentMethods(context)
         table += anvilAliases(of: table)
-        hasCheatCodes = true
     }
+    if case .own = context.profile.rules { table += kaiaDebugMethods(context, besides: table) }
     if let network = context.network { table += networkMethods(network, commanding: testnet != nil) }
     table = context.adapted(table + context.featureMethods)
-    table += discoveryMethods(documenting: table, as: Vocabulary.api(version: context.clientVersion))
-    // rpc.discover lists only the methods that work.
-    return table + (hasCheatCodes ? unsupportedCheatCodes(besides: table) : [])
+    return table + discoveryMethods(documenting: table, as: Vocabulary.api(version: context.clientVersion))
+}
+
+private func unsupportedMethods(_ context: RPCContext) -> [UnsupportedMethods] {
+    guard case .own(let chain) = context.profile.rules else { return [] }
+    return (chain.rules.isForDevelopment ? unsupportedCheatCodes : []) + unsupportedKaiaMethods
 }
 
 extension Dispatcher {
     /// Dispatches to all methods that exist for the chain of `context`.
     convenience init(_ context: RPCContext, testnet: (any TestnetService)?) {
-        self.init(methodTable(context, testnet: testnet), limits: context.limits, dialect: context.requestDialect) {
+        self.init(
+            methodTable(context, testnet: testnet), limits: context.limits, dialect: context.requestDialect,
+            unsupported: unsupportedMethods(context)
+        ) {
             context.chain.rollbacks
         }
     }

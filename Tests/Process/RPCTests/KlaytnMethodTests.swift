@@ -60,7 +60,7 @@ import Testing
             let told = try await world.result("\(family)_getBlockWithConsensusInfoByNumber", #"["0x1"]"#)
             #expect(try await world.result("\(family)_getBlockWithConsensusInfoByHash", "[\"\(hash)\"]") == told)
             for name in plain.names { #expect(told[name] == plain[name]) }
-            let own: Set = ["committee", "originProposer", "proposer", "round", "sigHash"]
+            let own: Set = ["committee", "committers", "originProposer", "proposer", "round", "sigHash"]
             #expect(told.names == plain.names.union(own))
             let committee = world.chain.council.committee(at: 1, parent: .zero, sizeMax: 22)
             #expect(try told.address("proposer") == committee.proposer(height: 1, round: 0).address)

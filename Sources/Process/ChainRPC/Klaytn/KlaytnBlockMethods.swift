@@ -52,15 +52,57 @@ func klaytnBlockMethods(_ context: RPCContext, of family: String) -> [RPCMethod]
             "\(family)_getHeaderByNumber", "Returns a block header by number.", [.required("block", .block)],
             result: "header or null",
             .reading { arguments, writer throws(RPCError) in
-                writer.headerOrNull(try context.block(arguments.block(0)))
+                try writer.headerOrNull(context.block(arguments.block(0)))
             }),
         RPCMethod(
             "\(family)_getHeaderByHash", "Returns a block header by hash.", [.required("hash", .hash)],
             result: "header or null",
             .reading { arguments, writer throws(RPCError) in
-                writer.headerOrNull(try context.block(.hash(arguments.hash(0))))
+                try writer.headerOrNull(context.block(.hash(arguments.hash(0))))
             }),
     ]
+}
+
+extension RPCError {
+    static func missingKaiaBlock(_ reference: BlockReference) -> RPCError {
+        switch reference {
+        case .height(let height): .server("the block does not exist (block number: \(height))")
+        case .hash(let hash): .server("the block does not exist (block hash: \(hash.hex))")
+        case .latest, .pending: .server("the block does not exist")
+        }
+    }
+}
+
+extension RPCMethod {
+    private static let blockGetters: Set<Substring> = [
+        "_getBlockByNumber", "_getBlockByHash", "_getHeaderByNumber", "_getHeaderByHash", "_getBlockReceipts",
+        "_getBlockWithConsensusInfoByNumber", "_getBlockWithConsensusInfoByHash",
+    ]
+
+    /// With `--like kaia`, the methods that return a block fail if it does not exist, instead of returning null.
+    func refusingMissingBlocks(_ context: RPCContext) -> RPCMethod {
+        guard Self.blockGetters.contains(name.drop { $0 != "_" }) else { return self }
+        @Sendable func check(_ arguments: Arguments) throws(RPCError) {
+            guard context.isLikeKaia(arguments) else { return }
+            let reference: BlockReference = try arguments.looseBlock(0)
+            guard try context.height(of: reference) != nil else { throw .missingKaiaBlock(reference) }
+        }
+        switch body {
+        case .reading(let run):
+            return replacing(
+                .reading { arguments, writer throws(RPCError) in
+                    try check(arguments)
+                    try run(arguments, &writer)
+                })
+        case .asking(let run):
+            return replacing(
+                .asking { arguments, writer throws(RPCError) in
+                    try check(arguments)
+                    try await run(arguments, &writer)
+                })
+        case .immediate, .subscribing, .together: return self
+        }
+    }
 }
 
 extension RPCContext {
@@ -85,6 +127,8 @@ extension RPCContext {
             }
             writer.name("originProposer")
             if let committee { writer.hex(committee.proposer(height: height, round: 0).address) } else { writer.null() }
+            writer.name("committers")
+            writer.addresses(found?.signers ?? [])
             writer.name("committee")
             if let committee { writer.addresses(committee.members.map(\.address)) } else { writer.null() }
         }

@@ -6,6 +6,7 @@ import JSON
 import NodeAPI
 import Primitives
 import RPCServer
+import ToolProfiles
 
 /// What Klaytn's users know by other names: klay_* and kaia_* for each eth_*, and the council.
 ///
@@ -13,10 +14,12 @@ import RPCServer
 func klaytnMethods(_ context: RPCContext, besides table: [RPCMethod]) -> [RPCMethod] {
     var rows = istanbulMethods(context) + governanceMethods(context)
     rows += klaytnRewardMethods(context, of: "governance").filter { !$0.name.hasSuffix("_getRewards") }
+    let burntFees: BurntFeeTotals = .init(context)
     for family in ["klay", "kaia"] {
         rows += councilMethods(context, of: family) + klaytnBlockMethods(context, of: family)
         rows += klaytnRewardMethods(context, of: family) + klaytnFeeMethods(context, of: family)
-        rows.append(klaytnChainConfigMethod(context, of: family))
+        rows += klaytnChainConfigMethods(context, of: family) + klaytnNodeMethods(context, of: family)
+        rows.append(klaytnSupplyMethod(context, of: family, fees: burntFees))
         rows += klaytnAccountMethods(context, of: family) + ethSubscriptionMethods(context, of: family)
         if context.profile.hasKlaytnTransactions {
             rows += klaytnSendingMethods(context, of: family) + klaytnTransactionMethods(context, of: family)
@@ -27,23 +30,26 @@ func klaytnMethods(_ context: RPCContext, besides table: [RPCMethod]) -> [RPCMet
             .map { $0.alias(family + $0.name.dropFirst("eth".count)) }
             .filter { !own.contains($0.name) }
         rows += [("web3_clientVersion", "clientVersion"), ("web3_sha3", "sha3"), ("eth_chainId", "chainID")]
-            .compactMap { original, name in
-                table.first { $0.name == original }?.alias("\(family)_\(name)")
-            }
+            .compactMap { original, name in table.row(original)?.alias("\(family)_\(name)") }
+        if let send = rows.row("\(family)_sendTransaction") {
+            rows += klaytnPoolMethods(context, of: family, send: send)
+        }
     }
+    rows += kaiaNetMethods(context) + personalMethods(context, reusing: rows)
+    rows += kaiaAliases.compactMap { name, original in (rows.row(original) ?? table.row(original))?.alias(name) }
+    rows = rows.map { $0.refusingMissingBlocks(context) }
     guard context.profile.hasKlaytnTransactions else { return rows }
     let dialect = KlaytnDialect(context)
     return rows.map { $0.speaking(dialect) }
 }
 
-extension RPCMethod {
-    /// The same under another name.
-    fileprivate func alias(_ name: String) -> RPCMethod {
-        RPCMethod(
-            name, "Alias of \(self.name). \(summary)", parameters, result: result,
-            resultSchema: description.resultSchema, body)
-    }
-}
+/// The other names that Kaia has for a method.
+private let kaiaAliases: KeyValuePairs<String, String> = [
+    "governance_nodeAddress": "klay_nodeAddress", "governance_getChainConfig": "klay_getChainConfig",
+    "governance_chainConfig": "klay_getChainConfig", "governance_itemsAt": "klay_getParams",
+    "eth_lowerBoundGasPrice": "klay_lowerBoundGasPrice", "eth_upperBoundGasPrice": "klay_upperBoundGasPrice",
+    "eth_etherbase": "eth_coinbase", "personal_listAccounts": "eth_accounts",
+]
 
 /// *_getCouncil and the like: who may seal, and who is drawn to. A node that does not know answers null.
 private func councilMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
@@ -156,6 +162,9 @@ private func klaytnAccountMethods(_ context: RPCContext, of family: String) -> [
 }
 
 extension RPCContext {
+    /// Whether the caller gets the results of `--like kaia`.
+    func isLikeKaia(_ arguments: Arguments) -> Bool { tool(arguments).tool == .kaia }
+
     /// Who seals the height of argument 0; the head's by default.
     fileprivate func sealers(_ arguments: Arguments) async throws(RPCError) -> Sealers? {
         switch try arguments.block(0) {

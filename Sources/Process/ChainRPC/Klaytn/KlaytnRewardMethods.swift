@@ -7,13 +7,15 @@ import EthereumChain
 import Governance
 import JSON
 import NodeAPI
+import Platform
 import Primitives
 import RPCServer
 import Validation
 
-/// What Klaytn tells of rewards, stakes and supply.
+/// What Klaytn tells of rewards and stakes.
 func klaytnRewardMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
-    [
+    let accumulated = KlaytnAPI.rewardsAccumulated(in: family)
+    return [
         RPCMethod(
             "\(family)_getRewards",
             "Returns the KLAY minted and the fees collected in a block, and their recipients. Defaults to the "
@@ -21,38 +23,33 @@ func klaytnRewardMethods(_ context: RPCContext, of family: String) -> [RPCMethod
             [.optional("block", .blockOrHash)], result: "object",
             .reading { arguments, writer throws(RPCError) in
                 guard let block = try context.block(arguments.blockOrHash(0)) else { throw .server("unknown block") }
-                writer.rewards(try context.rewards(of: block))
+                let report: JSONValue = try context.rewards(of: block).fields
+                writer.value(context.isLikeKaia(arguments) ? report.withDecimalNumbers : report)
             }),
-        .reading(KlaytnAPI.rewardsAccumulated(in: family)) { first, last throws(RPCError) in
-            try context.accumulated(from: first, to: last)
-        },
+        RPCMethod(
+            accumulated.description,
+            .reading { arguments, writer throws(RPCError) in
+                let (first, last) = try arguments.parameters(of: accumulated)
+                let total: AccumulatedRewards = try context.accumulated(from: first, to: last)
+                guard context.isLikeKaia(arguments) else { return writer.value(total.json) }
+                let times: [String: UInt64] = [
+                    "firstBlockTime": total.firstBlockTime, "lastBlockTime": total.lastBlockTime,
+                ]
+                writer.value(total.json.withDecimalNumbers.setting(times.mapValues(goTime)))
+            }),
         RPCMethod(
             "\(family)_getStakingInfo",
             "Returns each validator's stake after a block, in whole KLAY. Defaults to the latest block.",
             [.optional("block", .block)], result: "object",
             .reading { arguments, writer throws(RPCError) in
                 guard let height = try context.height(of: arguments.block(0)) else { throw .server("unknown block") }
-                try context.stakingInfo(at: height, &writer)
+                try context.stakingInfo(at: height, likeKaia: context.isLikeKaia(arguments), &writer)
             }),
     ]
-        + (family == "governance"
-            ? []
-            : [
-                RPCMethod(
-                    "\(family)_getTotalSupply",
-                    "Returns the total supply after a block, and the amounts minted and burned since genesis, in peb.",
-                    [.optional("block", .blockOrHash)], result: "object",
-                    .reading { arguments, writer throws(RPCError) in
-                        guard let height = try context.height(of: arguments.blockOrHash(0)) else {
-                            throw .server("unknown block")
-                        }
-                        try context.totalSupply(at: height, &writer)
-                    })
-            ])
 }
 
 extension RPCContext {
-    private func ownRules() throws(RPCError) -> ChainRules {
+    func ownRules() throws(RPCError) -> ChainRules {
         guard case .own(let chain) = profile.rules else {
             throw .server("this chain does not distribute block rewards")
         }
@@ -60,7 +57,7 @@ extension RPCContext {
     }
 
     /// Without an economy base fees are burnt, and tips are the proposer's.
-    fileprivate func rewards(of block: LoadedBlock) throws(RPCError) -> RewardReport {
+    func rewards(of block: LoadedBlock) throws(RPCError) -> RewardReport {
         let rules = try ownRules()
         let height = block.header.number
         let (burnt, tips) = try block.fees()
@@ -116,12 +113,22 @@ extension RPCContext {
         return total
     }
 
-    fileprivate func stakingInfo(at height: Height, _ writer: inout JSONWriter) throws(RPCError) {
+    fileprivate func stakingInfo(at block: Height, likeKaia: Bool, _ writer: inout JSONWriter) throws(RPCError) {
         let rules = try ownRules()
         guard rules.economy != nil else {
             throw .server("this chain has no staking: it was created without an economy")
         }
+        // Kaia reports the stakes that apply to a block, which are those after its parent.
+        let height: Height = likeKaia && block > firstHeight ? block - 1 : block
         let stakes = try stakes(at: height)
+        let amounts: [UInt64] = stakes.map { ($0.staked / UInt64(1).klay).asUInt64 ?? 0 }
+        var inequality: Double?
+        if likeKaia {
+            let minimum: UInt64 = try JSONObject(parameters(at: block))[ChainParameter.minimumStake.name]?.unsigned ?? 0
+            let owners: [Address: Double] = .init(
+                zip(stakes, amounts).map { ($0.seat.rewardAddress, Double($1)) }, uniquingKeysWith: +)
+            inequality = giniCoefficient(of: owners.values.filter { $0 >= Double(minimum) })
+        }
         writer.object { writer in
             writer.name("blockNum")
             writer.number(Int(clamping: height))
@@ -132,45 +139,57 @@ extension RPCContext {
             writer.name("councilRewardAddrs")
             writer.addresses(stakes.map(\.seat.rewardAddress))
             writer.name("councilStakingAmounts")
-            writer.array(stakes) { writer, stake in
-                writer.number(Int(clamping: (stake.staked / UInt64(1).klay).asUInt64 ?? 0))
+            writer.array(amounts) { $0.number($1) }
+            writer.name("clStakingInfos")
+            writer.null()
+            // Kaia also returns the earlier names of both funds. Its third fund does not exist here.
+            let funds: KeyValuePairs<String, Address> = [
+                "kifAddr": rules.pocFund, "kffAddr": rules.pocFund, "PoCAddr": rules.pocFund,
+                "kefAddr": rules.kirFund, "kcfAddr": rules.kirFund, "KIRAddr": rules.kirFund, "kpfAddr": .zero,
+            ]
+            for (name, fund) in funds {
+                writer.name(text: name)
+                writer.hex(fund)
             }
-            writer.name("kifAddr")
-            writer.hex(rules.pocFund)
-            writer.name("kefAddr")
-            writer.hex(rules.kirFund)
             writer.name("useGini")
             writer.bool(false)
             writer.name("gini")
-            writer.number(-1)
-        }
-    }
-
-    fileprivate func totalSupply(at height: Height, _ writer: inout JSONWriter) throws(RPCError) {
-        guard try ownRules().economy != nil else {
-            throw .server("this chain does not track its total supply: it was created without an economy")
-        }
-        let supply = try supply(at: height)
-        writer.object { writer in
-            writer.quantities([
-                ("number", UInt256(height)), ("totalSupply", supply.total), ("totalMinted", supply.minted),
-                ("totalBurnt", supply.burnt),
-            ])
+            writer.value(inequality.map(JSONValue.fraction) ?? .integer(-1))
         }
     }
 }
 
-extension JSONWriter {
+/// Rounded to two decimal places. Nil if nothing is staked.
+private func giniCoefficient(of stakes: [Double]) -> Double? {
+    let (count, sum): (Double, Double) = (Double(stakes.count), stakes.sorted().reduce(0, +))
+    guard sum > 0 else { return nil }
+    var weighted: Double = 0
+    for (rank, stake) in stakes.sorted().enumerated() { weighted += (Double(2 * rank + 1) - count) * stake }
+    return (weighted / (count * sum) * 100).rounded() / 100
+}
+
+/// A time as Go prints it: "2024-09-30 15:57:35 +0000 UTC".
+private func goTime(_ seconds: UInt64) -> JSONValue {
+    let iso: String = Date(timeIntervalSince1970: Double(seconds)).formatted(.iso8601)
+    return .string(iso.dropLast().split(separator: "T").joined(separator: " ") + " +0000 UTC")
+}
+
+extension RewardReport {
     /// With the names that Klaytn has had for the funds in turn.
-    fileprivate mutating func rewards(_ report: RewardReport) {
-        beginObject()
-        quantities([
-            ("minted", report.minted), ("totalFee", report.fees), ("burntFee", report.burnt),
-            ("proposer", report.proposer), ("stakers", report.stakers), ("kgf", report.poc), ("kir", report.kir),
-            ("kif", report.poc), ("kef", report.kir),
-        ])
-        name("rewards")
-        value(JSONFormat.dictionary(.address, .quantity).write(report.payments))
-        endObject()
+    fileprivate var fields: JSONValue {
+        let amounts: KeyValuePairs<String, UInt256> = [
+            "minted": minted, "totalFee": fees, "burntFee": burnt, "proposer": proposer, "stakers": stakers,
+            "kgf": poc, "kir": kir, "kff": poc, "kcf": kir, "kif": poc, "kef": kir,
+        ]
+        return JSONValue.object(JSONObject(amounts.map { JSONObject.Member($0, .string($1.quantity)) }))
+            .setting(["rewards": JSONFormat.dictionary(.address, .quantity).write(payments)])
+    }
+}
+
+extension JSONValue {
+    /// Turns each quantity in these objects into a JSON number with all its digits.
+    fileprivate var withDecimalNumbers: JSONValue {
+        if let object { return .object(JSONObject(object.members.map { .init($0.name, $0.value.withDecimalNumbers) })) }
+        return string.flatMap { try? UInt256(hex: $0) }.map { .number($0.description) } ?? self
     }
 }

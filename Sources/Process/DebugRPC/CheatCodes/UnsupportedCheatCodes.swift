@@ -1,4 +1,3 @@
-import JSON
 package import RPCServer
 
 /// The methods of anvil and Hardhat that a network does not have, and why.
@@ -11,11 +10,9 @@ private let reasons: [(names: [String], reason: String)] = [
         ], "this chain was created without overrides; create a new network"
     ),
     (bothTools("setMinGasPrice"), "EIP-1559 is active; the minimum tip is the limit poolTipMin in the manifest"),
-    (
-        ["eth_signTypedData_v3", "eth_getWork", "eth_submitWork", "eth_submitHashrate"],
-        "anvil does not implement it either"
-    ),
-    (["debug_getModifiedAccountsByNumber", "debug_freeOSMemory"], "it has no effect in anvil, and needs --like anvil"),
+    (["eth_signTypedData_v3"], "anvil does not implement it either"),
+    (["eth_getWork", "eth_submitWork", "eth_submitHashrate"], "there is no proof of work"),
+    (["debug_freeOSMemory"], "it has no effect in anvil, and needs --like anvil"),
     (
         ["eth_signRawTransaction", "anvil_dealTIP20", "anvil_setFeeToken", "anvil_setValidatorFeeToken"]
             + ["anvil_setFeeAmmLiquidity", "anvil_classifyTransaction"], "it belongs to the Tempo network"
@@ -42,19 +39,6 @@ private let reasons: [(names: [String], reason: String)] = [
     ),
 ]
 
-/// More than any of these methods takes, so that a call gets the reason and no complaint about its arguments.
-private let parametersMax = 4
-
-/// A row for each method of anvil and Hardhat that `table` lacks. It fails with "method not found" and the reason.
-package func unsupportedCheatCodes(besides table: [RPCMethod]) -> [RPCMethod] {
-    let supported = Set(table.map(\.name))
-    let parameters = [Parameter](repeating: .optional("ignored", Parameter.Kind("any value")), count: parametersMax)
-    return reasons.flatMap { names, reason in
-        names.filter { !supported.contains($0) }.map { name in
-            let error = RPCError(code: -32601, message: "the method \(name) is not supported: \(reason)")
-            return RPCMethod(
-                name, "Not supported: \(reason).", parameters, result: "null",
-                .immediate { _, _ throws(RPCError) in throw error })
-        }
-    }
+package let unsupportedCheatCodes: [UnsupportedMethods] = reasons.map {
+    UnsupportedMethods($0.names, because: $0.reason, isProtected: true)
 }

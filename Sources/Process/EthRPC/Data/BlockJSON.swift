@@ -76,6 +76,7 @@ extension JSONWriter {
         beginObject()
         header(pending.header, hash: nil)
         l1BlockNumber(pending.l1BlockNumber)
+        if klaytn != nil { klaytnMembers(of: pending.header, milliseconds: 0) }
         name("size")
         quantity(pending.block.encodedBytes)
         name("transactions")
@@ -123,6 +124,7 @@ extension JSONWriter {
         let next = EthereumHeader(pendingAfter: head, baseFee: baseFee)
         beginObject()
         header(next, hash: nil)
+        if klaytn != nil { klaytnMembers(of: next, milliseconds: 0) }
         name("size")
         quantity(next.rlp.count)
         for list in ["transactions", "uncles", "withdrawals"] as [StaticString] {
@@ -137,6 +139,15 @@ extension JSONWriter {
     package mutating func headerObject(_ header: EthereumHeader, hash: Hash32?) {
         beginObject()
         self.header(header, hash: hash)
+        endObject()
+    }
+
+    /// The header of a sealed block, or null. In Klaytn's methods it has Klaytn's fields too.
+    package mutating func headerOrNull(_ block: LoadedBlock?) throws(RPCError) {
+        guard let block else { return null() }
+        beginObject()
+        header(block.header, hash: block.hash)
+        if let klaytn { klaytnMembers(of: block.header, milliseconds: try klaytn.milliseconds(of: block)) }
         endObject()
     }
 

@@ -80,10 +80,6 @@ extension JSONWriter {
         if let block { try self.block(block, hydrated: hydrated) } else { null() }
     }
 
-    package mutating func headerOrNull(_ block: LoadedBlock?) {
-        if let block { headerObject(block.header, hash: block.hash) } else { null() }
-    }
-
     fileprivate mutating func transactionCount(_ block: LoadedBlock?) {
         if let block { quantity(block.block.transactions.count) } else { null() }
     }

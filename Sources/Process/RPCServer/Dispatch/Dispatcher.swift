@@ -54,13 +54,15 @@ package final class Dispatcher: Sendable {
     private let places: [String: Int]
     private let rollbacks: @Sendable () -> RollbackHistory
     private let dialect: (any RequestDialect)?
+    private let unsupported: [UnsupportedMethods]
 
     /// - Parameter rollbacks: How often the chain has gone back by now.
     package init(
         _ table: [RPCMethod], limits: RPCLimits, dialect: (any RequestDialect)? = nil,
+        unsupported: [UnsupportedMethods] = [],
         rollbacks: @escaping @Sendable () -> RollbackHistory = { RollbackHistory() }
     ) {
-        (self.rollbacks, self.dialect) = (rollbacks, dialect)
+        (self.rollbacks, self.dialect, self.unsupported) = (rollbacks, dialect, unsupported)
         self.table = table.sorted { $0.name < $1.name }
         self.limits = limits
         metrics = RequestMetrics(methodCount: table.count)
@@ -103,7 +105,7 @@ package final class Dispatcher: Sendable {
             return writer.finish()
         }
         switch self.body(of: call) {
-        case nil: answer(call, to: &writer) { _ throws(RPCError) in throw .methodNotFound(call.method) }
+        case nil: answer(call, to: &writer) { _ throws(RPCError) in throw absence(of: call) }
         case .immediate(let body):
             answer(call, to: &writer) { writer throws(RPCError) in
                 try body(arguments(of: call, from: caller), &writer)
@@ -234,7 +236,7 @@ package final class Dispatcher: Sendable {
         }
         switch self.body(of: call) {
         case nil:
-            answer(call, to: &writer) { _ throws(RPCError) in throw .methodNotFound(call.method) }
+            answer(call, to: &writer) { _ throws(RPCError) in throw absence(of: call) }
         case .immediate(let body):
             answer(call, to: &writer) { writer throws(RPCError) in
                 try body(arguments(of: call, from: caller), &writer)
@@ -279,8 +281,13 @@ package final class Dispatcher: Sendable {
 
     private func body(of call: RPCCall) -> RPCMethod.Body? { call.place.map { table[$0].body } }
 
+    private func absence(of call: RPCCall) -> RPCError {
+        let name: String = .init(call.method.prefix(RPCError.echoedTextMax))
+        return unsupported.compactMap { $0.error(for: name, access: call.access) }.first ?? .methodNotFound(name)
+    }
+
     private func arguments(of call: RPCCall, from caller: Caller? = nil) throws(RPCError) -> Arguments {
-        guard let place = call.place else { throw .methodNotFound(call.method) }
+        guard let place = call.place else { throw absence(of: call) }
         try call.access.check(method: call.method)
         guard var values = call.arguments else { throw .nonArrayArguments }
         if let dialect, !call.isPlain {

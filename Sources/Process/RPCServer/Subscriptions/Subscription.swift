@@ -7,7 +7,7 @@ package struct Subscription<Topic: Sendable>: Sendable {
     package let id: UInt256
     package let topic: Topic
     /// The `method` of its notifications: "eth_subscription".
-    let method: String
+    package let method: String
     /// The connection that it belongs to.
     package let subscriber: UInt64
 }

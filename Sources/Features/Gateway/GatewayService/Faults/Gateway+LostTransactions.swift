@@ -50,7 +50,10 @@ extension Gateway {
     private func encodings(ofUnsent call: GatewayCall) async throws(RPCError) -> [JSONValue]? {
         guard var fields = call[0], let submission = call.traits.submission else { return nil }
         // Only Klaytn's methods know its types of transactions.
-        let family: Substring = call.name == call.method ? "eth" : call.method.prefix { $0 != "_" }
+        if let type = call.traits.klaytnType { fields = fields.setting(["typeInt": .integer(type)]) }
+        let isKlaytn: Bool =
+            call.method.hasPrefix("personal_") && (fields["typeInt"] != nil || submission == .feePayerFields)
+        let family: Substring = isKlaytn ? "klay" : call.name == call.method ? "eth" : call.method.prefix { $0 != "_" }
         func ask(_ method: String, _ fields: JSONValue) async throws(RPCError) -> JSONValue? {
             try await upstreams.callUnlessRefused(RawRequest("\(family)_\(method)", fields))
         }

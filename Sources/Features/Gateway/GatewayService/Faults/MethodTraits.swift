@@ -34,6 +34,8 @@ struct MethodTraits: Sendable {
     var absence: Absence = .null
     var content: Content?
     var submission: Submission?
+    /// The `typeInt` of what the method sends, if its name implies one.
+    var klaytnType: Int?
 
     /// Whether a fault that depends on the kind of data applies. Nil for all other faults.
     func isCovered(by fault: GatewayFault) -> Bool? {
@@ -78,13 +80,15 @@ struct MethodTraits: Sendable {
         Self(anchor: .parameter(0), absence: .error): """
         debug_getRawBlock debug_getRawHeader debug_executionWitness debug_getBalances debug_storageRangeAt
         debug_accountInfoAt eth_gasPriceAt eth_getChainConfig eth_getParams eth_getRewards eth_getStakingInfo
-        eth_getTotalSupply debug_getModifiedAccountsByNumber
+        eth_getTotalSupply debug_getModifiedAccountsByNumber debug_getModifiedAccountsByHash debug_getBlockRlp
+        eth_forkStatus
         """,
         Self(anchor: .parameter(1), absence: .error): """
         eth_getBalance eth_getCode eth_getTransactionCount eth_getAccount eth_getAccountInfo eth_getStorageValues
         eth_call eth_estimateGas eth_createAccessList eth_feeHistory eth_simulateV1 debug_traceCall trace_callMany
         debug_codeByHash ots_hasCode eth_accountCreated eth_getAccountKey eth_isContractAccount
         eth_recoverFromTransaction eth_getBlockWithConsensusInfoByNumberRange eth_getRewardsAccumulated
+        debug_traceBlockByNumberRange
         """,
         Self(anchor: .parameter(2), absence: .error): "eth_getStorageAt eth_getProof trace_call trace_rawTransaction",
         Self(anchor: .parameter(3), absence: .error): "eth_recoverFromMessage",
@@ -118,9 +122,11 @@ struct MethodTraits: Sendable {
         // Sending.
         Self(submission: .signed): "eth_sendRawTransaction eth_sendRawTransactionConditional",
         Self(submission: .signedList): "eth_sendRawTransactions",
-        Self(submission: .fields): "eth_sendTransaction personal_sendTransaction",
+        Self(submission: .fields): "eth_sendTransaction personal_sendTransaction personal_signAndSendTransaction",
+        Self(submission: .fields, klaytnType: 0x08): "personal_sendValueTransfer",
+        Self(submission: .fields, klaytnType: 0x20): "personal_sendAccountUpdate",
         Self(submission: .replacement): "eth_resend",
-        Self(submission: .feePayerFields): "eth_sendTransactionAsFeePayer",
+        Self(submission: .feePayerFields): "eth_sendTransactionAsFeePayer personal_sendTransactionAsFeePayer",
         Self(submission: .unsignedFields): "eth_sendUnsignedTransaction",
         Self(content: .receipt, submission: .signed): "eth_sendRawTransactionSync",
         Self(content: .receipt, submission: .fields): "eth_sendTransactionSync",

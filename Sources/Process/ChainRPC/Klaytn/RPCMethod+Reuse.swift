@@ -1,0 +1,28 @@
+import JSON
+import RPCServer
+
+// Many of Kaia's methods are another method under a new name, or with other arguments.
+extension RPCMethod {
+    /// The same row under another name. Its body ignores the `further` parameters.
+    func alias(_ name: String, further: [Parameter] = []) -> RPCMethod {
+        RPCMethod(
+            name, "Alias of \(self.name). \(summary)", parameters + further, result: result,
+            resultSchema: description.resultSchema, body)
+    }
+
+    /// Runs this row with `values`, on behalf of the client that has sent `original`.
+    func run(_ values: [JSONValue], as original: Arguments, _ writer: inout JSONWriter) async throws(RPCError) {
+        var arguments: Arguments = .init(values: values, caller: original.caller, access: original.access)
+        arguments.usesDialect = original.usesDialect
+        switch body {
+        case .immediate(let run), .reading(let run): try run(arguments, &writer)
+        case .asking(let run): try await run(arguments, &writer)
+        case .together(let run): writer.hex(try await run([arguments])[0].get())
+        case .subscribing: throw .internalError("\(name) needs a connection")
+        }
+    }
+}
+
+extension [RPCMethod] {
+    func row(_ name: String) -> RPCMethod? { first { $0.name == name } }
+}
