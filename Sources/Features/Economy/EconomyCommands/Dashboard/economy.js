@@ -279,7 +279,8 @@ const drawEconomy = ([epoch]) => [
         tile("epoch", "Epoch", grouped(number(status.epoch)), `pays out at block ${grouped(number(status.lastBlock))}`),
       ),
       columns(drawStakes(status.members), drawSlashing()),
-      drawRewards(number(status.epoch), epoch),
+      // An epoch is paid in its last block, at which a chain that mines on request can stay for long.
+      drawRewards(number(status.epoch) + Number(network.height >= number(status.lastBlock)), epoch),
       drawPartners(),
     ],
   ),
