@@ -8,6 +8,11 @@ public struct ChainStart: Hashable, Sendable {
     public var baseFee: UInt256?
     /// The hash of the loaded state file, which identifies the nodes' archive of it.
     public var stateFile: Hash32?
+    /// The bounds of the base fee until the council votes for others.
+    public var baseFeeBounds: ClosedRange<UInt256>?
+
+    /// The terms of the first sealed block.
+    public var gas: GasTerms { GasTerms(baseFeeMin: baseFeeBounds?.lowerBound, baseFeeMax: baseFeeBounds?.upperBound) }
 
     public static let featureName: String = "start"
 
@@ -20,6 +25,7 @@ public struct ChainStart: Hashable, Sendable {
         parameters["hash"] = lastBlock.map { UInt256($0.hash) }
         parameters["baseFee"] = baseFee
         parameters["stateFile"] = stateFile.map { UInt256($0) }
+        (parameters["baseFeeMin"], parameters["baseFeeMax"]) = (gas.baseFeeMin, gas.baseFeeMax)
         return parameters.all.isEmpty ? nil : FeatureEntry(name: Self.featureName, parameters: parameters.bytes)
     }
 
@@ -29,6 +35,9 @@ public struct ChainStart: Hashable, Sendable {
             lastBlock = Origin.Pin(number: number, hash: hash.hash)
         }
         (baseFee, stateFile) = (named["baseFee"], named["stateFile"]?.hash)
+        if let lower = named["baseFeeMin"], let upper = named["baseFeeMax"], lower <= upper {
+            baseFeeBounds = lower...upper
+        }
         guard self.entry == entry else { return nil }
     }
 }
@@ -40,6 +49,9 @@ extension ChainRules {
     /// Why the chain cannot have its `ChainStart`. Nil if it can.
     package var startProblem: String? {
         guard let start else { return "its parameters are invalid" }
+        if start.baseFeeBounds != nil, hasFixedBaseFee || !hasParameterVotes || parent != nil {
+            return "bounds of the base fee need a root chain with a variable base fee and votes on parameters"
+        }
         guard let last = start.lastBlock else { return nil }
         if let origin, last.number <= origin.pin.number { return "the last block must be after the pinned block" }
         // Their contracts count blocks from the genesis.

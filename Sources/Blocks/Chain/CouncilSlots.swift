@@ -27,11 +27,18 @@ public enum CouncilSlots {
     /// The contract as it stands in a genesis with this council.
     ///
     /// - Parameter keepsHistory: Whether it remembers the hash of each council (`CouncilTerms`).
-    static func account(of council: Council, keepsHistory: Bool) -> GenesisAccount {
+    static func account(of council: Council, keepsHistory: Bool, gas: GasTerms) -> GenesisAccount {
         var storage = [GenesisAccount.StorageSlot(slot: count, value: UInt256(UInt64(council.members.count)))]
         if keepsHistory {
             storage.append(.init(slot: CouncilTerms.countSlot, value: 1))
             storage.append(.init(slot: CouncilTerms.hashSlot(ofTerm: 0), value: UInt256(council.hash)))
+        }
+        // The initial bounds are stored like the result of a vote, so that votes replace them.
+        for case (let parameter, let fee?) in [
+            (ChainParameter.baseFeeMin, gas.baseFeeMin), (.baseFeeMax, gas.baseFeeMax),
+        ] {
+            let terms: ParameterTerms = .init(of: parameter)
+            storage += [.init(slot: terms.countSlot, value: 1), .init(slot: terms.wordSlot(ofTerm: 0), value: fee)]
         }
         for (position, member) in council.members.enumerated() {
             let fields: [(Field, UInt256)] = [

@@ -151,7 +151,8 @@ public final class Genesis: Sendable {
         if rules.economy != nil { try SupplySlots.note(&canonical) }
         self.accounts = canonical
         let leaves = self.accounts.map { (key: keccak256($0.address).bytes, value: $0.leaf.rlp) }
-        let blockExtension = Genesis.blockExtension(council, timestampMilliseconds, start.lastBlock ?? origin?.pin)
+        let blockExtension = Genesis.blockExtension(
+            council, timestampMilliseconds, start.lastBlock ?? origin?.pin, start.gas)
         header = Header(
             stateRoot: MerkleTrie.root(of: leaves), number: 0, gasLimit: gasLimit,
             timestamp: timestampMilliseconds / 1_000, extraData: blockExtension.hash.bytes,
@@ -166,15 +167,18 @@ public final class Genesis: Sendable {
     public func block() -> Block {
         Block(
             header: header, transactions: [],
-            extension: Genesis.blockExtension(council, timestampMilliseconds, pin))
+            extension: Genesis.blockExtension(council, timestampMilliseconds, pin, start.gas))
     }
 
-    private static func blockExtension(_ council: Council, _ timestampMilliseconds: UInt64, _ pin: Origin.Pin?)
+    private static func blockExtension(
+        _ council: Council, _ timestampMilliseconds: UInt64, _ pin: Origin.Pin?, _ gas: GasTerms
+    )
         -> BlockExtension
     {
         var blockExtension: BlockExtension = BlockExtension(
             nextCouncilHash: council.hash, accessListRoot: BlockAccessList.empty.root,
             timestampMilliseconds: timestampMilliseconds)
+        if gas != GasTerms() { (blockExtension.version, blockExtension.gas) = (BlockExtension.gasVersion, gas) }
         if let pin { (blockExtension.version, blockExtension.pin) = (BlockExtension.forkVersion, pin) }
         return blockExtension
     }
@@ -185,7 +189,10 @@ public final class Genesis: Sendable {
             (rules.canHaveChildren, SystemAddress.chainRegistry), (rules.hasNeighbours, SystemAddress.mailbox),
             (rules.hasKlaytnTransactions, SystemAddress.accountKeys), (rules.hasCourt, SystemAddress.court),
         ]
-        return (rules.hasCouncilVotes ? [CouncilSlots.account(of: council, keepsHistory: rules.economy != nil)] : [])
+        let gas: GasTerms = rules.start?.gas ?? GasTerms()
+        return
+            (rules.hasCouncilVotes
+            ? [CouncilSlots.account(of: council, keepsHistory: rules.economy != nil, gas: gas)] : [])
             + (rules.isForDevelopment ? Operators.accounts : [])
             + (rules.economy.map { StakingSlots.accounts(of: council, under: $0) } ?? [])
             + natives.filter(\.isThere).map { GenesisAccount.native($0.address) }

@@ -16,7 +16,7 @@ public struct ChainSpec: Sendable {
     /// Those of genesis, or of a later version that the council has taken up.
     public private(set) var rules: ChainRules
     /// What votes have made of the gas of blocks.
-    public private(set) var gas = GasTerms()
+    public private(set) var gas: GasTerms
     /// What the EVM finds at their addresses.
     public var natives: NativeContracts
     /// Before the first transaction, in the first block of an era.
@@ -95,7 +95,7 @@ public struct ChainSpec: Sendable {
         _ genesis: Genesis, natives: NativeContracts, succession: Succession? = nil, closing: @escaping ClosingCalls
     ) {
         self.genesis = genesis
-        rules = genesis.rules
+        (rules, gas) = (genesis.rules, genesis.start.gas)
         self.natives = natives
         self.natives.impersonatesSignatures = genesis.rules.hasExtendedOverrides
         self.closing = closing
@@ -145,7 +145,7 @@ public struct ChainSpec: Sendable {
     /// The base fee of the child of `parent`, in peb per gas: by EIP-1559, or always that of the genesis if so ruled, and
     /// between the bounds that the council has voted for.
     public func baseFee(after parent: Header) -> UInt256 {
-        if parent.number == 0, let first = genesis.start.baseFee { return first }
+        if parent.number == 0, let first = genesis.start.baseFee { return genesis.start.gas.bounding(first) }
         return baseFee(after: parent.baseFeePerGas, gasUsed: parent.gasUsed, gasLimit: parent.gasLimit)
     }
 
