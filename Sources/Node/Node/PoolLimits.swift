@@ -16,7 +16,10 @@ public struct PoolLimits: Sendable, Hashable {
     /// The longest envelope that is relayed. The longest initcode fits in twice.
     public var envelopeBytesMax = 128 << 10
     /// The least tip, in peb per gas.
-    public var tipMin: UInt256 = 1
+    /// If nil, any tip is accepted, but not a fee cap of 0: accounts without a balance could fill the pool with those.
+    public var tipMin: UInt256?
+    /// Whether a higher fee cap is enough for a replacement, regardless of `replacementPercent`.
+    public var replacesAtAnyHigherPrice: Bool = false
     /// How often a transaction without a fee can be replaced by another one without a fee.
     public static let freeReplacementsMax: Int = 16
     /// A replacement pays at least this much more, in percent of both fees.

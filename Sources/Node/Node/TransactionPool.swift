@@ -136,8 +136,9 @@ public struct TransactionPool: Sendable {
         guard transaction.chainID != nil || limits.allowsUnprotected else { throw .unprotected }
         let gasLimit = conditions.gasLimit
         guard transaction.gasLimit <= gasLimit else { throw .exceedsBlockGasLimit(limit: gasLimit) }
-        guard transaction.maxPriorityFeePerGas >= limits.tipMin || conditions.waivesTip else {
-            throw .tipTooLow(least: limits.tipMin, found: transaction.maxPriorityFeePerGas)
+        let tipMin: UInt256 = limits.tipMin ?? (transaction.maxFeePerGas.isZero ? 1 : 0)
+        guard transaction.maxPriorityFeePerGas >= tipMin || conditions.waivesTip else {
+            throw .tipTooLow(least: tipMin, found: transaction.maxPriorityFeePerGas)
         }
         return bytes
     }
@@ -183,7 +184,7 @@ public struct TransactionPool: Sendable {
         if new.purpose == .cancel { return old.purpose != .cancel || cap > old.transaction.maxFeePerGas }
         // Where there are no fees, a tenth more is nothing more.
         if old.purpose == .cancel, cap <= old.bid.cap { return false }
-        if !limits.isDefensive, cap > old.bid.cap { return true }
+        if !limits.isDefensive || limits.replacesAtAnyHigherPrice, cap > old.bid.cap { return true }
         guard new.replacedForFree.count <= PoolLimits.freeReplacementsMax,
             !old.replacedForFree.contains(new.transaction.hash)
         else { return false }

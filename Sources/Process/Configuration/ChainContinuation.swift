@@ -138,10 +138,18 @@ extension TestnetManifest {
     /// Whether the base fee is 0 for good.
     package var isWithoutFees: Bool { self.baseFeePerGas == 0 || self.hardfork < .london }
 
+    /// The base fee of block 0.
+    package var initialBaseFee: UInt256 {
+        isWithoutFees ? 0 : self.baseFeePerGas ?? emulation.profile.baseFeeBounds?.lowerBound ?? Self.defaultBaseFee
+    }
+
     /// The entries of the chain's rules that say where it continues.
     package var continuationEntries: [FeatureEntry] {
         var start: ChainStart = continuation.start
         if isWithoutFees { start.baseFee = nil }
+        if let bounds = emulation.profile.baseFeeBounds, !isWithoutFees, self.parent == nil {
+            start.baseFeeBounds = min(bounds.lowerBound, initialBaseFee)...max(bounds.upperBound, initialBaseFee)
+        }
         return [pinned?.origin.entry, pinned?.environment.entry, start.entry].compactMap(\.self)
     }
 }

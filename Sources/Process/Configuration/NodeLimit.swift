@@ -31,7 +31,7 @@ public enum NodeLimit: String, Sendable, CaseIterable {
         case .poolPerSenderMax: 1_024
         case .poolQueuedLifetime: 3 * 3_600_000
         case .poolReplacementPercent: 10
-        case .poolTipMin: 1
+        case .poolTipMin: 0
         case .callGasMax: 50_000_000
         case .callTimeout: 5_000
         case .logBlocksMax: 100_000

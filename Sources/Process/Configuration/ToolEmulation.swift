@@ -3,7 +3,7 @@ import JSON
 package import Primitives
 public import ToolProfiles
 
-/// A view of the settings with which nodes behave like anvil or Hardhat, in a manifest or a config.json.
+/// A view of the settings with which nodes behave like anvil, Hardhat or Kaia, in a manifest or a config.json.
 @dynamicMemberLookup
 public struct ToolEmulation: Sendable {
     fileprivate let values: SettingValues
@@ -26,14 +26,16 @@ public struct ToolEmulation: Sendable {
         profile.ordersByArrival = self.transactionOrder == .fifo
         profile.slotsPerEpoch = self.slotsPerEpoch ?? profile.slotsPerEpoch
         profile.suggestedTip = self.suggestedTip ?? profile.suggestedTip
+        profile.tipMin = UInt256(self.limits[.poolTipMin] ?? 0)
         return profile
     }
 
-    /// Whether any of it is set, which requires a chain with cheat codes.
+    /// Whether any of it is set that requires a chain with cheat codes.
     public var isEnabled: Bool {
         clockOffset != 0
             || SettingTable.all.contains {
                 $0.traits.contains(.needsCheatCodes) && values.differs(from: .nodeDefaults, in: $0)
+                    && ($0.key != SettingTable.key(\.tool) || profile.isDevelopmentNode)
             }
     }
 }
@@ -41,10 +43,11 @@ public struct ToolEmulation: Sendable {
 extension NodeConfiguration {
     public var emulation: ToolEmulation { .init(values: values, clockOffset: clockOffset) }
 
-    /// The mining mode until a cheat code sets one. Both tools use automine unless they are given a block time.
+    /// The mining mode until a cheat code sets one. anvil and Hardhat use automine unless they have a block time.
     public var initialMining: ChainClock.Rhythm {
         if let automine = emulation.automine { return automine ? .onDemand : .byHand }
-        return emulation.tool != nil && blockTimeMilliseconds == 0 && !emulation.mixedMining ? .onDemand : .configured
+        return emulation.profile.isDevelopmentNode && blockTimeMilliseconds == 0 && !emulation.mixedMining
+            ? .onDemand : .configured
     }
 }
 
@@ -53,7 +56,13 @@ extension TestnetManifest {
 
     /// Takes the defaults of `tool` for the keys that the manifest's file does not set.
     public mutating func emulate(_ tool: EmulatedTool) {
+        let wasDevelopmentNode: Bool = emulation.profile.isDevelopmentNode
         self.tool = tool
+        guard tool.isDevelopmentNode else {
+            // An option has replaced the tool of the manifest's file, whose defaults are already applied.
+            if wasDevelopmentNode { restoreDefaults() }
+            return
+        }
         if !isChosen(\.chainID) { self.chainID = 31_337 }
         if !isChosen(\.blockTime) { self.blockTime = .zero }
         if !isChosen(\.gasLimit) { self.gasLimit = 30_000_000 }
@@ -63,6 +72,15 @@ extension TestnetManifest {
         if self.exact { continuation.start.baseFee = self.baseFeePerGas }
         if self.exact, !isChosen(\.blockReward) { self.blockReward = 0 }
         if !isChosen(\.accounts) { self.accounts = tool.profile.accounts }
+    }
+
+    private mutating func restoreDefaults() {
+        let usual: TestnetManifest = .init()
+        if !isChosen(\.chainID) { self.chainID = usual.chainID }
+        if !isChosen(\.blockTime) { self.blockTime = usual.blockTime }
+        if !isChosen(\.gasLimit) { self.gasLimit = usual.gasLimit }
+        if !isChosen(\.baseFeePerGas) { self.baseFeePerGas = usual.baseFeePerGas }
+        if !isChosen(\.accounts) { self.accounts = usual.accounts }
     }
 
     /// Raises the gas of calls to a block's, as the tools have it.

@@ -18,6 +18,8 @@ extension NodeConfiguration {
         limits.ranking =
             emulation.profile.ordersByArrival ? .arrival : emulation.profile.ordersByFeeCap ? .feeCap : .tip
         (limits.checksBalances, limits.autominedMax) = (self.poolBalanceChecks, self.automineTransactionsMax ?? .max)
+        limits.replacesAtAnyHigherPrice =
+            emulation.profile.replacesAtAnyHigherPrice && self.limits[.poolReplacementPercent] == nil
         if let open = emulation.profile.openPool {
             (limits.isDefensive, limits.tipMin) = (false, 0)
             (limits.envelopeBytesMax, limits.perSenderMax) = (Transaction.envelopeBytesMax, open.perSenderMax)

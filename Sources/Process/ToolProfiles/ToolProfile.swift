@@ -73,6 +73,8 @@ public struct ToolProfile: Sendable {
     public var servesAnyPath: Bool = false
     /// In peb per gas. Nil if it follows the latest blocks.
     public var suggestedTip: UInt256?
+    /// The tip that the pool requires, below which no suggestion may fall.
+    public var tipMin: UInt256 = 0
     public var defaultGas: DefaultGas = .estimate
     /// Whether a transaction, and a call, without `from` come from the first account.
     public var sendsFromFirstAccount: Bool = false
@@ -113,7 +115,7 @@ public struct ToolProfile: Sendable {
 
     public static let geth: ToolProfile = ToolProfile()
 
-    public static let kaia: ToolProfile = ToolProfile(tool: .kaia, errors: .kaia)
+    public static let kaia: ToolProfile = ToolProfile(tool: .kaia, refusesLowFeeCap: .always, errors: .kaia)
 
     private static var developmentNode: ToolProfile {
         var tool: ToolProfile = geth

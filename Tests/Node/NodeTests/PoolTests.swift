@@ -104,9 +104,10 @@ func refusal(_ entry: OfferedTransaction, in pool: TransactionPool? = nil) -> Po
 
     @Test func `each reason to refuse has its own words`() {
         #expect(refusal(entry(nonce: 0, accountNonce: 3)) == .nonceTooLow(expected: 3, found: 0))
-        #expect(refusal(entry(nonce: 0, tip: 0)) == .tipTooLow(least: 1, found: 0))
+        #expect(refusal(entry(nonce: 0, tip: 0)) == nil)
+        #expect(refusal(entry(nonce: 0, tip: 0, cap: 0)) == .tipTooLow(least: 1, found: 0))
         #expect(
-            refusal(entry(nonce: 0, tip: 0))?.description
+            refusal(entry(nonce: 0, tip: 0, cap: 0))?.description
                 == "transaction underpriced: gas tip cap 0, minimum needed 1")
         let poor = refusal(entry(nonce: 0, balance: 5) { $0.value = 7 })
         #expect(poor == .insufficientFunds(balance: 5, need: 2_100_007))

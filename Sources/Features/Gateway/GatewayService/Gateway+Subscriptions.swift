@@ -2,6 +2,7 @@ import Configuration
 import EthRPC
 import GatewayAgents
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 
@@ -10,7 +11,8 @@ extension Gateway {
     func answerFromFeed(_ call: GatewayCall, of caller: Caller, by decisions: [FaultDecision]) async throws(RPCError)
         -> JSONValue
     {
-        let arguments = Arguments(values: call.parameters)
+        let isKaias: Bool = KaiaIntegers.apply(to: call.method)
+        let arguments = Arguments(values: call.parameters.map { isKaias ? KaiaIntegers.adapt($0, of: .logFilter) : $0 })
         let topic: Topic
         switch call.name {
         case "eth_uninstallFilter": return .bool(feed.filters.uninstall(try arguments.read(0, wideQuantityArgument)))

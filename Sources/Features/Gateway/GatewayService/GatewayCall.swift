@@ -1,4 +1,5 @@
 import Crypto
+import EthRPC
 import GatewayAgents
 import JSON
 import Primitives
@@ -49,7 +50,7 @@ struct GatewayCall: Sendable {
     /// Nil unless it sends a signed transaction.
     var transactionHash: Hash32? {
         guard traits.submission == .signed, let raw = self[0].flatMap({ try? dataArgument($0) }) else { return nil }
-        return keccak256(raw)
+        return keccak256(raw.withoutKaiaPrefix)
     }
 
     /// - Precondition: The call has all parameters before this one.

@@ -3,6 +3,7 @@ import EthRPC
 import JSON
 import Primitives
 import RPCServer
+import ToolProfiles
 
 /// The transaction object of klay_sendTransaction and its like, where it is of one of Klaytn's types.
 struct KlaytnArgument {
@@ -10,6 +11,8 @@ struct KlaytnArgument {
     var transaction: KlaytnTransaction
     /// Those of nonce, gasPrice and gas that were not named.
     var open: [String] = []
+    /// Whose prices fill it in, and whose pool rules apply.
+    var tool: ToolProfile = .geth
 
     /// Exactly the fields of the type, or the bytes that a sender has signed.
     ///

@@ -5,6 +5,7 @@ import EVM
 import EthRPC
 import JSON
 import NodeAPI
+import Platform
 import Primitives
 import RPCServer
 import Validation
@@ -51,7 +52,7 @@ func klaytnKeyMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
         RPCMethod(
             "\(family)_recoverFromMessage",
             "Returns the signer of a message with the Ethereum or Klaytn prefix, if it is one of the account's "
-                + "transaction keys.",
+                + "keys, in any role.",
             [.required("address", .address), .required("message", .data), .required("signature", .data), block],
             result: "address",
             context.onState(3) { state, height, arguments, writer throws(RPCError) in
@@ -114,9 +115,15 @@ extension RPCContext {
             writer.name("storageRoot")
             writer.hex(root ?? Header.emptyTrieRoot)
             writer.name("codeHash")
-            writer.hex(account.codeHash)
+            if writer.isKaia {
+                writer.string(Data(account.codeHash.bytes).base64EncodedString())
+            } else {
+                writer.hex(account.codeHash)
+            }
             writer.name("codeFormat")
             writer.number(0)
+            writer.name("vmVersion")
+            writer.number(account.hasCode ? 1 : 0)
         }
         writer.endObject()
     }
@@ -154,15 +161,17 @@ extension RPCContext {
     fileprivate func signer(
         of message: Bytes, _ signature: AccountSignature, for account: Address, at height: Height
     ) throws(RPCError) -> Address {
-        let key = try key(of: account, at: height)[.transaction]
+        let key: KlaytnKey = try key(of: account, at: height)
+        let keys: [KlaytnKey] = KlaytnKey.Role.allCases.map { key[$0] }
         for chain in ["Ethereum", "Klaytn"] {
             guard let signer = AccountSigner(signature, digest: personalDigest(of: message, for: chain)) else {
                 continue
             }
-            if key == .legacy ? signer.address == account : key.publicKeys.contains(signer.key) {
+            if keys.contains(where: { $0 == .legacy ? signer.address == account : $0.publicKeys.contains(signer.key) })
+            {
                 return signer.address
             }
         }
-        throw .server("invalid signature: it matches none of the transaction keys of \(account)")
+        throw .server("invalid signature: it matches none of the keys of \(account)")
     }
 }

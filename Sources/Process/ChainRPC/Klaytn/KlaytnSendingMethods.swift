@@ -19,7 +19,11 @@ func klaytnSendingMethods(_ context: RPCContext, of family: String) -> [RPCMetho
             result: "object: raw, tx",
             .asking { arguments, writer throws(RPCError) in
                 guard let argument = try context.klaytnArgument(arguments) else {
-                    return try await context.signTransaction(arguments, &writer)
+                    // anvil has defaults of its own.
+                    let filled: Arguments =
+                        context.tool(arguments).signsToBytes
+                        ? arguments : try await context.withKaiaDefaults(arguments, fillsNonce: true)
+                    return try await context.signTransaction(filled, &writer)
                 }
                 writer.signed(try await context.signed(argument, as: [.sender]))
             }),
@@ -31,7 +35,10 @@ func klaytnSendingMethods(_ context: RPCContext, of family: String) -> [RPCMetho
             result: "transaction hash",
             .asking { arguments, writer throws(RPCError) in
                 guard let argument = try context.klaytnArgument(arguments) else {
-                    return writer.hex(try await context.sendTransaction(arguments))
+                    let filled: Arguments =
+                        context.tool(arguments).tool == .kaia
+                        ? try await context.withKaiaDefaults(arguments, fillsNonce: false) : arguments
+                    return writer.hex(try await context.sendTransaction(filled))
                 }
                 let lacksPayer =
                     argument.transaction.type.hasFeePayer && argument.transaction.feePayerSignatures.isEmpty
@@ -64,7 +71,7 @@ func klaytnSendingMethods(_ context: RPCContext, of family: String) -> [RPCMetho
                 let context = try await context.at(arguments.blockOrHash(1))
                 if let gas = try context.klaytnEstimate(arguments) { return writer.quantity(gas) }
                 let request = try arguments.read(0, CallRequest.init)
-                guard request.feePayer == nil else {
+                guard request.feePayer == nil || context.tool(arguments).tool == .kaia else {
                     throw .invalidArgument(0, "typeInt is required if feePayer is set")
                 }
                 writer.quantity(try context.estimate(context.run(request, arguments)))
@@ -73,11 +80,13 @@ func klaytnSendingMethods(_ context: RPCContext, of family: String) -> [RPCMetho
 }
 
 extension RPCContext {
-    /// The gas limit where none is named, as in Kaia; more where the transaction takes more.
-    private static let usualGas: Gas = 90_000
-
     fileprivate func klaytnArgument(_ arguments: Arguments) throws(RPCError) -> KlaytnArgument? {
-        try arguments.read(0) { (value) throws(JSONMismatch) in try KlaytnArgument(value, on: profile.chainID) }
+        var argument: KlaytnArgument? = try arguments.read(0) { (value) throws(JSONMismatch) in
+            try KlaytnArgument(value, on: profile.chainID)
+        }
+        // anvil and Hardhat have no rules for these types.
+        if tool(arguments).tool == .kaia { argument?.tool = tool(arguments) }
+        return argument
     }
 
     fileprivate func feeDelegated(_ arguments: Arguments) throws(RPCError) -> KlaytnArgument {
@@ -88,7 +97,7 @@ extension RPCContext {
     }
 
     fileprivate func send(_ argument: KlaytnArgument, as parties: [TransactionParty]) async throws(RPCError) -> Hash32 {
-        try await sendInTurn { () throws(RPCError) in
+        try await sendInTurn(as: argument.tool) { () throws(RPCError) in
             let signed = try await signed(argument, as: parties)
             do throws(TransactionError) {
                 let transaction = try Transaction(signed)
@@ -160,7 +169,7 @@ extension RPCContext {
         }
         if argument.open.contains("nonce") { transaction.nonce = try await nextNonce(of: transaction.from) }
         if argument.open.contains("gasPrice") {
-            transaction.gasPrice = try gasPrice()
+            transaction.gasPrice = try gasPrice(as: argument.tool)
         }
         if argument.open.contains("gas") {
             let height = pending.chain.headHeight
@@ -168,7 +177,7 @@ extension RPCContext {
             let needed = try? pending.estimate(transaction, at: height) { (call) throws(RPCError) in
                 try pending.run(call, at: height)
             }
-            transaction.gasLimit = max(Self.usualGas, needed ?? 0)
+            transaction.gasLimit = max(Self.kaiaDefaultGas, needed ?? 0)
         }
         return transaction
     }

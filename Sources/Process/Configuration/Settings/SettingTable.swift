@@ -75,9 +75,13 @@ public final class SettingTable: Sendable {
 
     public let baseFeePerGas: NetworkSetting<UInt256?> = .init(
         "baseFeePerGas", .optional(.amount), default: nil, shownAs: #"`"1000000000"`"#,
-        "Base fee of the first block, in peb. With 0, the base fee stays 0 and nodes require no tip",
+        "Base fee of the first block, in peb. With 0, the base fee stays 0 and transactions are free",
         fixed: {
-            let fee: UInt256 = $1.rules.hardfork < .london ? 0 : $0.baseFeePerGas ?? TestnetManifest.defaultBaseFee
+            // A child chain does not get a tool's minimum.
+            let minimum: UInt256? = $0.emulation.profile.baseFeeBounds?.lowerBound
+            let usual: UInt256 =
+                minimum != nil && $1.rules.parent != nil ? 0 : minimum ?? TestnetManifest.defaultBaseFee
+            let fee: UInt256 = $1.rules.hardfork < .london ? 0 : $0.baseFeePerGas ?? usual
             return (fee == $1.genesis.baseFeePerGas, "an initial base fee of \($1.genesis.baseFeePerGas.grouped) peb")
         })
 
@@ -94,6 +98,22 @@ public final class SettingTable: Sendable {
         "rewardSplit", .rewardSplit, default: .init(), shownAs: "34/54/12",
         #"The split of the block reward in percent: `{ "proposer": 34, "pocFund": 54, "kirFund": 12 }`"#,
         fixed: { ($0.rewardSplit == $1.rules.rewardSplit, "a different reward split") })
+
+    public let rewardToken: NetworkSetting<RewardToken?> = .init(
+        "rewardToken", .optional(.rewardToken), default: nil,
+        """
+        A child chain's [reward token](../features/reward-tokens.md): `"2.5 SHOP"` per block, or `{ "name": "Shop \
+        Points", "symbol": "SHOP", "perBlock": 2.5 }`
+        """,
+        option: .init(
+            "reward-token", value: "reward",
+            help: "Reward each block of a new child chain in a token of its own, such as '2.5 SHOP'."),
+        fixed: {
+            let actual: String? = $1.rules.rewardToken.map {
+                "a reward of \(RewardToken.formatted($0.perBlock, symbol: $0.symbol)) (\($0.name)) per block"
+            }
+            return ($0.rewardToken == $1.rules.rewardToken, actual ?? "no reward token")
+        })
 
     public let committeeSizeMax: NetworkSetting<Int?> = .init(
         "committeeSizeMax", .optional(.integer(in: 1...TestnetManifest.councilMax)), default: nil,
@@ -279,12 +299,13 @@ public final class SettingTable: Sendable {
         "like", .optional(.keyword), default: nil, traits: [.needsCheatCodes],
         """
         `"anvil"` or `"hardhat"`: nodes [take that tool's place](../guides/anvil.md), which changes the defaults of \
-        other keys
+        other keys. `"kaia"`: an ordinary network with [Kaia's fees and answers](../features/klaytn.md#run-like-kaia)
         """,
         option: .init(
             "like", value: "tool",
-            help: "Take the place of anvil or hardhat: use its client version, its chain id and automine."),
-        optionFormat: .optional(.choice.described(as: "anvil or hardhat")))
+            help: "Take the place of anvil or hardhat: use its client version, its chain id and automine. "
+                + "With kaia, use Kaia's fees and answers."),
+        optionFormat: .optional(.choice.described(as: "anvil, hardhat or kaia")))
 
     public let exact: NodeSetting<Bool> = .init(
         "exact", .bool, default: false, traits: [.needsCheatCodes, .fixed],
@@ -296,7 +317,7 @@ public final class SettingTable: Sendable {
             help: "In anvil's place, also follow its fees, snapshots and stricter checks. This option is not anvil's."))
 
     public let automine: NodeSetting<Bool?> = .init(
-        "automine", .optional(.bool), default: nil, shownAs: "`true` with `like` and no block time",
+        "automine", .optional(.bool), default: nil, shownAs: "`true` like anvil or Hardhat without a block time",
         traits: [.needsCheatCodes],
         """
         The [mining mode](../guides/cheat-codes.md#control-block-production) until a cheat code sets one: `true` \
@@ -325,7 +346,7 @@ public final class SettingTable: Sendable {
         "With `like`: the block that `earliest` means, and the lowest one that `safe` and `finalized` can mean")
 
     public let suggestedTip: NodeSetting<UInt256?> = .init(
-        "suggestedTip", .optional(.amount), default: nil, shownAs: "none; 1 gwei with `like`",
+        "suggestedTip", .optional(.amount), default: nil, shownAs: "none; 1 gwei like anvil or Hardhat",
         traits: [.needsCheatCodes],
         """
         A fixed tip for `eth_gasPrice`. If none is set, the suggested tip rises when blocks are more than half full

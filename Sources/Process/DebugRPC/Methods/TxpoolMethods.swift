@@ -5,6 +5,7 @@ import JSON
 import NodeAPI
 import Primitives
 package import RPCServer
+import ToolProfiles
 
 /// txpool_*: what waits for a block, in geth's form.
 package func txpoolMethods(_ context: RPCContext) -> [RPCMethod] {
@@ -12,7 +13,9 @@ package func txpoolMethods(_ context: RPCContext) -> [RPCMethod] {
         .asking(EthAPI.poolStatus) { await context.node.poolCount() },
         RPCMethod(
             "txpool_content", "Returns all transactions in the pool, by sender and nonce.", result: "object",
-            .asking { _, writer throws(RPCError) in
+            .asking { arguments, writer throws(RPCError) in
+                if context.tool(arguments).tool == .kaia { writer.dialect = KlaytnDialect(context, isKaia: true) }
+                defer { writer.dialect = nil }
                 try writer.poolContent(await context.node.poolContent(of: nil)) {
                     (writer: inout JSONWriter, transaction, sender) throws(RPCError) in
                     writer.transaction(transaction, sender: sender, in: nil, at: nil)

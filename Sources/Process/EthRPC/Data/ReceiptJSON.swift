@@ -49,7 +49,7 @@ extension JSONWriter {
         beginObject()
         if let klaytn {
             // Klaytn's receipts repeat their transactions.
-            members(of: transaction, sender: sender, in: inclusion, at: index)
+            members(of: transaction, sender: sender, in: inclusion, at: index, showsHash: !klaytn.isKaia)
             if !receipt.succeeded {
                 name("txError")
                 quantity(try klaytn.errorCode(of: sealed, gasUsed: receipt.cumulativeGasUsed - gasBefore))
@@ -69,8 +69,7 @@ extension JSONWriter {
         } else {
             null()
         }
-        name("cumulativeGasUsed")
-        quantity(receipt.cumulativeGasUsed)
+        if !isKaia { quantities([("cumulativeGasUsed", UInt256(receipt.cumulativeGasUsed))]) }
         name("effectiveGasPrice")
         quantity(
             inclusion.waivesTips

@@ -51,14 +51,16 @@ extension JSONWriter {
     }
 
     package mutating func members(
-        of transaction: Transaction, sender: Address, in inclusion: Inclusion?, at index: Int?, dataBytesMax: Int = .max
+        of transaction: Transaction, sender: Address, in inclusion: Inclusion?, at index: Int?,
+        dataBytesMax: Int = .max,
+        showsHash: Bool = true
     ) {
         place(of: transaction.content, sender: sender, in: inclusion, at: index)
-        if klaytn != nil, let fields = transaction.klaytn?.fields { return members(of: fields) }
+        if klaytn != nil, let fields = transaction.klaytn?.fields { return members(of: fields, showsHash: showsHash) }
         var content = transaction.content
         content.kind = content.kind.forEthereum
         if content.data.count > dataBytesMax { content.data = Bytes(content.data.prefix(dataBytesMax)) }
-        members(of: content, hash: transaction.hash, transaction.signature)
+        members(of: content, hash: showsHash ? transaction.hash : nil, transaction.signature)
         if klaytn != nil { klaytnMembers(ofEthereum: transaction) }
     }
 
@@ -66,16 +68,20 @@ extension JSONWriter {
     private mutating func place(
         of content: Transaction.Content, sender: Address, in inclusion: Inclusion?, at index: Int?
     ) {
+        // Kaia gives a pending transaction zeros in place of nulls.
+        let isKaia: Bool = isKaia
         name("blockHash")
-        if let inclusion { hex(inclusion.blockHash) } else { null() }
+        if let inclusion { hex(inclusion.blockHash) } else if isKaia { hex(Hash32.zero) } else { null() }
         name("blockNumber")
-        if let inclusion { quantity(inclusion.height) } else { null() }
-        name("blockTimestamp")
-        if let inclusion { quantity(inclusion.timestamp) } else { null() }
+        if let inclusion { quantity(inclusion.height) } else if isKaia { quantity(0) } else { null() }
+        if !isKaia {
+            name("blockTimestamp")
+            if let inclusion { quantity(inclusion.timestamp) } else { null() }
+        }
         name("from")
         hex(sender)
         name("transactionIndex")
-        if let index { quantity(index) } else { null() }
+        if let index { quantity(index) } else if isKaia { quantity(0) } else { null() }
         if !content.kind.hasGasPrice {
             name("gasPrice")
             quantity(inclusion.map { content.gasPrice(baseFee: $0.baseFee) } ?? content.maxFeePerGas)
@@ -85,12 +91,15 @@ extension JSONWriter {
     /// What a transaction says by itself.
     ///
     /// - Parameter signature: Nil where nobody signed.
-    package mutating func members(of content: Transaction.Content, hash: Hash32, _ signature: AccountSignature?) {
+    package mutating func members(of content: Transaction.Content, hash: Hash32?, _ signature: AccountSignature?) {
+        let isKaia: Bool = isKaia
         name("gas")
         quantity(content.gasLimit)
         fees(content)
-        name("hash")
-        hex(hash)
+        if let hash {
+            name("hash")
+            hex(hash)
+        }
         name("input")
         hex(content.data)
         name("nonce")
@@ -100,9 +109,9 @@ extension JSONWriter {
         name("value")
         quantity(content.value)
         name("type")
-        quantity(UInt64(content.kind.rawValue))
+        if isKaia { string(content.kind.kaiaName) } else { quantity(UInt64(content.kind.rawValue)) }
         if content.kind != .legacy { accessList(content.accessList) }
-        if let chainID = content.chainID, content.kind != .legacy || signature != nil {
+        if let chainID = content.chainID, content.kind != .legacy || (signature != nil && !isKaia) {
             name("chainId")
             quantity(chainID)
         }
@@ -113,7 +122,7 @@ extension JSONWriter {
             endArray()
         }
         if content.kind == .setCode { authorizations(content.authorizations) }
-        self.signature(signature, of: content)
+        if !isKaia { self.signature(signature, of: content) }
     }
 
     /// What the sender offers. What is paid in the kinds that have no one price depends on the block.

@@ -13,6 +13,12 @@ struct PoolSubmission {
     fileprivate let hasSuccessors: Bool
 
     func callAsFunction(_ sent: SentTransaction) async throws(RPCError) -> Hash32 {
+        do { return try await submit(sent) } catch {
+            throw tool.tool == .kaia ? error.asKaiaRefuses(sent.transaction) : error
+        }
+    }
+
+    private func submit(_ sent: SentTransaction) async throws(RPCError) -> Hash32 {
         try await context.checkAdmission(of: sent, as: tool)
         await coalescer?.prepare(context.node, expectingMore: hasSuccessors)
         guard let fate = await context.node.submit([sent]).first else {

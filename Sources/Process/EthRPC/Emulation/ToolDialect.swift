@@ -117,7 +117,7 @@ struct ToolDialect: RequestDialect {
 }
 
 extension JSONValue {
-    fileprivate func mappingFields(_ change: (String, JSONValue) -> JSONValue) -> JSONValue {
+    func mappingFields(_ change: (String, JSONValue) -> JSONValue) -> JSONValue {
         object.map { .object(JSONObject($0.members.map { JSONObject.Member($0.name, change($0.name, $0.value)) })) }
             ?? self
     }
@@ -142,6 +142,7 @@ extension ErrorWording {
 extension RPCContext {
     /// Nil unless the node emulates a tool.
     package var requestDialect: (any RequestDialect)? {
+        guard cheatCodes.tool.isDevelopmentNode else { return cheatCodes.tool.errors.map(KaiaRequestDialect.init) }
         // A fork or a loaded state has a history of its own.
         let earliest: Height = firstHeight == 0 ? cheatCodes.tool.earliestBlock : 0
         return cheatCodes.tool.errors.map {

@@ -7,7 +7,7 @@ import Primitives
 // Blocks and transactions as Klaytn tells them.
 extension JSONWriter {
     /// What a transaction of Klaytn says, but for its sender: the fields of its type and no others.
-    package mutating func members(of fields: KlaytnTransaction) {
+    package mutating func members(of fields: KlaytnTransaction, showsHash: Bool = true) {
         name("type")
         string(fields.type.description)
         name("typeInt")
@@ -29,8 +29,10 @@ extension JSONWriter {
             name("feePayerSignatures")
             signatures(fields.feePayerSignatures, v: fields.v)
         }
-        name("hash")
-        hex(keccak256(fields.envelope))
+        if showsHash {
+            name("hash")
+            hex(keccak256(fields.envelope))
+        }
         name("senderTxHash")
         hex(fields.senderHash)
     }
@@ -48,13 +50,16 @@ extension JSONWriter {
         }
     }
 
-    /// Klaytn numbers Ethereum's typed transactions from here.
-    private static let ethereumTypes = 0x7800
+    /// The encoding of a transaction. Kaia's own methods give Ethereum's typed transactions a prefix.
+    mutating func rawTransaction(_ envelope: Bytes) {
+        let isTyped: Bool = envelope.first.map { $0 <= Transaction.Kind.setCode.rawValue } ?? false
+        hex(isKaia && isTyped ? [Transaction.Kind.kaiaPrefix] + envelope : envelope)
+    }
 
-    /// What Klaytn adds to a transaction of Ethereum. Its `type` stays a number: clients of earlier releases read it.
+    /// What Klaytn adds to a transaction of Ethereum.
     mutating func klaytnMembers(ofEthereum transaction: Transaction) {
         name("typeInt")
-        number(transaction.kind == .legacy ? 0 : Self.ethereumTypes + Int(transaction.kind.rawValue))
+        number(transaction.kind.kaiaNumber)
         name("signatures")
         signatures([transaction.signature], v: transaction.content.v)
         name("senderTxHash")

@@ -114,7 +114,7 @@ extension RPCContext {
         try check(transaction)
         writer.beginObject()
         writer.name("raw")
-        writer.hex(transaction.envelope)
+        writer.rawTransaction(transaction.envelope)
         writer.name("tx")
         writer.transaction(transaction, sender: key.address, in: nil, at: nil)
         writer.endObject()

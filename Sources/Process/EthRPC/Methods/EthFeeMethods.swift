@@ -52,12 +52,20 @@ extension RPCContext {
             return price
         }
         let header = try head().header
-        return try max(tool.pricesForNextBlock ? 0 : header.baseFee, nextBaseFee(after: header))
-            &+ suggestedTip(as: tool)
+        let (next, tip): (UInt256, UInt256) = try (nextBaseFee(after: header), suggestedTip(as: tool))
+        let margin: UInt256 = next &* tool.priceMargin(withTip: tip) / 100
+        return max(tool.pricesForNextBlock ? 0 : header.baseFee, next &+ margin) &+ tip
     }
 
     func suggestedTip(as tool: ToolProfile) throws(RPCError) -> UInt256 {
-        if let fixed = tool.suggestedTip { fixed } else { try tips.suggestion(self) }
+        if let fixed = tool.suggestedTip { return fixed }
+        if tool.waivesTipAtMinimumFee, case let header = try head().header,
+            case .own(let spec) = try profile(above: header.number).rules,
+            try nextBaseFee(after: header) <= spec.gas.bounding(0)
+        {
+            return tool.tipMin
+        }
+        return try tips.suggestion(self)
     }
 
     fileprivate func feeHistory(_ arguments: Arguments, _ writer: inout JSONWriter) throws(RPCError) {

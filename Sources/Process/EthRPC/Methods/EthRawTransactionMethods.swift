@@ -38,7 +38,7 @@ package func ethRawTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
 
 extension JSONWriter {
     fileprivate mutating func envelope(_ envelope: Bytes?, as tool: ToolProfile) {
-        if envelope == nil, tool.hasNullEnvelopes { null() } else { hex(envelope ?? []) }
+        if envelope == nil, tool.hasNullEnvelopes { null() } else { rawTransaction(envelope ?? []) }
     }
 }
 

@@ -140,7 +140,7 @@ struct AnvilOptions: ParsableArguments {
         try checkOption(chain, TestnetManifest.chainIDs, "chain")
         _ = try walletPath()
         try check(order, among: ToolEmulation.TransactionOrder.allCases.map(\.rawValue), "order")
-        try check(like, among: EmulatedTool.allCases.map(\.rawValue), "like")
+        try check(like, among: EmulatedTool.allCases.filter(\.isDevelopmentNode).map(\.rawValue), "like")
         try check("\(mnemonicRandom ?? 12)", among: Mnemonic.lengths.map(String.init), "mnemonic-random")
         _ = try (funded(), Self.isExactByDefault())
         let settings: SettingValues = try genesis.values()

@@ -117,7 +117,7 @@ package struct GenesisReplacement: Sendable {
             rules: rules, council: try Council(members),
             timestampMilliseconds: manifest.startMilliseconds ?? System.wallMilliseconds(),
             gasLimit: manifest.gasLimit,
-            baseFeePerGas: manifest.isWithoutFees ? 0 : manifest.baseFeePerGas ?? TestnetManifest.defaultBaseFee,
+            baseFeePerGas: manifest.initialBaseFee,
             accounts: accounts.filter { !$0.isEmpty })
     }
 

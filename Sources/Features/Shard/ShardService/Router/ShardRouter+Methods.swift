@@ -18,6 +18,10 @@ extension ShardRouter {
     private typealias Body = @Sendable (Arguments) async throws(RPCError) -> JSONValue
 
     private static let argument = Parameter.Kind("as for a node")
+    /// The parameters that can contain `KaiaIntegers`.
+    private static let kinds: [String: Parameter.Kind] = [
+        "block": .blockOrHash, "newest": .block, "filter": .logFilter,
+    ]
     private static let feeHistoryBlocksMax: Height = 1_024
 
     var methods: [RPCMethod] {
@@ -26,13 +30,24 @@ extension ShardRouter {
             explorerMethods, ethSigningMethods(accounts), [.position { await self.follower.report(on: $0) }],
         ]
         let table: [RPCMethod] = Array(groups.joined())
-        return table + [modulesMethod(listing: table)]
+        // Shards have only Ethereum's transaction types, so Kaia's names get Ethereum's answers.
+        let aliases: [RPCMethod] = ["klay", "kaia"].flatMap { family in
+            table.filter { $0.name.hasPrefix("eth_") }.map { original in
+                guard original.name != "eth_subscribe" else { return subscribeMethod(of: family) }
+                return RPCMethod(
+                    family + original.name.dropFirst("eth".count), "Alias of \(original.name).", original.parameters,
+                    result: original.result, original.body)
+            }
+        }
+        return table + aliases.map(\.takingKaiaIntegers) + [modulesMethod(listing: table)]
     }
 
     /// - Parameter parameters: Their names. One that ends in a question mark is optional.
     private func method(_ name: String, _ summary: String, _ parameters: String..., body: @escaping Body) -> RPCMethod {
         let declared: [Parameter] = parameters.map {
-            $0.hasSuffix("?") ? .optional(String($0.dropLast()), Self.argument) : .required($0, Self.argument)
+            let name: String = $0.filter { $0 != "?" }
+            let kind: Parameter.Kind = Self.kinds[name] ?? Self.argument
+            return $0.hasSuffix("?") ? .optional(name, kind) : .required(name, kind)
         }
         return RPCMethod(
             name, summary, declared, result: "as from a node",
@@ -123,7 +138,7 @@ extension ShardRouter {
                     .quantity(UInt64(block.transactions.count))
                 },
                 aboutBlock("eth_getTransactionByBlock\(key)AndIndex") { block, arguments throws(RPCError) in
-                    guard case let index = Int(clamping: try arguments.quantity(1)), index < block.transactions.count
+                    guard case let index = try arguments.read(1, countArgument), index < block.transactions.count
                     else { return .null }
                     return try await self.transactions([index], of: block)[0]
                 },
@@ -180,7 +195,8 @@ extension ShardRouter {
                 [.required("transaction", .data)],
                 result: "hash",
                 .together { calls in
-                    await self.submit(calls.map { call in Result { () throws(RPCError) in try call.data(0) } })
+                    await self.submit(
+                        calls.map { call in Result { () throws(RPCError) in try call.data(0).withoutKaiaPrefix } })
                 }),
             method("eth_sendTransaction", "Signs for a development account, and sends.", "transaction") {
                 arguments throws(RPCError) in .string(try await self.send(arguments.required(0)).hex)
@@ -206,18 +222,7 @@ extension ShardRouter {
             method("eth_uninstallFilter", "Removes a filter.", "id") { arguments throws(RPCError) in
                 .bool(self.feed.filters.uninstall(try arguments.read(0, wideQuantityArgument)))
             },
-            RPCMethod(
-                "eth_subscribe", "Subscribes to newHeads or logs.",
-                [.required("topic", .text), .optional("filter", Self.argument)],
-                result: "quantity",
-                .subscribing { arguments, caller, writer throws(RPCError) in
-                    let (name, topic) = try (
-                        arguments.read(0, textArgument), ethTopic(arguments, of: "eth", limits: self.feed.limits)
-                    )
-                    guard ["newHeads", "logs"].contains(name) else { throw .unknownSubscription(name, in: "eth") }
-                    writer.quantity(
-                        try caller.subscribe(to: topic, as: "eth_subscription", in: self.feed.subscriptions))
-                }),
+            subscribeMethod(of: "eth"),
             RPCMethod(
                 "eth_unsubscribe", "Ends a subscription.", [.required("id", .wideQuantity)], result: "true",
                 .subscribing { arguments, caller, writer throws(RPCError) in
@@ -225,6 +230,21 @@ extension ShardRouter {
                     writer.value(true)
                 }),
         ]
+    }
+
+    private func subscribeMethod(of family: String) -> RPCMethod {
+        RPCMethod(
+            "\(family)_subscribe", "Subscribes to newHeads or logs.",
+            [.required("topic", .text), .optional("filter", .logFilter)],
+            result: "quantity",
+            .subscribing { arguments, caller, writer throws(RPCError) in
+                let (name, topic) = try (
+                    arguments.read(0, textArgument), ethTopic(arguments, of: family, limits: self.feed.limits)
+                )
+                guard ["newHeads", "logs"].contains(name) else { throw .unknownSubscription(name, in: family) }
+                writer.quantity(
+                    try caller.subscribe(to: topic, as: "\(family)_subscription", in: self.feed.subscriptions))
+            })
     }
 
     private var rollbackMethods: [RPCMethod] {
