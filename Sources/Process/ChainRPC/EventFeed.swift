@@ -29,6 +29,8 @@ final class EventFeed: NotificationSource {
     /// The latest status. Nil unless the node is catching up.
     private let syncStatus: Mutex<SyncReport?> = Mutex(nil)
     private let source = Mutex<(hub: EventHub, reader: EventReader)?>(nil)
+    /// Of the chain as it was when the feed stopped. Nil if nobody was listening.
+    private let locator: Mutex<BlockLocator?> = .init(nil)
 
     init(context: RPCContext, sink: NotificationSink) {
         (self.context, subscriptions, self.sink) = (context, context.subscriptions, sink)
@@ -68,6 +70,29 @@ final class EventFeed: NotificationSource {
         if let (hub, reader) = source.withLock({ $0 }) { hub.remove(reader) }
         // The pool refuses only to end twice.
         try? await thread.shutdownGracefully()
+        if !context.filters.isEmpty || !subscriptions.all.isEmpty {
+            locator.withLock { $0 = BlockLocator(context.chain) }
+        }
+    }
+
+    /// Continues the filters and subscriptions of a replaced chain, as after a rollback to the last common block.
+    /// A fork of another block has nothing in common with it.
+    func takeOver(from old: EventFeed) {
+        guard let locator = old.locator.withLock({ $0 }), old.context.origin?.pinned.pin == context.origin?.pinned.pin
+        else { return }
+        let common: Height = locator.lastCommonHeight(with: context.chain)
+        context.filters.takeOver(from: old.context.filters, keepingThrough: common)
+        let (height, count): (Height, Int) = old.told.withLock { ($0.height, $0.rollbackCount) }
+        let kept: Height = min(height, common, old.context.chain.rollbacks.lastKept(since: count) ?? .max)
+        let logs: DeliveredLogs = old.delivered.withLock { $0 }
+        told.withLock { $0.height = kept }
+        delivered.withLock { $0 = logs }
+        thread.submit { state in
+            guard case .active = state else { return }
+            var piece: NotificationBatch = .init(to: self.sink)
+            self.removedLogs(above: kept, self.subscriptions.all, &piece)
+            piece.handOver()
+        }
     }
 
     private func tell(_ event: NodeEvent) {

@@ -21,7 +21,7 @@ extension RPCServer {
         return try await start(
             options, dispatcher: Dispatcher(context, testnet: testnet),
             status: NodeStatusReports(context: context, webSocketPort: configuration.webSocketPort),
-            subscriptions: context.subscriptions, startFeed: context.startFeed)
+            subscriptions: context.subscriptions, startFeed: { context.startFeed($0, after: nil) })
     }
 
     /// Makes a suspended server serve this chain. Its addresses and limits stay as they were.
@@ -40,9 +40,13 @@ extension RPCServer {
 }
 
 extension RPCContext {
-    fileprivate func startFeed(_ sink: NotificationSink) -> any NotificationSource {
+    fileprivate func startFeed(_ sink: NotificationSink, after previous: (any NotificationSource)?)
+        -> any NotificationSource
+    {
         let feed: EventFeed = EventFeed(context: self, sink: sink)
+        if let previous = previous as? EventFeed { feed.takeOver(from: previous) }
         feed.begin(reading: events)
+        if previous != nil { events.publish(.head(chain.headHeight)) }
         return feed
     }
 }

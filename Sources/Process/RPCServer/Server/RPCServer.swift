@@ -131,15 +131,18 @@ public final class RPCServer: Sendable {
         }
         let dispatcher: Dispatcher = Dispatcher(refusing, limits: service.limits)
         service.current.withLock { ($0.dispatcher, $0.suspension) = (dispatcher, reason) }
-        await feed.withLock { $0.take() }?.stop()
+        await feed.withLock { $0 }?.stop()
         _ = await Poll(every: .milliseconds(5), atMost: Self.answersDeadline).until { await load.waiting <= 1 }
     }
 
     /// Serves another chain to the same connections and subscriptions.
+    ///
+    /// - Parameter startFeed: Also gets the stopped feed of the previous chain.
     package func resume(
-        dispatcher: Dispatcher, status: any ServerStatus, startFeed: (NotificationSink) -> any NotificationSource
+        dispatcher: Dispatcher, status: any ServerStatus,
+        startFeed: (NotificationSink, (any NotificationSource)?) -> any NotificationSource
     ) {
-        let started: any NotificationSource = startFeed(sink)
+        let started: any NotificationSource = startFeed(sink, feed.withLock { $0 })
         feed.withLock { $0 = started }
         service.current.withLock { ($0.dispatcher, $0.status, $0.suspension) = (dispatcher, status, nil) }
     }
