@@ -199,13 +199,13 @@ function drawTokens(address) {
   if (error) return hint(`The token transfers cannot be listed: ${error}`);
   return (
     value &&
-    value.transfers.length > 0 && [
+    value.holdings.length > 0 && [
       card(
         "tokens",
-        ["Tokens", el("small", {}, `with transfers in the last ${grouped(searchedBlocksMax)} blocks`)],
+        ["Tokens", el("small", {}, `earned, or with transfers in the last ${grouped(searchedBlocksMax)} blocks`)],
         holdingTable(value.holdings),
       ),
-      card("transfers", "Token transfers", transferTable(value.transfers)),
+      value.transfers.length > 0 && card("transfers", "Token transfers", transferTable(value.transfers)),
     ]
   );
 }

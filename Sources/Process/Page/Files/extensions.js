@@ -46,6 +46,7 @@
  * @property {(address: string) => string | undefined} [role] What an account does, such as "solver".
  * @property {() => {address: string, name: string}[]} [accounts] The accounts and contracts of its services.
  * @property {() => {name: string, url: string}[]} [chains] Other chains on which the explorer looks things up.
+ * @property {() => string[]} [tokens] Tokens that an account can hold without a Transfer event.
  * @property {(address: string) => Child[][]} [accountFacts] Names and values for the view of an account.
  * @property {(transaction: any) => Child[][]} [transactionFacts] The same for a transaction.
  * @property {() => Child} [picture] A card for the overview of an endpoint that has no nodes to show.

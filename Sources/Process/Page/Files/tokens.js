@@ -4,6 +4,7 @@ import { declaration, identifier, word } from "./abi.js";
 import { load } from "./cache.js";
 import { decodeEvent, fieldsOf, readContract } from "./contracts.js";
 import { el, table } from "./dom.js";
+import { extensions } from "./extensions.js";
 import { decimal, grouped, hex, number, short, truncated, unique } from "./format.js";
 import { accountLink, blockLink, transactionLink } from "./names.js";
 import { network } from "./network.js";
@@ -19,6 +20,8 @@ const idsMax = 12;
 const transfersMax = 20;
 const nameMax = 100;
 const decimalsMax = 77;
+
+const unloggedTokens = () => extensions.flatMap(({ tokens }) => tokens?.() ?? []);
 
 /** @param {string} token @param {string} signature @param {string} type @param {unknown[]} values */
 const tryRead = (token, signature, type, ...values) =>
@@ -102,7 +105,7 @@ async function readTransfersUpTo(head, span = Math.min(searchedBlocksMax, head -
  */
 export async function findTokens(symbol) {
   const logs = (await readTransfersUpTo(number(await call("eth_blockNumber")))).reverse();
-  const tokens = unique(logs.map(({ address }) => address)).slice(0, searchedTokensMax);
+  const tokens = unique([...unloggedTokens(), ...logs.map(({ address }) => address)]).slice(0, searchedTokensMax);
   const symbols = await Promise.all(tokens.map((token) => tryRead(token, "symbol()", "string")));
   return tokens.filter((_, index) => symbols[index]?.toLowerCase() === symbol);
 }
@@ -126,8 +129,9 @@ export async function readTokens(account) {
       number(other.blockNumber) - number(one.blockNumber) || number(other.logIndex) - number(one.logIndex),
   );
   const transfers = transfersIn(logs);
-  const holdings = await Promise.all(
-    unique(transfers.map(({ token }) => token))
+  const transferred = transfers.map(({ token }) => token);
+  const candidates = await Promise.all(
+    unique([...transferred, ...unloggedTokens()])
       .slice(0, tokensMax)
       .map(async (token) => {
         const ids = unique(
@@ -139,6 +143,7 @@ export async function readTokens(account) {
         return { token, balance, isNft: ids.length > 0, ids: ids.filter((_, index) => owners[index] === account) };
       }),
   );
+  const holdings = candidates.filter(({ token, balance }) => balance || transferred.includes(token));
   return { transfers: transfers.slice(0, transfersMax), holdings };
 }
 

@@ -11,6 +11,7 @@ import { register } from "./extensions.js";
 import { grouped, klay, list, now, number, plural } from "./format.js";
 import { accountLink, transactionLink } from "./names.js";
 import { network } from "./network.js";
+import { drawRewardTokens } from "./reward-tokens.js";
 
 /** @typedef {import("./chain-tree.js").Chain} Chain */
 /** @typedef {import("./chain-tree.js").Message} Message */
@@ -181,6 +182,7 @@ function drawChains(parts) {
         "if a fault is proven. Relayers deliver messages in both directions.",
     ),
     card("tree", ["Chain tree", el("small", {}, plural(chains.size, "chain"))], drawChainTree([...chains.values()][0])),
+    drawRewardTokens(),
     card(
       "messages",
       "Latest cross-chain messages",
