@@ -261,8 +261,8 @@ let featureServices: [Target] = [
         "ChildChainService",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "Calls",
-            "ChainAccess", "NativeCalls", "ChildChainContracts", "ChildChainAgents", "Coordination", "RPCServer",
-            "NodeAPI", "EthRPC", "ChainRPC", "Configuration", "ChainClient", "NodeHost", .logging,
+            "ChainAccess", "ChildChainContracts", "ChildChainAgents", "Coordination", "RPCServer", "NodeAPI", "EthRPC",
+            "ChainRPC", "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
     shell(
         "ChannelService",
@@ -386,7 +386,7 @@ let featureSimulators: [Target] = [
         "ChildChainSimulator",
         uses: [
             "Primitives", "Health", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess",
-            "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents", "ChildChainContracts", "ChildChainAgents",
+            "Governance", "EconomyContracts", "EconomyAgents", "ChildChainContracts", "ChildChainAgents",
             "CourtContracts", "CourtAgents", "ChannelAgents", "PlasmaAgents", "Ranger", "Node", "Misconduct",
             "Simulator", "CourtSimulator", "ChannelSimulator", "PlasmaSimulator", "ShardSimulator",
         ]),
@@ -406,15 +406,15 @@ let featureCommands: [Target] = [
         "ChildChainCommands",
         uses: [
             "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "ChainAccess",
-            "NativeCalls", "ChildChainContracts", "ChildChainAgents", "Incidents", "Misconduct", "NodeAPI",
-            "Configuration", "ChainClient", "IncidentClient", "NodeHost", "ChildChainService", "Simulator", "Scenarios",
-            "Launcher", "LabRunner", "Commands", "ChildChainSimulator", .arguments,
+            "ChildChainContracts", "ChildChainAgents", "Incidents", "Misconduct", "NodeAPI", "Configuration",
+            "ChainClient", "IncidentClient", "NodeHost", "ChildChainService", "Simulator", "Scenarios", "Launcher",
+            "LabRunner", "Commands", "ChildChainSimulator", .arguments,
         ], excluding: ["Dashboard"]),
     // Deploys the token bridge between a chain and its child, and moves tokens over it.
     shell(
         "BridgeCommands",
         uses: [
-            "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess", "NativeCalls", "ChildChainContracts",
+            "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess", "ChildChainContracts",
             "ChildChainAgents", "NodeAPI", "Configuration", "ChainClient", "ChildChainService", "Launcher", "Commands",
             "ChildChainCommands", .arguments,
         ], excluding: ["Dashboard"]),
@@ -426,6 +426,14 @@ let featureCommands: [Target] = [
             "CourtAgents", "Configuration", "ChainClient", "NodeHost", "CourtService", "Simulator", "Scenarios",
             "Launcher", "LabRunner", "Commands", "CourtSimulator", .arguments,
         ], excluding: ["Dashboard"]),
+
+    shell(
+        "DogecoinCommands",
+        uses: [
+            "Primitives", "Compression", "Crypto", "JSON", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts",
+            "CourtAgents", "Configuration", "ChainClient", "CourtService", "Launcher", "Examples", "Commands",
+            "CourtCommands", .arguments,
+        ]),
 
     shell(
         "ChannelCommands",

@@ -107,10 +107,12 @@ public final class Computation {
 }
 
 extension RunEnding {
-    /// With one bit changed: the lowest of the first word, where results have their yes or no.
+    /// With one bit changed: the lowest of the first word, where results have their yes or no. If a longer result
+    /// starts with an error code, that becomes 0 instead, so that the solver vouches for an invalid input.
     fileprivate var forged: RunEnding {
         var output = output.isEmpty ? [0] : output
-        output[min(output.count, 32) - 1] ^= 1
+        let hasErrorCode: Bool = output.count > 32 && output.firstIndex { $0 != 0 } == 31
+        output[min(output.count, 32) - 1] ^= hasErrorCode ? output[31] : 1
         return RunEnding(output: output)
     }
 }

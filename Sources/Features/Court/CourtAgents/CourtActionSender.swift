@@ -69,7 +69,7 @@ struct CourtActionSender: Sendable {
     private static let leftoverBlocksMax: Height = 2
 
     init(_ settings: CourtAgentSettings) {
-        sender = TransactionSender(key: settings.key, ownsAccount: settings.onlyTask == nil)
+        sender = TransactionSender(key: settings.key, ownsAccount: settings.onlyTasks == nil)
     }
 
     var problem: String? { sender.obstacle ?? failures.values.compactMap(\.problem).min() }

@@ -7,11 +7,11 @@ package import Primitives
 /// It reads everything from the chain or computes it again, so it may be killed at any time. A step waits neither for a
 /// block nor for a computation.
 package struct CourtAgent: Sendable {
-    /// Why an agent with `onlyTask` has nothing left to do.
+    /// Why an agent with `onlyTasks` has nothing left to do.
     package enum Completion: Hashable, Sendable {
-        /// The task is closed, and none of the agent's deposits remains in its disputes.
+        /// The tasks are closed, and none of the agent's deposits remains in their disputes.
         case settled
-        /// The solver will not solve the task, and no other solver has submitted a claim.
+        /// The solver will not solve the open tasks, and no other solver has a claim on them.
         case skipped(reason: String)
     }
 
@@ -28,8 +28,8 @@ package struct CourtAgent: Sendable {
     private var cursor: ChainCursor = .init()
     /// Whether everything was read at the cursor's head. A failed request can leave a part behind.
     private var isUpToDate = false
-    /// With `onlyTask`: that task, and every claim that was seen for it.
-    private var task: MarketTask?
+    /// With `onlyTasks`: those tasks, and every claim that was seen for them.
+    private var tasks: [MarketTask] = []
     private var claims: Set<UInt64> = []
 
     package init(_ settings: CourtAgentSettings, market: TaskMarket, jobs: any JobRunner) {
@@ -58,17 +58,21 @@ package struct CourtAgent: Sendable {
 
     /// Nil while there is work left, and always for an agent that works on all tasks.
     package var completion: Completion? {
-        guard let task, isUpToDate, actions.isIdle, !moves.contains(where: { $0.move.owner == settings.account }) else {
+        guard !tasks.isEmpty, isUpToDate, actions.isIdle, !moves.contains(where: { $0.move.owner == settings.account })
+        else {
             return nil
         }
-        if task.isClosed { return .settled }
-        guard task.claim == 0, let reason = solver?.reason(forSkipping: task.id) else { return nil }
-        return .skipped(reason: reason)
+        let open: [MarketTask] = tasks.filter { !$0.isClosed }
+        if open.isEmpty { return .settled }
+        // A cheating solver skips a task after its own claim, and leaves it to an honest one.
+        let reasons: [String] = open.filter { $0.claim == 0 || settings.solving?.lieAt == nil }
+            .compactMap { solver?.reason(forSkipping: $0.id) }
+        return reasons.count == open.count ? .skipped(reason: reasons[0]) : nil
     }
 
     /// The undecided moves that concern this agent.
     private var moves: [DocketEntry] {
-        settings.onlyTask == nil ? docket.entries : docket.entries.filter { claims.contains($0.move.root) }
+        settings.onlyTasks == nil ? docket.entries : docket.entries.filter { claims.contains($0.move.root) }
     }
 
     /// Reads the chain and sends what is due. It needs no clock, because its retries are counted in blocks.
@@ -122,9 +126,9 @@ package struct CourtAgent: Sendable {
 
     private mutating func read(on chain: some ChainView, at height: Height) async throws(ChainError) {
         try await docket.read(on: chain, at: height)
-        if let id = settings.onlyTask, try await market.count(on: chain, at: height) >= id {
-            task = try await market.tasks([id], on: chain, at: height).first
-            if let task { claims.insert(task.claim) }
+        if let ids = settings.onlyTasks, try await market.count(on: chain, at: height) >= ids.max() ?? 0 {
+            tasks = try await market.tasks(ids, on: chain, at: height)
+            claims.formUnion(tasks.map(\.claim))
         }
         disputes.update(moves)
         try await solver?.read(on: chain, at: height, moves: docket.entries)

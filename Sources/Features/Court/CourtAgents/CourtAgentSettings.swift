@@ -29,7 +29,7 @@ package struct CourtAgentSettings: Sendable {
     package var stepsMax = defaultStepsMax
     /// If set, the agent ignores all other tasks and their claims. It then only borrows the account, and so never
     /// cancels a transaction that it did not send.
-    package var onlyTask: UInt64?
+    package var onlyTasks: [UInt64]?
     /// If set, a challenger attacks only false claims that no other account has challenged by the middle of their
     /// challenge period, and does not defend correct ones.
     package var isFallback = false

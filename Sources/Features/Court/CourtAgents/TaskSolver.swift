@@ -53,7 +53,7 @@ struct TaskSolver: Sendable {
     /// One slow run may only mean that the machine was busy for a moment.
     private static let slowRunsMax = 3
     /// Blocks and seconds that it takes to see a challenge and have the answer included.
-    private static let windowMin: UInt64 = 3
+    fileprivate static let windowMin: UInt64 = 3
 
     init(_ settings: CourtAgentSettings, _ solving: CourtAgentSettings.Solving, market: TaskMarket, jobs: any JobRunner)
     {
@@ -67,7 +67,7 @@ struct TaskSolver: Sendable {
     /// - Parameter moves: The court's undecided moves at `height`.
     mutating func read(on chain: some ChainView, at height: Height, moves: [DocketEntry]) async throws(ChainError) {
         let last = max(count, try await market.count(on: chain, at: height))
-        let new: [UInt64] = (count..<last).map { $0 + 1 }.filter { settings.onlyTask ?? $0 == $0 }
+        let new: [UInt64] = (count..<last).map { $0 + 1 }.filter { settings.onlyTasks?.contains($0) ?? true }
         let tasks = try await market.tasks(open.map(\.task.id) + new, on: chain, at: height)
         var updated = open + tasks.suffix(new.count).map { OpenTask(task: $0) }
         for (index, task) in tasks.enumerated() {
@@ -210,6 +210,9 @@ struct TaskSolver: Sendable {
 }
 
 extension TaskTerms {
+    /// Solvers skip every task with a shorter challenge period.
+    package static let solvableWindowMin: UInt64 = TaskSolver.windowMin
+
     /// The balance with which a solver takes a task on these terms, however many steps the program runs.
     package func solverBalanceNeeded(deposit: UInt256) -> UInt256 {
         // Up to the maximum number of segments, none is longer than the stride.

@@ -1,19 +1,19 @@
 import ABI
 import Chain
-import ChainAccess
-import ChainClient
+package import ChainAccess
+package import ChainClient
 import Configuration
-import CourtAgents
+package import CourtAgents
 import CourtContracts
 import CourtService
-import Crypto
-import Primitives
-import Wasm
+package import Crypto
+package import Primitives
+package import Wasm
 
 /// A program with its input.
-struct TaskQuestion: Sendable {
+package struct TaskQuestion: Sendable {
     let module, input: Bytes
-    let program: WasmProgram
+    package let program: WasmProgram
 
     /// - Parameter name: Of the module, for errors.
     init(module: Bytes, named name: String, input: Bytes) throws(ChainError) {
@@ -25,7 +25,7 @@ struct TaskQuestion: Sendable {
     }
 
     /// Checks the proof of work of a Dogecoin header, which takes millions of steps.
-    static func dogecoinHeader() throws -> TaskQuestion {
+    package static func dogecoinHeader() throws -> TaskQuestion {
         try TaskQuestion(
             module: ShippedFile.compiled("dogecoin", "module"), named: "the Dogecoin header check",
             input: ShippedFile.compiled("dogecoin", "header"))
@@ -40,18 +40,18 @@ struct TaskQuestion: Sendable {
 }
 
 /// What the owner of tasks does on the market. Each operation waits for its transactions.
-struct MarketClient: Sendable {
-    let chain: ChainClient
-    let payer: AccountKey
+package struct MarketClient: Sendable {
+    package let chain: ChainClient
+    package let payer: AccountKey
     private let shipped: ShippedTaskMarket
 
     /// A solver that is running has collected its reward by then.
     private static let closingDelay = Duration.seconds(3)
 
-    var market: TaskMarket { shipped.market }
+    package var market: TaskMarket { shipped.market }
 
     /// - Parameter chain: Must have a court.
-    init(_ chain: ChainClient, payer: AccountKey) throws(ChainError) {
+    package init(_ chain: ChainClient, payer: AccountKey) throws(ChainError) {
         (self.chain, self.payer, shipped) = (chain, payer, try ShippedTaskMarket())
     }
 
@@ -62,19 +62,29 @@ struct MarketClient: Sendable {
 
     func task(_ id: UInt64) async throws(ChainError) -> MarketTask { try await market.task(id, on: chain) }
 
-    /// Deploys the market and the program first if they are missing.
-    func post(_ question: TaskQuestion, _ terms: TaskTerms) async throws(ChainError) -> MarketTask {
-        let balance = try await chain.balance(of: payer.address)
-        guard balance >= terms.reward else {
-            let (reward, found) = terms.reward.formattedKLAY(versus: balance)
-            throw .failed("\(payer.address) cannot offer a reward of \(reward)", reason: "its balance is \(found)")
-        }
+    /// Deploys the market and the program if they are missing, and returns the program's name.
+    package func install(_ question: TaskQuestion) async throws(ChainError) -> Hash32 {
         try await deploy()
         let name = CourtCall.name(of: question.program.lowered)
         if try await !chain.read(CourtABI.isProgram, name, of: SystemAddress.court) {
             try await chain.send(
                 ContractCall(to: SystemAddress.court, data: CourtCall.deploy(question.module)), from: payer)
         }
+        return name
+    }
+
+    package func requireFunds(forReward amount: UInt256) async throws(ChainError) {
+        let balance = try await chain.balance(of: payer.address)
+        guard balance >= amount else {
+            let (reward, found) = amount.formattedKLAY(versus: balance)
+            throw .failed("\(payer.address) cannot offer a reward of \(reward)", reason: "its balance is \(found)")
+        }
+    }
+
+    /// Deploys the market and the program first if they are missing.
+    func post(_ question: TaskQuestion, _ terms: TaskTerms) async throws(ChainError) -> MarketTask {
+        try await requireFunds(forReward: terms.reward)
+        let name: Hash32 = try await install(question)
         let call = try await market.posting(program: name, input: question.input, terms, on: chain)
         let receipt = try await chain.send(call, from: payer)
         guard let log = receipt.logs.first,
@@ -110,6 +120,18 @@ struct MarketClient: Sendable {
                 guard error.isUnavailable else { throw error }
             }
         }
+    }
+
+    /// Follows one task after the other, with one timeout for all.
+    package func follow(
+        all tasks: [MarketTask], timeout: Duration, report: (MarketTask) -> Void
+    ) async throws(ChainError) -> [MarketTask] {
+        let end: ContinuousClock.Instant = .now + timeout
+        var latest: [MarketTask] = tasks
+        for (index, task) in tasks.enumerated() where !Task.isCancelled {
+            latest[index] = try await follow(task, timeout: end - .now, report: report)
+        }
+        return latest
     }
 
     /// Reports each change of a task, and closes the task if nobody else does.

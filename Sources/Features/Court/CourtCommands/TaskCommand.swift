@@ -121,13 +121,14 @@ struct TaskPostCommand: AsyncParsableCommand {
         (terms.reward, terms.deposit, terms.window, terms.deadline) = (reward.peb, deposit?.peb, window, deadline)
         (terms.stepsMax, terms.stride) = (program.limit.stepsMax, stride)
         let (question, market) = (try program.question(), try await chain.market())
-        let workers = solve ? try await TaskWorkers(for: terms, on: market, chain) : nil
+        let workers = solve ? try await TaskWorkers(for: terms, on: market, wallet: chain.wallet()) : nil
         let task = try await market.post(question, terms)
         report(task)
         guard let timeout else { return (task, nil) }
         let result: (task: MarketTask, problem: String?)
         if let workers {
-            result = try await workers.run(on: task, timeout: timeout, format: output.format, report: report)
+            result = try await workers.run(
+                on: task, at: chain.place, timeout: timeout, format: output.format, report: report)
         } else {
             result = try await market.chain.mining {
                 (try await market.follow(task, timeout: timeout, report: report), nil)

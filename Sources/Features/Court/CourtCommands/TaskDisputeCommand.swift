@@ -35,11 +35,14 @@ struct TaskDisputeCommand: ResultCommand {
         var terms = TaskTerms()
         terms.stride = terms.stepsMax
         let (question, market) = (try TaskQuestion.dogecoinHeader(), try await chain.market())
-        let workers = try await TaskWorkers(for: terms, on: market, chain, bisecting: bisect)
+        let workers = try await TaskWorkers(
+            for: terms, on: market, wallet: chain.wallet(), cheats: true, bisecting: bisect)
         let posted = try await market.post(question, terms)
         say(posted.summary())
         let timeout: Duration = TaskWorkers.defaultTimeout + .seconds(terms.window)
-        let (task, problem) = try await workers.run(on: posted, timeout: timeout, format: .hex) { say($0.summary()) }
+        let (task, problem) = try await workers.run(on: posted, at: chain.place, timeout: timeout, format: .hex) {
+            say($0.summary())
+        }
         try await ChainClient.requireSoundChain(at: chain.place.nodes())
         guard let result = task.result else {
             return "\(problem ?? "no result within \(timeout.text)"): \(task.summary())"

@@ -1,36 +1,36 @@
 import ArgumentParser
 import Chain
-import ChainAccess
+package import ChainAccess
 import ChainClient
 import Commands
 import Configuration
-import CourtAgents
+package import CourtAgents
 import CourtService
-import Crypto
+package import Crypto
 import Launcher
 import Primitives
 import Waiting
 
-/// A solver and a challenger that work on a single task (`task post --solve`, `task dispute`).
+/// A solver and a challenger that work on given tasks (`task post --solve`, `task dispute`, `dogecoin submit`).
 ///
 /// They run inside the calling process, so they cannot outlive it. They ignore all other tasks and claims, because they
 /// would not stay to defend a deposit there.
-struct TaskWorkers: Sendable {
+package struct TaskWorkers: Sendable {
     private enum Role: String {
         case solver, challenger
         case cheater = "cheating solver"
     }
 
-    private struct Outcome: Sendable {
-        var task: MarketTask
+    package struct Outcome: Sendable {
+        var tasks: [MarketTask]
         /// Why the solver did not take the task, if that ended the wait.
-        var refusal: String?
+        package var refusal: String?
         /// False if a worker had to be stopped, and may still have a deposit in the court.
         var isSettled = true
     }
 
     private enum Event: Sendable {
-        case followed(MarketTask)
+        case followed([MarketTask])
         /// Nil if the worker was cancelled.
         case workerEnded(CourtAgent.Completion?)
         case timedOut
@@ -41,24 +41,24 @@ struct TaskWorkers: Sendable {
     /// Lower accounts are the defaults of `task post`, `solver` and `challenger`, which may be running too.
     private static let firstSpareAccount = 4
     /// How long the workers may take by default, in addition to the challenge period.
-    static let defaultTimeout = Duration.seconds(600)
+    package static let defaultTimeout = Duration.seconds(600)
 
     private let market: MarketClient
-    private let place: CourtPlaceOptions
     private let roles: [Role]
     private let parts: UInt64?
     private let keys: [AccountKey]
 
     /// Selects the accounts. Call it before posting, so that no reward is locked in a task that cannot be worked on.
     ///
-    /// - Parameter parts: If set, a cheating solver claims the task first, and the challenger bisects its claim into
-    ///   this many parts per round.
-    init(
-        for terms: TaskTerms, on market: MarketClient, _ options: CourtAccountOptions, bisecting parts: UInt64? = nil
+    /// - Parameters:
+    ///   - cheats: Whether a cheating solver claims each task first.
+    ///   - parts: If set, the challenger bisects a false claim into this many parts per round.
+    package init(
+        for terms: TaskTerms, on market: MarketClient, wallet: HDWallet, cheats: Bool = false,
+        bisecting parts: UInt64? = nil
     ) async throws {
-        let wallet = try options.wallet()
         let accounts: [AccountKey] = try (0..<Self.accountCount).map { try wallet.account($0) }
-        let roles: [Role] = [.solver, .challenger] + (parts == nil ? [] : [.cheater])
+        let roles: [Role] = [.solver, .challenger] + (cheats ? [.cheater] : [])
         let needed = terms.solverBalanceNeeded(deposit: try await terms.deposit(on: market.chain))
         var funded: [(index: Int, key: AccountKey)] = []
         for (index, key) in accounts.enumerated() where key.address != market.payer.address {
@@ -72,7 +72,7 @@ struct TaskWorkers: Sendable {
         }
         let spare = funded.filter { $0.index >= Self.firstSpareAccount }
         (self.market, keys) = (market, (spare.count >= roles.count ? spare : funded).map(\.key))
-        (place, self.roles, self.parts) = (options.place, roles, parts)
+        (self.roles, self.parts) = (roles, parts)
     }
 
     /// Runs until the task is closed and the workers have their deposits back, or until the timeout or Ctrl-C.
@@ -80,19 +80,20 @@ struct TaskWorkers: Sendable {
     /// - Parameter report: Receives each change of the task's state.
     /// - Returns: The latest state of the task, and the reason if the wait ended early without a result.
     func run(
-        on task: MarketTask, timeout: Duration, format: ResultFormat, report: @escaping @Sendable (MarketTask) -> Void
+        on task: MarketTask, at place: CourtPlaceOptions, timeout: Duration, format: ResultFormat,
+        report: @escaping @Sendable (MarketTask) -> Void
     ) async throws -> (task: MarketTask, problem: String?) {
         // Standard output has only the task's states, for scripts that read it.
         let log: @Sendable (String) -> Void = { Console.complain("\($0)\n") }
         let (outcome, isInterrupted) = try await interruptible { () throws(TestnetError) in
             let outcome = try await onChain { () throws(ChainError) in
                 try await market.chain.mining { () throws(ChainError) in
-                    try await work(on: task, timeout: timeout, format: format, report: report, log: log)
+                    try await work(on: [task], timeout: timeout, format: format, report: report, log: log, warn: log)
                 }
             }
             return (outcome, Task.isCancelled)
         }
-        if let refusal = outcome.refusal { return (outcome.task, "the solver skipped the task (\(refusal))") }
+        if let refusal = outcome.refusal { return (outcome.tasks[0], "the solver skipped the task (\(refusal))") }
         if !outcome.isSettled {
             log(
                 "The solver and the challenger were stopped early, so a deposit may still be in the court. If a claim "
@@ -101,7 +102,7 @@ struct TaskWorkers: Sendable {
         }
         // 128 plus the number of SIGINT.
         if isInterrupted { throw ExitCode(130) }
-        return (outcome.task, nil)
+        return (outcome.tasks[0], nil)
     }
 
     private func settings(of role: Role, key: AccountKey) -> CourtAgentSettings {
@@ -114,17 +115,24 @@ struct TaskWorkers: Sendable {
         return settings
     }
 
-    private func work(
-        on task: MarketTask, timeout: Duration, format: ResultFormat, report: @escaping @Sendable (MarketTask) -> Void,
-        log: @escaping @Sendable (String) -> Void
+    /// Runs until the tasks are closed, or until the timeout or cancellation.
+    ///
+    /// - Precondition: There is a task.
+    package func work(
+        on tasks: [MarketTask], timeout: Duration, format: ResultFormat,
+        report: @escaping @Sendable (MarketTask) -> Void,
+        log: @escaping @Sendable (String) -> Void, warn: @escaping @Sendable (String) -> Void
     ) async throws(ChainError) -> Outcome {
         let workers = roles.enumerated().map { position, role in
             // Consecutive tasks get different accounts, so that concurrent commands do not compete for nonces.
-            let key = keys[((Int(clamping: task.id - 1) % keys.count) * roles.count + position) % keys.count]
-            let prefixed: @Sendable (String) -> Void = { log("\(role.rawValue): \($0)") }
+            let key = keys[((Int(clamping: tasks[0].id - 1) % keys.count) * roles.count + position) % keys.count]
             var worker = settings(of: role, key: key)
-            (worker.onlyTask, worker.stepsMax, worker.format) = (task.id, task.stepsMax, format)
-            return CourtDaemon(worker, nodes: market.chain.addresses, log: prefixed, warn: prefixed)
+            (worker.onlyTasks, worker.stepsMax, worker.format) = (
+                tasks.map(\.id), tasks.map(\.stepsMax).reduce(0, max), format
+            )
+            return CourtDaemon(
+                worker, nodes: market.chain.addresses, log: { log("\(role.rawValue): \($0)") },
+                warn: { warn("\(role.rawValue): \($0)") })
         }
         return try await withTaskGroup(of: Result<Event, ChainError>.self) { group in
             func start(_ work: @escaping @Sendable () async throws(ChainError) -> Event) {
@@ -133,11 +141,13 @@ struct TaskWorkers: Sendable {
                 }
             }
             start { () throws(ChainError) in
-                .followed(try await market.follow(task, timeout: timeout, report: report))
+                .followed(try await market.follow(all: tasks, timeout: timeout, report: report))
             }
             for (role, worker) in zip(roles, workers) {
                 start { () throws(ChainError) in
-                    if role == .solver, roles.contains(.cheater) { try await market.waitForClaim(on: task) }
+                    if role == .solver, roles.contains(.cheater) {
+                        for task in tasks { try await market.waitForClaim(on: task) }
+                    }
                     return .workerEnded(try await worker.run())
                 }
             }
@@ -145,7 +155,7 @@ struct TaskWorkers: Sendable {
                 await pause(timeout)
                 return .timedOut
             }
-            return await collect(from: &group, Outcome(task: task))
+            return await collect(from: &group, Outcome(tasks: tasks))
         }.get()
     }
 
@@ -156,7 +166,7 @@ struct TaskWorkers: Sendable {
         while let event = await group.next() {
             running -= 1
             switch event {
-            case .success(.followed(let task)): outcome.task = task
+            case .success(.followed(let tasks)): outcome.tasks = tasks
             case .success(.workerEnded(.settled?)): break
             case .success(.workerEnded(nil)): outcome.isSettled = false
             case .success(.workerEnded(.skipped(let reason)?)):

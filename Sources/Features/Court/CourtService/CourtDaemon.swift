@@ -29,7 +29,7 @@ package struct CourtDaemon: Sendable {
         (self.settings, self.nodes, self.log, self.warn) = (settings, nodes, log, warn)
     }
 
-    /// Works until it is cancelled, or until an agent with `onlyTask` has nothing left to do.
+    /// Works until it is cancelled, or until an agent with `onlyTasks` has nothing left to do.
     ///
     /// - Parameter activity: If given, an idle agent sends no requests until the court changes.
     /// - Returns: Nil if it was cancelled.
@@ -72,7 +72,9 @@ package struct CourtDaemon: Sendable {
         let first = try await ChainClient(nodes)
         try await first.requireCourt()
         let balance = try await first.balance(of: settings.account)
-        let subject = settings.onlyTask.map { "task \($0)" } ?? (settings.solving == nil ? "claims" : "tasks")
+        let subject =
+            settings.onlyTasks.map { ($0.count == 1 ? "task " : "tasks ") + $0.map(\.description).enumeration }
+            ?? (settings.solving == nil ? "claims" : "tasks")
         log("watching \(subject) on chain \(first.chainID) as \(settings.account) (balance \(balance.formattedKLAY))")
         var options = ChainClient.Options()
         options.timeout = Self.requestTimeout
