@@ -261,8 +261,8 @@ let featureServices: [Target] = [
         "ChildChainService",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "Calls",
-            "ChainAccess", "ChildChainContracts", "ChildChainAgents", "Coordination", "RPCServer", "NodeAPI", "EthRPC",
-            "ChainRPC", "Configuration", "ChainClient", "NodeHost", .logging,
+            "ChainAccess", "NativeCalls", "ChildChainContracts", "ChildChainAgents", "Coordination", "RPCServer",
+            "NodeAPI", "EthRPC", "ChainRPC", "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
     shell(
         "ChannelService",
@@ -386,7 +386,7 @@ let featureSimulators: [Target] = [
         "ChildChainSimulator",
         uses: [
             "Primitives", "Health", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess",
-            "Governance", "EconomyContracts", "EconomyAgents", "ChildChainContracts", "ChildChainAgents",
+            "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents", "ChildChainContracts", "ChildChainAgents",
             "CourtContracts", "CourtAgents", "ChannelAgents", "PlasmaAgents", "Ranger", "Node", "Misconduct",
             "Simulator", "CourtSimulator", "ChannelSimulator", "PlasmaSimulator", "ShardSimulator",
         ]),
@@ -406,15 +406,15 @@ let featureCommands: [Target] = [
         "ChildChainCommands",
         uses: [
             "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "ChainAccess",
-            "ChildChainContracts", "ChildChainAgents", "Incidents", "Misconduct", "NodeAPI", "Configuration",
-            "ChainClient", "IncidentClient", "NodeHost", "ChildChainService", "Simulator", "Scenarios", "Launcher",
-            "LabRunner", "Commands", "ChildChainSimulator", .arguments,
+            "NativeCalls", "ChildChainContracts", "ChildChainAgents", "Incidents", "Misconduct", "NodeAPI",
+            "Configuration", "ChainClient", "IncidentClient", "NodeHost", "ChildChainService", "Simulator", "Scenarios",
+            "Launcher", "LabRunner", "Commands", "ChildChainSimulator", .arguments,
         ], excluding: ["Dashboard"]),
     // Deploys the token bridge between a chain and its child, and moves tokens over it.
     shell(
         "BridgeCommands",
         uses: [
-            "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess", "ChildChainContracts",
+            "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess", "NativeCalls", "ChildChainContracts",
             "ChildChainAgents", "NodeAPI", "Configuration", "ChainClient", "ChildChainService", "Launcher", "Commands",
             "ChildChainCommands", .arguments,
         ], excluding: ["Dashboard"]),

@@ -272,10 +272,12 @@ private struct ComparedNetwork: ExistingNetwork {
         // A chain whose features this program lacks cannot start, and its nodes report why.
         let ofFeatures = (try? InstalledFeatures.all.genesisAccounts(under: genesis.rules)) ?? []
         let ofTools: [GenesisAccount] = (try? TestnetManifest.toolContracts(deployer: true, requests: true)) ?? []
+        let ofToken: [Address] = RewardContracts(of: genesis.rules).map { [$0.token, $0.bridge] } ?? []
         let own = Set(
             record.accounts.map(\.address) + record.nodes.compactMap(\.rewardAddress)
                 + (Predeploys.accounts + ofFeatures + ofTools).map(\.address)
-                + Genesis.accounts(impliedBy: genesis.rules, genesis.council).map(\.address))
+                + Genesis.accounts(impliedBy: genesis.rules, genesis.council).map(\.address)
+        ).union(ofToken)
         let wanted = [Address: GenesisAccount](uniqueKeysWithValues: manifest.alloc.map { ($0.address, $0) })
         let there = [Address: GenesisAccount](uniqueKeysWithValues: genesis.accounts.map { ($0.address, $0) })
         let purses = genesis.rules.economy.map { [Provision.purse.klay, (Provision.purse + $0.rangerBond).klay] } ?? []

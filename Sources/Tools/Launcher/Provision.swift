@@ -268,6 +268,7 @@ public struct Provision: Sendable {
             + (try purses(wallet, except: named)) + shardOperatorAccounts(under: rules)
             + (try serviceAccounts(wallet, except: named))
         let proxy = try (deploymentProxy() + manifest.toolContracts()).filter { !named.contains($0.address) }
+        let token: [GenesisAccount] = try manifest.addRewardToken(to: &rules)
         let challengers = try challengers(keys.dropFirst(manifest.council))
         do {
             let features = InstalledFeatures.all
@@ -275,7 +276,7 @@ public struct Provision: Sendable {
                 rules: rules, council: try Council(members), timestampMilliseconds: timestampMilliseconds,
                 gasLimit: manifest.gasLimit,
                 baseFeePerGas: manifest.isWithoutFees ? 0 : manifest.baseFeePerGas ?? TestnetManifest.defaultBaseFee,
-                accounts: funded + proxy + challengers + (try features.genesisAccounts(under: rules)))
+                accounts: funded + proxy + challengers + token + (try features.genesisAccounts(under: rules)))
             // The nodes make this check when they start, which would be after the files are written.
             _ = try features.enabled(in: genesis)
             return genesis

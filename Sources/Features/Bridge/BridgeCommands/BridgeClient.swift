@@ -31,12 +31,19 @@ struct BridgeClient: Sendable {
     private let key: AccountKey?
 
     /// The address of the bridge contract on both chains, whether or not it is deployed.
-    var address: Address { contracts.bridge }
+    private(set) var address: Address
 
     init(parent: any NetworkView, child: any NetworkView, key: AccountKey? = nil) throws {
         (self.parent, self.child) = try (BridgeSide(.parent, of: parent), BridgeSide(.child, of: child))
         contracts = try BridgeContracts(parent: self.parent.chainID, child: self.child.chainID)
-        self.key = key
+        (self.key, address) = (key, contracts.bridge)
+    }
+
+    /// The client of another bridge between the same chains: that of the child's reward token.
+    func using(_ bridge: Address) -> BridgeClient {
+        var client: BridgeClient = self
+        client.address = bridge
+        return client
     }
 
     func side(_ role: BridgeSide.Role) -> BridgeSide { role == .parent ? parent : child }

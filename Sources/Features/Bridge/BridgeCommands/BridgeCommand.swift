@@ -1,7 +1,9 @@
 import ArgumentParser
+import Chain
 import Commands
 import Configuration
 import Crypto
+import JSON
 import Launcher
 import Primitives
 
@@ -109,7 +111,11 @@ struct BridgeSendCommand: AsyncParsableCommand {
             Example: bridge send 0x5FbDB2315678afecb367f032d93F642f64180aa3 2.5 --to child
             """)
 
-    @Argument(help: "The token's address on the source chain. For a wrapped token, the original's address also works.")
+    @Argument(
+        help: """
+            The token's address on the source chain, or the symbol of a reward token. For a wrapped token, the \
+            original's address also works.
+            """)
     var token: String
     @Argument(help: "The amount of an ERC-20 token, in whole tokens: 250, 0.5.")
     var amount: String?
@@ -119,18 +125,28 @@ struct BridgeSendCommand: AsyncParsableCommand {
     var to: String
     @Option(help: ArgumentHelp("The account that receives the tokens (default: the sender).", valueName: "account"))
     var recipient: AccountArgument?
+    @Option(help: ArgumentHelp("Sign with the reward account of this validator of the child chain.", valueName: "node"))
+    var validator: String?
     @OptionGroup var sender: BridgeSenderOptions
     @OptionGroup var options: BridgeOptions
 
-    func validate() throws { _ = try order(for: .zero) }
+    func validate() throws {
+        _ = try order(of: .zero, for: .zero)
+        guard (try? Address(hex: token)) != nil || RewardToken.isSymbol(token) else {
+            throw BridgeClient.unknownToken(token)
+        }
+        guard validator == nil || (sender.account == nil && sender.key == nil) else {
+            throw ValidationError("expected only one of --validator, --account and --key")
+        }
+    }
 
     func run() async throws {
         let (bridge, (transfer, problem)) = try await answering {
             let (parent, child) = try await options.networks()
-            let key = try sender.signer(on: parent)
-            let bridge = try BridgeClient(parent: parent, child: child, key: key)
+            let key: AccountKey = try signer(parent: parent, child: child)
+            let (address, bridge) = try await BridgeClient(parent: parent, child: child, key: key).route(ofToken: token)
             let receiver: Address = try recipient?.address(in: parent.chain(at: nil)) ?? key.address
-            let (order, timeout, options) = (try order(for: receiver), sender.timeout.duration, options)
+            let (order, timeout, options) = (try order(of: address, for: receiver), sender.timeout.duration, options)
             let result = try await interruptible {
                 try await bridge.send(order, timeout: timeout, report: options.report)
             }
@@ -143,14 +159,12 @@ struct BridgeSendCommand: AsyncParsableCommand {
         throw ExitCode.failure
     }
 
-    private func order(for recipient: Address) throws -> TransferOrder {
+    private func order(of token: Address, for recipient: Address) throws -> TransferOrder {
         guard let destination = BridgeSide.Role(rawValue: to) else {
             let hint = (try? Address(hex: to)) == nil ? "" : ". Use --recipient for the receiving account"
             throw ValidationError("--to: expected parent or child, found \"\(to)\"\(hint)")
         }
-        return TransferOrder(
-            token: try Self.address(token, "<token>"), quantity: try quantity(), destination: destination,
-            recipient: recipient)
+        return TransferOrder(token: token, quantity: try quantity(), destination: destination, recipient: recipient)
     }
 
     private func quantity() throws -> TransferOrder.Quantity {
@@ -170,11 +184,18 @@ struct BridgeSendCommand: AsyncParsableCommand {
         }
     }
 
-    private static func address(_ text: String, _ name: String) throws -> Address {
-        guard let address = try? Address(hex: text) else {
-            throw ValidationError("\(name): expected an address, 0x and 40 hex digits, found \"\(text)\"")
+    private func signer(parent: any NetworkView, child: any NetworkView) throws -> AccountKey {
+        guard let validator else { return try sender.signer(on: parent) }
+        let node: NodeRecord = try child.record.node(validator)
+        guard node.role == .council, let address = node.rewardAddress else {
+            throw TestnetError.operation("cannot sign for \(node.name)", reason: "it is not a validator")
         }
-        return address
+        guard let key = try child.rewardKey(of: address) else {
+            throw TestnetError.operation(
+                "cannot sign for \(node.name)",
+                reason: "its reward address \(address.checksummed) is not from the network's mnemonic. Use --key")
+        }
+        return key
     }
 }
 
@@ -185,12 +206,15 @@ struct BridgeStatusCommand: AsyncParsableCommand {
     @OptionGroup var options: BridgeOptions
 
     func run() async throws {
-        let (bridge, status) = try await answering {
+        let (bridge, status, rewards) = try await answering {
             let (parent, child) = try await options.networks()
             let bridge = try BridgeClient(parent: parent, child: child)
-            return (bridge, try await bridge.status())
+            return (bridge, try await bridge.status(), try await RewardStatus(of: bridge))
         }
-        guard !options.json else { return sayJSON(BridgeOutput(bridge).json(of: status)) }
-        for line in BridgeOutput(bridge).lines(of: status) { say(line) }
+        let json: JSONValue = BridgeOutput(bridge).json(of: status)
+        guard !options.json else {
+            return sayJSON(rewards.map { json.setting(["rewardToken": RewardStatus.format.write($0)]) } ?? json)
+        }
+        for line in BridgeOutput(bridge).lines(of: status) + (rewards?.lines ?? []) { say(line) }
     }
 }

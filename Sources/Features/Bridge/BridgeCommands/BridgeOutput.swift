@@ -71,7 +71,7 @@ struct BridgeOutput {
         Self.transfer.write(transfer).setting(["problem": problem.map(JSONValue.string) ?? .null])
     }
 
-    private static let transfer: JSONFormat<BridgeTransfer> = .output("BridgeTransfer") { fields in
+    static let transfer: JSONFormat<BridgeTransfer> = .output("BridgeTransfer") { fields in
         fields.inline(token) { $0.token }
         fields.computed("id", .decimal) { $0.token.standard == .erc721 ? $0.valueOrID : nil }
         fields.computed("amount", .decimal) { $0.token.standard == .erc721 ? nil : $0.valueOrID }
@@ -125,18 +125,23 @@ struct BridgeOutput {
                 token.standard == .erc721
                     ? listing.lockedIDs.count.counted("token") : token.formatted(listing.lockedAmount))
         }
+        var sections = [[headline(of: status)], chains.lines]
+        if !status.tokens.isEmpty { sections.append(tokens.lines) }
+        if !status.deployedOn.isEmpty {
+            sections.append(
+                status.unsettled.isEmpty ? ["No transfers are in flight."] : Self.table(of: status.unsettled))
+        }
+        return Array(sections.joined(separator: [""]))
+    }
+
+    static func table(of unsettled: [BridgeTransfer]) -> [String] {
         var transfers = Table("MESSAGE", "TO", "TOKENS", "RECIPIENT", "STATE")
-        for transfer in status.unsettled {
+        for transfer in unsettled {
             transfers.add(
                 "\(transfer.number)", transfer.destination.rawValue, transfer.token.formatted(transfer.valueOrID),
                 transfer.recipient.checksummed, Self.names(of: transfer.state).text)
         }
-        var sections = [[headline(of: status)], chains.lines]
-        if !status.tokens.isEmpty { sections.append(tokens.lines) }
-        if !status.deployedOn.isEmpty {
-            sections.append(status.unsettled.isEmpty ? ["No transfers are in flight."] : transfers.lines)
-        }
-        return Array(sections.joined(separator: [""]))
+        return transfers.lines
     }
 
     private func headline(of status: BridgeStatus) -> String {
@@ -172,7 +177,7 @@ struct BridgeOutput {
         fields.computed("locked", .decimal) { $0.token.standard == .erc721 ? nil : $0.lockedAmount }
     }
 
-    private static let token: JSONFormat<BridgeToken> = .output("BridgeToken") { fields in
+    static let token: JSONFormat<BridgeToken> = .output("BridgeToken") { fields in
         fields.derived("token", .checksummedAddress) { $0.address }
         fields.derived("standard", .string) { $0.standard.rawValue }
         fields.derived("symbol", .string) { $0.symbol }

@@ -3,6 +3,7 @@ import Chain
 import ChainAccess
 import ChainClient
 import Crypto
+import NativeCalls
 package import Primitives
 
 /// The part of contracts/TokenBridge.vy that tells which tokens are on the other chain, and withdraws them.
@@ -54,10 +55,13 @@ extension ChainClient {
     }
 
     /// One request for each bridge and token of this chain that went to `child` and is not back.
+    /// The child's own reward token is left out.
     func tokensAway(on child: UInt64) async throws(ChainError) -> [BridgeRequest] {
         var (away, asked): ([BridgeRequest], Set<ContractCall>) = ([], [])
+        let rewards: RewardContracts = .init(parent: chainID, child: child)
         for request in try await bridgeRequests(to: child, through: height())
         where !away.contains(where: { $0.bridge == request.bridge && $0.token == request.token }) {
+            guard (request.bridge, request.token) != (rewards.bridge, rewards.token) else { continue }
             let data =
                 request.isERC721
                 ? TokenEscrowABI.isKept.data((request.token, request.valueOrID))

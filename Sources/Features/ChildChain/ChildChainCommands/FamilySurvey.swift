@@ -3,6 +3,7 @@ import ChainAccess
 import ChainClient
 import ChildChainAgents
 import Configuration
+import Crypto
 import Health
 import JSON
 package import Launcher
@@ -13,8 +14,9 @@ import Primitives
 package enum FamilySurvey {
     /// A line for each of them; none where the chain stands alone, or no node answers.
     package static func lines(of network: any NetworkView) async -> [String] {
-        let parent = await answers(ChildChainAPI.parent(), of: network).first??.chainID
-        var lines = parent.map { ["Parent chain: chain \($0)."] } ?? []
+        let parent: ParentReport? = await answers(ChildChainAPI.parent(), of: network).first ?? nil
+        var lines = parent.map { ["Parent chain: chain \($0.chainID)."] } ?? []
+        if let token = parent?.rewardToken { lines.append("Reward token: validators earn \(describe(token))") }
         let request: RPCRequest<[ChildReport]> = ChildChainAPI.children()
         guard let listed = await answers(request.reading(.any), of: network).first else { return lines }
         let children: [ChildReport]
@@ -101,6 +103,12 @@ package enum FamilySurvey {
         return (try? await client.height()).map { head - min(head, $0) }
     }
 
+    private static func describe(_ token: RewardTokenReport) -> String {
+        let symbol: String = WatchFrame.cut(token.symbol, RewardToken.symbolBytesMax)
+        return "\(RewardToken.formatted(token.perBlock, symbol: symbol)) per block (\(token.address.checksummed)), and "
+            + "accounts on this chain hold \(RewardToken.formatted(token.circulating, symbol: symbol))."
+    }
+
     /// Nothing for one that was closed.
     private static func describe(_ child: ChildReport, advice: String) -> [String] {
         guard !child.isClosed else { return [] }
@@ -111,6 +119,7 @@ package enum FamilySurvey {
             (child.deposits.isZero ? "Its" : "Its users have deposited \(child.deposits.formattedKLAY), and its")
                 + " council has staked \(child.bond.formattedKLAY).",
         ]
+        if let token = child.rewardToken { sentences.append("Its validators earn \(describe(token))") }
         if child.isFrozen {
             sentences.append("It is frozen: \(LinkMonitor.freezeCauses). \(advice).")
         }

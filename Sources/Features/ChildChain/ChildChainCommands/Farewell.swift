@@ -5,6 +5,7 @@ import ChainClient
 import ChildChainAgents
 import ChildChainContracts
 import ChildChainService
+import Commands
 import Configuration
 import Crypto
 package import Launcher
@@ -32,6 +33,7 @@ struct Farewell {
     private let parent: ChainClient
     /// One node of the chain: a ranger still answers where the council has lied.
     private let child: ChainClient
+    private let node: NodeRecord
     /// Of the funded accounts, and of all that may have something.
     private let payers, keys: [AccountKey]
 
@@ -47,7 +49,7 @@ struct Farewell {
             try await parent.registration(of: network.record.chainID) != nil
         else { return nil }
         (self.network, self.parent) = (network, parent)
-        let node = network.record.nodes.last(where: network.isRunning) ?? network.record.nodes[0]
+        node = network.record.nodes.last(where: network.isRunning) ?? network.record.nodes[0]
         child = ChainClient([RPCAddress(node.rpc)], chainID: network.record.chainID)
         let wallet = HDWallet(mnemonic: network.record.mnemonic)
         // Who makes blocks has tips.
@@ -64,7 +66,7 @@ struct Farewell {
     /// Whether an earlier try has closed the chain, or forced exits have emptied it.
     func isComplete() async throws -> Bool {
         guard try await parent.registration(of: child.chainID)?.bond == 0, try await held().isZero else { return false }
-        guard try await !hasFrozenAncestor() else { return false }
+        guard try await !hasFrozenAncestor(), try await !parent.hasRewardsAway(on: child.chainID) else { return false }
         return try await parent.tokensAway(on: child.chainID).isEmpty
     }
 
@@ -86,6 +88,26 @@ struct Farewell {
         // It must commit to nothing more.
         _ = try await network.down()
         report(try await close(leaving: remainder.amount) + remainder.remark)
+        guard try await parent.hasRewardsAway(on: child.chainID) else { return }
+        try await withdrawRewards()
+        report("all reward tokens were withdrawn to the parent chain")
+    }
+
+    /// Every block mints more, so the balances are settled only once the chain is closed. One node then proves them.
+    private func withdrawRewards() async throws {
+        let (height, executable): (Height, String) = try (
+            await parent.checkpointHeight(of: child.chainID), ThisProgram.path()
+        )
+        _ = try await network.start(node, executable: executable)
+        if try await child.height() < height {
+            // It was stopped before it had the block of the last checkpoint.
+            for other in network.record.nodes { _ = try await network.start(other, executable: executable) }
+            try await wait("\(node.name) lacks block \(height)") { () throws(ChainError) in
+                try await child.height() >= height
+            }
+        }
+        try await leave(by: ForcedExit(parent: parent, child: child))
+        _ = try await network.down()
     }
 
     /// From the root to the parent.
@@ -216,8 +238,9 @@ struct Farewell {
         try await ForcedExit(parent: ancestors[ancestors.count - 2], child: parent)
             .withdraw(relayers.map(\.address), paidBy: payers[0]).requireNoFailures()
         for key in relayers { try await RelayerAccounts.sweep(key, to: payers[0].address, on: exit.payer) }
+        let warning: String = try await exit.rewardWarning().map { "; \($0)" } ?? ""
         return "all funds were withdrawn to chain \(exit.payer.chainID), including any stake that the council had left"
-            + remainder.remark
+            + remainder.remark + warning
     }
 
     /// Takes what the council had at stake, and what its relay has left.

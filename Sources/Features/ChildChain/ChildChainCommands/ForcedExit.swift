@@ -63,6 +63,16 @@ package struct ForcedExit: Sendable {
     /// The child's block whose balances are paid.
     var height: Height { line?.chains.last?.header.number ?? 0 }
 
+    /// Says that the child's reward token cannot be paid, if only a frozen ancestor could issue it.
+    func rewardWarning() async throws(ChainError) -> String? {
+        let rules: ChainRules = try await child.genesis().rules
+        guard let token = rules.rewardToken, let parent = rules.parent?.parentID, parent != payer.chainID else {
+            return nil
+        }
+        return "the reward token \(token.symbol) of chain \(child.chainID) cannot be withdrawn, because it originates "
+            + "on chain \(parent), which is frozen or below a frozen chain"
+    }
+
     /// The peb that the child's users have yet to withdraw.
     func held() async throws(ChainError) -> UInt256 { try await line?.held() ?? 0 }
 

@@ -16,7 +16,7 @@ struct LeaveCommand: ResultCommand {
             any account. Withdrawals in that checkpoint are delivered, and other undelivered cross-chain messages are \
             returned to their senders. For a descendant of a frozen chain, the frozen chain's parent pays, and the \
             account of --key pays for gas there. The funds of a contract go to the beneficiary that it has named, or \
-            else to the account that created it.
+            else to the account that created it. The frozen chain's reward token is paid like a bridged token.
             """, aliases: ["leave"])
 
     @Option(help: ArgumentHelp("The JSON-RPC URL of a parent chain node.", valueName: "url"))
@@ -39,6 +39,7 @@ struct LeaveCommand: ResultCommand {
             child: ChainClient([RPCAddress(option: "child-url", child)]))
         let result = try await exit.withdraw(owners.isEmpty ? [payer.address] : owners, paidBy: payer)
         for line in result.lines { say(line) }
+        if let warning = try await exit.rewardWarning() { Console.complain("warning: \(warning)\n") }
         try result.requireNoFailures()
         if result.lines.isEmpty {
             say("nothing to withdraw: the given accounts have no funds left on the frozen chain")

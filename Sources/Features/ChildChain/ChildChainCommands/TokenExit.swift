@@ -5,6 +5,7 @@ import ChainClient
 import ChildChainAgents
 import ChildChainContracts
 import Crypto
+import NativeCalls
 import Primitives
 
 /// Withdraws one token from the last chain of an `ExitLine`. It reads what `exitTokens` of contracts/TokenBridge.vy
@@ -38,6 +39,8 @@ struct TokenExit {
     private var escrows: [Address] = []
     /// The bridge on the last chain.
     private var partner = Address.zero
+    /// Holders that no log names, because the end of a block has paid them.
+    private var earners: [Address] = []
 
     private static let transferTopic = keccak256(Bytes("Transfer(address,address,uint256)".utf8))
 
@@ -49,6 +52,13 @@ struct TokenExit {
         for away in try await line.payer.tokensAway(on: line.ids[0]) {
             let start = TokenExit(line: line, isERC721: away.isERC721, route: ExitProver(line), tokens: [away.token])
             exits.append(try await start.passing(away.bridge))
+        }
+        if let rewards = try await line.payer.rewardContracts(of: line.ids[0]) {
+            var start = TokenExit(line: line, isERC721: false, route: ExitProver(line), tokens: [rewards.token])
+            if line.last == 0 {
+                start.earners = try await line.client(0).earners(of: rewards.token, at: .height(line.height(0)))
+            }
+            exits.append(try await start.passing(rewards.bridge))
         }
         for index in 0..<line.last where !exits.isEmpty {
             let requests = try await line.client(index).bridgeRequests(
@@ -96,7 +106,8 @@ struct TokenExit {
         let logs = try await line.client(index).allLogs(matching: query, in: 0...line.height(index))
             .filter { $0.topics.count == (isERC721 ? 4 : 3) && isWanted(Address(lastBytesOf: $0.topics[2])) }
         var claims: [(Claim, ExitProver)] = []
-        for subject in Set(logs.map { UInt256($0.topics[isERC721 ? 3 : 2]) }).sorted() {
+        let logged: [UInt256] = logs.map { UInt256($0.topics[isERC721 ? 3 : 2]) }
+        for subject in Set(logged + earners.filter(isWanted).map { UInt256($0) }).sorted() {
             var prover = route
             let slot = Slot.entry(isERC721 ? Slot.owners : Slot.balances, subject)
             let word = try await prover.word(slot, of: wrapped, on: index)

@@ -107,7 +107,7 @@ struct ChainRegistry: SystemContract {
                 _ = try sealed(header, by: council, of: child, &call)
                 return true
             },
-        ]
+        ] + (rules.acceptsRewardTokens ? [rewardTokenView()] : [])
     }
 
     // MARK: Who is there
@@ -141,6 +141,7 @@ struct ChainRegistry: SystemContract {
             call.value >= Self.bondMin,
             "a child has at least \(Self.bondMin.inKLAY) at stake, and not \(call.value.inKLAY)")
         try ChildChain.create(genesis, window: window, under: rules, &call)
+        try installRewardToken(of: genesis, &call)
         try call.emit(Self.registered, id, call.caller, genesis.hash, call.value)
     }
 

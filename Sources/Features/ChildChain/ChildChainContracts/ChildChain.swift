@@ -60,6 +60,8 @@ struct ChildChain {
         case deliveredHeight
         /// Only for a shard: the block of this chain that last saw it make progress, and the length of its reserve.
         case progress, reserveBytes
+        /// Only with the `rewardTokens` amendment.
+        case hasRewardToken
     }
 
     /// A commitment and its place among all.

@@ -47,4 +47,8 @@ public enum RegistryABI {
         "unendorsed", "child", returns: "heights", "blocks")
     public static let resume = ABIMethod<(UInt64, Bytes), Void>.nonpayable("resume", "child", "record")
     public static let genesisHash = ABIMethod<UInt64, Hash32>.view("genesisHash", "child", returns: "hash")
+
+    /// With the `rewardTokens` amendment. Both addresses are zero for a child without a token.
+    public static let rewardToken: ABIMethod<UInt64, (Address, Address)> = .view(
+        "rewardToken", "child", returns: "token", "bridge")
 }

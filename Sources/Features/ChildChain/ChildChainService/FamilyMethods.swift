@@ -9,6 +9,7 @@ import Configuration
 package import EthRPC
 package import Health
 import JSON
+import NativeCalls
 import NodeAPI
 package import NodeHost
 import Primitives
@@ -26,6 +27,10 @@ package func childChainMethods(_ context: RPCContext, parent: (any ParentService
             var report: ParentReport = .init(chainID: id)
             (report.sent, report.received, _) = try context.letters(to: id, at: context.chain.headHeight)
             (report.nodeURL, report.problem) = (parent?.node, parent?.trouble)
+            if let own = RewardContracts(of: chain.rules) {
+                report.rewardToken = try context.rewardToken(
+                    own.token, bridge: own.bridge, at: context.chain.headHeight)
+            }
             return report
         },
         .asking(ChildChainAPI.children) { _ throws(RPCError) in
@@ -142,6 +147,9 @@ extension RPCContext {
         if let demanded = RegistryCall.demanded(in: try registry(RegistryCall.demanded(id))) {
             report.missingBlock = demanded.height
             report.missingBlockDeadline = demanded.since + RegistryCall.demandBlocks
+        }
+        if case .own(let spec) = profile.rules, spec.rules.acceptsRewardTokens {
+            report.rewardToken = try rewardToken(ofChild: id, at: height)
         }
         report.rangers = []
         guard hasRangers else { return report }

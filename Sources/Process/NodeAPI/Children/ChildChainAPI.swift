@@ -31,6 +31,7 @@ package struct ParentReport: JSONDocument {
     package var problem: String?
     package var sent: UInt64 = 0
     package var received: UInt64 = 0
+    package var rewardToken: RewardTokenReport?
 
     package init(chainID: UInt64) { self.chainID = chainID }
 
@@ -40,6 +41,7 @@ package struct ParentReport: JSONDocument {
         fields.nullable("trouble", \.problem, .string, "A problem between the two chains.")
         fields.required("sent", \.sent, .quantity)
         fields.required("received", \.received, .quantity)
+        fields.optional("rewardToken", \.rewardToken, RewardTokenReport.format, "This chain's own token.")
     }
 }
 
@@ -61,11 +63,15 @@ package struct ChildReport: JSONDocument {
     /// It is nil if the node is of a release without endorsements.
     package var rangers: [Address]?
     package var unendorsed: [Height] = []
+    package var rewardToken: RewardTokenReport?
 
     package init(chainID: UInt64) { self.chainID = chainID }
 
     /// Whether the chain has ended, and all funds have left it.
-    package var isClosed: Bool { isFrozen && deposits.isZero && bond.isZero }
+    package var isClosed: Bool {
+        isFrozen && deposits.isZero && bond.isZero
+            && rewardToken.map { $0.circulating >= $0.perBlock &* UInt256(checkpointed) } ?? true
+    }
 
     package static let format: JSONFormat<Self> = .object("ChildChain", blank: Self(chainID: 0)) { fields in
         fields.required("chainId", \.chainID, .quantity)
@@ -83,5 +89,6 @@ package struct ChildReport: JSONDocument {
         fields.nullable("shownUntil", \.missingBlockDeadline, .quantity, "The deadline for publishing that block.")
         fields.optional("rangers", \.rangers, .array(.address))
         fields.defaulted("unendorsed", \.unendorsed, .array(.quantity))
+        fields.optional("rewardToken", \.rewardToken, RewardTokenReport.format)
     }
 }
