@@ -1,6 +1,7 @@
 # pragma version 0.4.3
 # Mints a token for payments on Dogecoin. It has the work of headers checked on the task market, and follows the chain
-# with the most work from a checkpoint. A sample, and one way only: docs/dogecoin.md lists what it does not check.
+# with the most work from a checkpoint. A sample, and one way only: docs/features/dogecoin.md lists what it does not
+# check. After a change, run samples/court/build.py.
 #
 # Hashes of blocks are as explorers show them. Those in Merkle trees are as SHA-256 gives them, which is the reverse.
 
@@ -12,10 +13,14 @@ interface Market:
     # The state is the first word of the answer.
     def task(task: uint64) -> uint8: view
 
+interface Court:
+    def depositMin() -> uint256: view
+
 interface Token:
     def mint(receiver: address, amount: uint256): nonpayable
 
-# How headers are checked. `program` is samples/court/dogecoin.c; solvers have `patience` blocks.
+# How headers are checked. `program` is samples/court/dogecoin.c; solvers have `patience` blocks. While
+# `deposit` is below the court's minimum, which rises with the fees, tasks ask for twice that minimum.
 struct Terms:
     market: address
     program: bytes32
@@ -53,6 +58,7 @@ event Minted:
     receiver: indexed(address)
     amount: uint256
 
+COURT: constant(address) = 0x0000000000000000000000000000000000000409
 HEADER_MAX: constant(uint256) = 16_384
 TRANSACTION_MAX: constant(uint256) = 8_192
 SCRIPT_MAX: constant(uint256) = 67
@@ -98,8 +104,10 @@ def __init__(
 @payable
 def submit(header: Bytes[HEADER_MAX]) -> uint64:
     """Posts a header with its auxpow as a task, and the value as the reward."""
+    minimum: uint256 = staticcall Court(COURT).depositMin()
+    deposit: uint256 = terms.deposit if terms.deposit >= minimum else 2 * minimum
     task: uint64 = extcall Market(terms.market).post(
-        terms.program, header, STEPS_MAX, 0, terms.deposit, terms.window, convert(block.number, uint64) + terms.patience,
+        terms.program, header, STEPS_MAX, 0, deposit, terms.window, convert(block.number, uint64) + terms.patience,
         CALLBACK_GAS, value=msg.value)
     self.offers[task] = Offer(sponsor=msg.sender, reward=msg.value)
     return task

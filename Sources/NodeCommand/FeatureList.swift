@@ -3,6 +3,7 @@ import ChannelCommands
 import ChildChainCommands
 import Commands
 import CourtCommands
+import DogecoinCommands
 import EconomyCommands
 import ForkCommands
 import GatewayCommands
@@ -12,5 +13,5 @@ import ShardCommands
 
 /// The features of the program. This list and Package.swift are the only places outside a feature's folder that name it.
 let features: [Feature] = [
-    .economy, .childChains, .bridge, .court, .channels, .plasma, .reserve, .shards, .gateway, .fork,
+    .economy, .childChains, .bridge, .court, .dogecoin, .channels, .plasma, .reserve, .shards, .gateway, .fork,
 ]

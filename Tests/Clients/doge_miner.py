@@ -98,6 +98,43 @@ def mine(unmined, bits=None, meets=True):
     return next(one for one in tries if (work_hash(one) <= target) == meets)
 
 
+class Block:
+    """A block with a coinbase transaction before the given ones. `seal` does the work."""
+
+    def __init__(self, previous, transactions=(), seal=mine, **fields):
+        self.transactions = [transaction([previous], [(10_000, b"\x51")]), *transactions]
+        root = root_of(self.transactions[0], 0, branch_of(self.transactions, 0))
+        self.header = seal(header(previous=previous, root=root, **fields))
+        self.hash = name_of(self.header)
+        self.raw = b"".join([self.header, count(len(self.transactions)), *self.transactions])
+
+    def proof(self, payment):
+        """The arguments of the contract's `mint`."""
+        index = self.transactions.index(payment)
+        return {
+            "hash": self.hash, "payment": payment, "index": index, "branch": branch_of(self.transactions, index),
+            "coinbaseHashedOnce": hashlib.sha256(self.transactions[0]).digest(),
+            "coinbaseBranch": branch_of(self.transactions, 0)}
+
+    def txoutproof(self, *indices):
+        """What `gettxoutproof` returns: the header and a partial Merkle tree (BIP 37)."""
+        flags, hashes, total = [], [], len(self.transactions)
+
+        def visit(level, position):
+            flags.append(any(index >> level == position for index in indices))
+            if level and flags[-1]:
+                for child in (2 * position, 2 * position + 1):
+                    if child << level - 1 < total:
+                        visit(level - 1, child)
+            else:
+                first = position << level
+                hashes.append(root_of(self.transactions[first], first, branch_of(self.transactions, first)[:level]))
+
+        visit((total - 1).bit_length(), 0)
+        bits = sum(flag << place for place, flag in enumerate(flags)).to_bytes((len(flags) + 7) // 8, "little")
+        return b"".join([self.header, struct.pack("<I", total), count(len(hashes)), *hashes, count(len(bits)), bits])
+
+
 def work_hash(data):
     return int.from_bytes(hashlib.scrypt(data, salt=data, n=1024, r=1, p=1, dklen=32), "little")
 

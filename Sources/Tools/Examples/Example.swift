@@ -29,6 +29,7 @@ package struct Example: Sendable {
     package static let directories = [
         Example(name: "bridge", files: files { path in bridgeContracts.contains { path == "contracts/\($0).vy" } }),
         Example(name: "court", files: files { $0.hasPrefix("samples/court/") }),
+        Example(name: "dogecoin", files: files { $0.hasPrefix("samples/dogecoin/") }),
         Example(name: "indexer", files: files { $0.hasPrefix("samples/indexer/") || $0 == "samples/token/Token.vy" }),
         Example(name: "shards", files: files { $0.hasPrefix("samples/shards/") }),
         Example(name: "shop", files: files { $0.hasPrefix("samples/shop/") }),
