@@ -386,7 +386,7 @@ let featureSimulators: [Target] = [
         "ChildChainSimulator",
         uses: [
             "Primitives", "Health", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess",
-            "Governance", "EconomyContracts", "EconomyAgents", "ChildChainContracts", "ChildChainAgents",
+            "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents", "ChildChainContracts", "ChildChainAgents",
             "CourtContracts", "CourtAgents", "ChannelAgents", "PlasmaAgents", "Ranger", "Node", "Misconduct",
             "Simulator", "CourtSimulator", "ChannelSimulator", "PlasmaSimulator", "ShardSimulator",
         ]),

@@ -35,6 +35,9 @@ extension Oracle {
         case moneyLost(wallet: Int, peb: UInt256)
         /// A user's bridged tokens, on both chains and in transit, are not what it had.
         case wrongTokens(wallet: Int, expected: UInt256, found: UInt256)
+        /// A service was paid another amount than its use entitles it to.
+        case wrongServiceReward(String)
+        case wrongRewardTokens(chain: UInt64, subject: String, expected: UInt256, found: UInt256)
         /// Letters between two chains have not come.
         case lettersWait(down: UInt64, up: UInt64)
         /// The balances of a chain do not add up to what was allocated, minted, burned and deposited.
@@ -115,6 +118,9 @@ extension Oracle {
             case .moneyLost(let wallet, let peb): "balances: wallet \(wallet) lost \(peb.formattedKLAY)"
             case .wrongTokens(let wallet, let expected, let found):
                 "tokens: wallet \(wallet) has \(found), expected \(expected)"
+            case .wrongRewardTokens(let chain, let subject, let expected, let found):
+                "reward token of chain \(chain): expected \(expected) for \(subject), found \(found)"
+            case .wrongServiceReward(let reason): "service rewards: \(reason)"
             case .lettersWait(let down, let up):
                 "cross-chain messages: \(down.grouped) undelivered to the child chain, \(up.grouped) to the parent chain"
             case .wrongSupply(let chain, let expected, let found):

@@ -33,6 +33,8 @@ struct ChainTotals: Sendable {
     private(set) var fees = [UInt256](repeating: 0, count: SimulatedNetwork.walletCount)
     /// With the height of the offence, or 0 if the block names none.
     private(set) var slashings: [(validator: Address, height: Height)] = []
+    /// The number of blocks by their beneficiary.
+    private(set) var proposed: [Address: UInt64] = [:]
     private(set) var revealedDrills: [Height] = []
     private(set) var violation: Oracle.Violation?
     private var lanes: [UInt64: Lane] = [:]
@@ -55,6 +57,7 @@ struct ChainTotals: Sendable {
     mutating func add(_ block: Block, _ receipts: [Receipt], users: [Hash32: Int], slashed: [Address]) {
         let baseFee = block.header.baseFeePerGas
         baseFees = baseFees + baseFee * UInt256(block.header.gasUsed)
+        proposed[block.header.beneficiary, default: 0] += 1
         var gasBefore: Gas = 0
         for (transaction, receipt) in zip(block.transactions, receipts) {
             if let user = users[transaction.hash] {

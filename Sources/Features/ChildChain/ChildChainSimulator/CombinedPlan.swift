@@ -59,7 +59,10 @@ struct CombinedPlan: Sendable {
         if later.chance(9) { features.append(.shards) }
         if later.chance(25), has(.child) { features.append(.tokens) }
         if later.chance(50) { features.append(.cheatCodes) }
-        if has(.grandchild) || has(.shards) { busyPhase = .seconds(20) }
+        var latest = SeededGenerator(seed: seed.value ^ 0x70_4e2)
+        if latest.chance(35), has(.child) { features.append(.rewardTokens) }
+        if latest.chance(60), has(.economy) { features.append(.partners) }
+        if has(.grandchild) || has(.shards) || has(.rewardTokens) || has(.partners) { busyPhase = .seconds(20) }
         (corruption, hasCarelessRelayer) = (generator.oneOf([0, 0, 20]), generator.chance(50))
         for level in 0..<1 + [.child, .grandchild].count(where: has) {
             chains.append(drawChain(level: level, &generator))
@@ -73,6 +76,7 @@ struct CombinedPlan: Sendable {
             operations.append((generator.oneOf(possible), time))
         }
         operations.sort { $0.time < $1.time }
+        if has(.rewardTokens), latest.chance(25) { operations.append((.freeze, drawTime(&latest))) }
         prepareOperations(&later)
         if let restore = operations.first(where: { $0.kind == .restoreSnapshot }) {
             snapshotTime = .milliseconds(generator.pick(500...UInt64(restore.time.milliseconds) - 500))

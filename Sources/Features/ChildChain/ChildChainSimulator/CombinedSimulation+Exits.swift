@@ -85,8 +85,12 @@ extension CombinedSimulation {
             for account in accounts { nodes += try child.witness(of: account, [], at: good.height) }
             return nodes
         }
-        var calls: [(String, ContractCall)] = try SimulatedBridge.exits(after: good, provenBy: child).map {
-            ("tokens", $0)
+        var calls: [(String, ContractCall)] = try SimulatedBridge.route
+            .exits(of: SimulatedBridge.owners, after: good, provenBy: child).map { ("tokens", $0) }
+        if let route = audit.rewards.last?.route {
+            calls += try route.exits(of: RewardAudit.holders, after: good, provenBy: child).map {
+                ("reward tokens", $0)
+            }
         }
         for account in wallets + vaults.joined() where !good.account(account).balance.isZero {
             let nodes: [Bytes] = try witness(of: [account], mailbox: ExitProof.beneficiarySlot(of: account))

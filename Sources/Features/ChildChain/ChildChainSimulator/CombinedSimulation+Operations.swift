@@ -228,13 +228,15 @@ extension CombinedSimulation {
         }
         let rules = worlds[level].genesis.rules
         let sealable = Injection.Fault.builtIn.filter {
-            $0.levels.contains(.sealed) && ($0 != .wrongReward || level == 0)
+            $0.levels.contains(.sealed) && ($0 != .wrongReward || level == 0 || rules.rewardToken != nil)
                 && (!$0.takesFeePayer || rules.hasKlaytnTransactions)
         }
         let unsealed: [Injection.Fault] = [
             .doubleCommit, .equivocatingProposer, .wrongStateRoot, .wrongTransactionsRoot,
         ]
-        let fault = chosen ?? generator.oneOf(kind == .validatorFault ? unsealed : sealable)
+        let isOfToken: Bool = rules.rewardToken != nil && generator.chance(30)
+        let fault =
+            chosen ?? (isOfToken ? .wrongReward : nil) ?? generator.oneOf(kind == .validatorFault ? unsealed : sealable)
         let height = worlds[level].sight().height + 2
         let injection = Injection(
             fault: fault, level: kind == .validatorFault ? fault.levels[fault.levels.count - 1] : .sealed,
@@ -244,6 +246,7 @@ extension CombinedSimulation {
         else { return false }
         worlds[level].order(injection, to: offenders)
         worlds[level].record("\(fault.rawValue) is ordered for block \(height)")
+        if level > 0, fault == .wrongReward { note("a wrong token reward injected") }
         if level == 0 { offences.add(at: height, by: offenders) }
         let known = worlds[level].oracle.faults.count
         track(kind, on: level, within: 3) { world in

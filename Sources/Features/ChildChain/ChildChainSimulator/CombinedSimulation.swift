@@ -29,6 +29,7 @@ struct CombinedSimulation: Sendable {
     private(set) var court: (owner: TaskOwner, parties: CourtParties, jobs: SimulatedJobRunner)?
     private(set) var channels: ChannelParties?
     private(set) var plasma: PlasmaParties?
+    private var partners: PartnerParties?
     var shards: ShardSimulation?
     private(set) var now = Duration.zero
     /// By chain, as of the last audit.
@@ -67,11 +68,15 @@ struct CombinedSimulation: Sendable {
         }
         let bridge: SimulatedBridge? = plan.has(.tokens) ? contracts?.bridge : nil
         extra += bridge?.genesisAccounts(onRoot: true) ?? []
+        if plan.has(.partners) {
+            partners = PartnerParties(seed: plan.seed)
+            extra += PartnerParties.genesisAccounts
+        }
         let cast: ShardCast? =
             plan.has(.shards)
             ? ShardCast(shards: 2, rootCouncil: plan.chains[0].council, features: plan.features, extra: extra) : nil
         for scenario in plan.chains {
-            let genesis =
+            var genesis: Genesis =
                 worlds.isEmpty
                 ? cast?.root
                     ?? SimulatedNetwork.rootGenesis(
@@ -79,6 +84,9 @@ struct CombinedSimulation: Sendable {
                 : SimulatedNetwork.childGenesis(
                     council: scenario.council, below: worlds.map(\.genesis), features: plan.features,
                     extra: worlds.count == 1 ? bridge?.genesisAccounts(onRoot: false) ?? [] : [])
+            if let contracts, plan.has(.rewardTokens), !worlds.isEmpty {
+                genesis = Self.rewarding(genesis, code: contracts.rewardCode)
+            }
             var world = World(scenario, on: SimulatedNetwork.Origin(genesis, hasElectedCouncil: true))
             (world.keepsTrace, world.keepsNotes) = (keepsTrace, false)
             worlds.append(world)
@@ -128,7 +136,9 @@ struct CombinedSimulation: Sendable {
     var isBusy: Bool { now < plan.busyPhase }
     /// The number of the tree's chains that are not frozen.
     var liveCount: Int { worlds.count - (operations.isFrozen ? 1 : 0) }
-    var figures: [(name: String, count: UInt64)] { situations.sorted().map { ("runs with \($0)", 1) } }
+    var figures: [(name: String, count: UInt64)] {
+        situations.union(partners?.situations ?? []).sorted().map { ("runs with \($0)", 1) }
+    }
 
     /// Counts a situation for the summary.
     mutating func note(_ situation: String) {
@@ -153,6 +163,9 @@ struct CombinedSimulation: Sendable {
         await stepOperations()
         if isBusy {
             for wallet in 0..<SimulatedNetwork.walletCount where generator.chance(15) { sendMessage(from: wallet) }
+            if plan.has(.rewardTokens) { moveRewards() }
+            let voters: Council? = partners != nil && operations.started.isEmpty ? steadyCouncil(on: 0) : nil
+            partners?.step(in: &worlds[0], council: voters)
         }
         for index in links.indices { await links[index].step(in: &worlds, at: now) }
         if let lastAudit { await stepExits(after: lastAudit) }
@@ -250,8 +263,10 @@ struct CombinedSimulation: Sendable {
         totals = zip(worlds, sights).map { cache.totals(of: $0, through: $1.height) }
         let audit = TreeAudit(chains: Array(zip(sights, totals)), vaults: vaults, hasTokens: plan.has(.tokens))
         report(audit.violation ?? offences.violation(in: totals[0]))
+        noteRewards(in: audit, after: lastAudit)
         (lastAudit, undelivered) = (audit, audit.undelivered)
         if hasNewRoot, let view = worlds[0].view() { report(await court?.parties.check(on: view)) }
+        if hasNewRoot, let wrong = partners?.audit(worlds[0]) { report(.wrongServiceReward(wrong)) }
     }
 
     /// Whether `status` would report that all is well, except that a frozen chain is frozen.
@@ -294,6 +309,7 @@ struct CombinedSimulation: Sendable {
             let reason = checks.lazy.compactMap { $0.findings.first(where: \.isProblem)?.message ?? $0.inconclusive }
             return .unrecovered("the network is not healthy" + (reason.first.map { ": \($0)" } ?? ""))
         }
+        if partners?.awaitsPayout == true { return .unrecovered("the partners have not been paid") }
         return offences.unpunished(in: worlds[0]) ?? unfinishedDrill ?? unfinishedAgent
     }
 }

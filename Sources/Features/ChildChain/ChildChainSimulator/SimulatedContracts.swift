@@ -1,5 +1,6 @@
 import ChannelAgents
 import ChannelSimulator
+import NativeCalls
 import PlasmaAgents
 import PlasmaSimulator
 package import Primitives
@@ -12,10 +13,12 @@ package struct SimulatedContracts: Sendable {
     let channels: ChannelContracts
     let plasma: PlasmaContract
     let bridge: SimulatedBridge
+    let rewardCode: RewardContracts.Code
 
     package init(compiled: CompiledCode) throws {
         marketCode = try compiled("TaskMarket", "bytecode", "court")
         bridge = try SimulatedBridge(compiled)
+        rewardCode = try RewardContracts.Code(compiled)
         (channels, plasma) = try (ChannelParties.contracts(compiled), PlasmaParties.contract(compiled))
     }
 }

@@ -27,7 +27,7 @@ struct TreeAudit {
         for level in links {
             if let found = violation(ofLinkTo: level) { return found }
         }
-        return links.allSatisfy(hasFollowedParent) ? userViolation ?? tokenViolation : nil
+        return links.allSatisfy(hasFollowedParent) ? userViolation ?? tokenViolation ?? rewardViolation : nil
     }
 
     /// Why messages are not all delivered or refunded. Nil if they are.
@@ -41,8 +41,12 @@ struct TreeAudit {
             let (parent, isFrozen): (Sight, Bool) = (
                 chains[level - 1].sight, chains[level - 1].sight.isFrozen(id(level))
             )
-            if isFrozen, !parent.letters(to: id(level)).held.isZero || !SimulatedBridge.locked(on: parent).isZero {
+            if isFrozen, !parent.letters(to: id(level)).held.isZero || !SimulatedBridge.route.locked(on: parent).isZero
+            {
                 return .unrecovered("the frozen chain \(id(level)) still has funds")
+            }
+            if isFrozen, rewards.contains(where: { $0.child.chainID == id(level) && !$0.isAllOnParent }) {
+                return .unrecovered("the frozen chain \(id(level)) still has reward tokens")
             }
             // The parent pays the refunds that a frozen chain has not received.
             for (source, target) in [(level - 1, level)] + (isFrozen ? [] : [(level, level - 1)])
@@ -114,6 +118,17 @@ struct TreeAudit {
         let escrow = chains[level - 1].totals[id(level)].exits.values.reduce(parent.letters(to: id(level)).held, +)
         return found == escrow ? nil : .wrongSupply(chain: id(level), expected: escrow, found: found)
     }
+
+    /// One for each chain below the root, or none.
+    var rewards: [RewardAudit] {
+        links.filter { chains[$0].sight.rules.rewardToken != nil }.map {
+            RewardAudit(
+                parent: chains[$0 - 1].sight, child: chains[$0].sight, proposed: chains[$0].totals.proposed,
+                inTransit: inTransit(onLinkTo: $0))
+        }
+    }
+
+    private var rewardViolation: Oracle.Violation? { rewards.compactMap(\.violation).first }
 
     private var tokenViolation: Oracle.Violation? {
         hasTokens

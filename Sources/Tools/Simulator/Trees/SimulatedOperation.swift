@@ -5,9 +5,18 @@ package enum SimulatedFeature: Int, CaseIterable, Sendable {
     case tokens
     /// The root is a development chain.
     case cheatCodes
+    /// Every chain below the root rewards its validators in a token of its own.
+    case rewardTokens
+    /// Services on the root, which the council approves as partners. Epochs are short, so that rollbacks cross payouts.
+    case partners
 
     package var name: String {
-        self == .klaytnTransactions ? "Klaytn transactions" : self == .cheatCodes ? "cheat codes" : "\(self)"
+        switch self {
+        case .klaytnTransactions: "Klaytn transactions"
+        case .cheatCodes: "cheat codes"
+        case .rewardTokens: "reward tokens"
+        default: "\(self)"
+        }
     }
 }
 

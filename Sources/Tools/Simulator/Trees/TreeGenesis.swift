@@ -56,7 +56,7 @@ extension SimulatedNetwork {
         rules.hasCourt = features.contains(.court)
         if features.contains(.economy) {
             var economy = EconomyRules()
-            economy.epochLength = 20
+            economy.epochLength = features.contains(.partners) ? 10 : 20
             (rules.economy, rules.pocFund) = (economy, SystemAddress.contributions)
         }
         return genesis(members: votingMembers(count), rules, rootAccounts(under: rules) + extra)
