@@ -5,6 +5,7 @@ internal import Crypto
 internal import JSON
 internal import NativeCalls
 internal import Primitives
+internal import ToolProfiles
 
 // A network that exists, and what is asked of it now. Nothing that is asked for is ignored: what the chain was made
 // with cannot change and is refused; the rest changes while all nodes are stopped.
@@ -160,9 +161,10 @@ struct Demand {
             newKeys.formUnion(keys.filter { given[$0] != last[$0] })
         }
         let table: SettingTable = .shared
-        if newKeys.contains(table.tool.key), manifest.tool != nil, !isFork {
+        if newKeys.contains(table.tool.key), let tool = manifest.tool, !isFork {
             // The tool's defaults are asked for as well, unless the network was given other values or has the origin's.
-            let implied = [table.chainID.key, table.gasLimit.key, table.baseFeePerGas.key].filter { last[$0] == nil }
+            let own: [String] = tool.isDevelopmentNode ? [table.chainID.key, table.gasLimit.key] : []
+            let implied: [String] = (own + [table.baseFeePerGas.key]).filter { last[$0] == nil }
             keys.formUnion(implied)
             newKeys.formUnion(implied)
         }

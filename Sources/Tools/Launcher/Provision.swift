@@ -92,6 +92,14 @@ public struct Provision: Sendable {
                 emulation.tool == nil && (emulation.slotsPerEpoch != nil || emulation.suggestedTip != nil),
                 "slotsPerEpoch and suggestedTip require \"like\""
             ),
+            (
+                emulation.tool == .kaia && (emulation.slotsPerEpoch != nil || emulation.earliestBlock != 0),
+                "slotsPerEpoch and earliestBlock require \"like\" to be \"anvil\" or \"hardhat\""
+            ),
+            (
+                emulation.tool == .kaia && !manifest.klaytnTransactions && manifest.parent == nil,
+                "like kaia requires Klaytn's transaction types: set \"klaytnTransactions\" to true"
+            ),
             (emulation.exact && emulation.tool != .anvil, "exact requires \"like\" to be \"anvil\" (--like anvil)"),
             (
                 manifest.timestamp != nil && (!hasOverrides || manifest.shards != nil),
@@ -275,7 +283,7 @@ public struct Provision: Sendable {
             let genesis = try Genesis(
                 rules: rules, council: try Council(members), timestampMilliseconds: timestampMilliseconds,
                 gasLimit: manifest.gasLimit,
-                baseFeePerGas: manifest.isWithoutFees ? 0 : manifest.baseFeePerGas ?? TestnetManifest.defaultBaseFee,
+                baseFeePerGas: manifest.initialBaseFee,
                 accounts: funded + proxy + challengers + token + (try features.genesisAccounts(under: rules)))
             // The nodes make this check when they start, which would be after the files are written.
             _ = try features.enabled(in: genesis)
