@@ -624,7 +624,7 @@ let featuresTests: [Target] = [
         uses: [
             "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess", "NativeCalls",
             "Governance", "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Node", "Misconduct",
-            "Simulator", "ChildChainSimulator", "SampleChain", "ContractCases",
+            "Configuration", "Simulator", "ChildChainSimulator", "SampleChain", "ContractCases",
         ]),
     tests(
         "CourtTests",

@@ -68,6 +68,7 @@ class CourtFileTests(unittest.TestCase):
 
     def test_the_bridge_contracts_match_their_sources(self):
         self.assertTrue(json.loads(BUILD["BRIDGE"].read_text(encoding="utf-8")) == BUILD["bridge"](), STALE)
+        self.assertTrue(json.loads(BUILD["REWARDS"].read_text(encoding="utf-8")) == BUILD["rewards"](), STALE)
 
     def test_the_module_is_what_its_source_gives(self):
         if self.shipped["compiler"] != self.fresh["compiler"]:

@@ -1,0 +1,168 @@
+#!/usr/bin/env python3
+"""Tests a child chain's reward token on networks of its own: earning, bridging, rollbacks, faults and forced exits.
+
+    reward_tokens.py --program .build/scripts/debug/node [TEST ...]
+"""
+
+import collections
+import json
+import re
+
+from eth_account import Account
+from web3 import Web3
+
+from bridge import CONTRACTS
+from bridge_command import NOT_ARRIVED, SMALL, USAGE, Networks, compiled, main
+
+SOURCE = (CONTRACTS / "RewardToken.vy").read_text(encoding="utf-8")
+ONE = 10**18
+REWARD = 25 * ONE // 10
+TOKEN = ("--reward-token", "2.5 SHOP")
+
+
+class RewardNetworks(Networks):
+    def create(self, name, *options):
+        """Returns the child's last node, and the address of its token."""
+        self.firetower("up", "--child", name, *SMALL, *options)
+        node = self.node("children/" + name.replace("/", "/children/"), -1)
+        return node, Web3.to_checksum_address(node.ask("council_parent")["rewardToken"]["address"])
+
+    def manifest(self, **settings):
+        (self.directory / "child.json").write_text(json.dumps(settings), encoding="utf-8")
+        return "--manifest", "child.json"
+
+    def functions(self, node, token):
+        return node.eth.contract(token, abi=compiled(SOURCE)["abi"]).functions
+
+    def record(self, token):
+        """What the parent knows about the child with this token."""
+        [found] = [one for one in self.parent.ask("council_children") if one["rewardToken"]["address"] == token.lower()]
+        return found
+
+    def withdraw(self, name, token, amount, *options):
+        return self.bridge("send", token, amount, "--child", name, "--to", "parent", "--validator", "cn1", *options)
+
+    def assert_supply(self, child, token):
+        """Nothing may be in transit."""
+        height = child.eth.block_number
+        below = self.functions(child, token).totalSupply().call(block_identifier=height)
+        self.assertEqual(below + int(self.record(token)["rewardToken"]["circulating"], 16), height * REWARD)
+
+    def assert_all_withdrawn(self, token):
+        above = self.functions(self.parent, token)
+        self.assertEqual(above.totalSupply().call(), int(self.record(token)["committed"], 16) * REWARD)
+        self.assertEqual(above.balanceOf(above.bridge().call()).call(), 0)
+
+
+class Earning(RewardNetworks):
+    def test_four_validators_earn_withdraw_and_are_convicted_for_a_wrong_reward(self):
+        manifest = self.manifest(rewardToken={"name": "Café Points", "symbol": "SHOP", "perBlock": 2.5})
+        child, token = self.create("shop", *manifest, "--council", "4")
+        for node in (child, self.parent):
+            on = self.functions(node, token)
+            self.assertEqual([on.name().call(), on.symbol().call(), on.decimals().call()], ["Café Points", "SHOP", 18])
+        first = self.bridge("status", "--child", "shop")["rewardToken"]["holders"][0]["account"]
+        child.wait("cn1 has earned", lambda: self.balance(child, token, first))
+        height = child.eth.block_number
+        for miner, count in collections.Counter(child.eth.get_block(n + 1)["miner"] for n in range(height)).items():
+            self.assertEqual(self.functions(child, token).balanceOf(miner).call(block_identifier=height), count * REWARD)
+            self.assertEqual(child.eth.get_balance(miner), 0)
+
+        self.withdraw("shop", "shop", 2, "--recipient", self.owner)
+        snapshot = self.parent.ask("evm_snapshot")
+        self.bridge("send", token, "0.5", "--child", "shop", "--to", "child")
+        self.assertEqual((self.balance(self.parent, token), self.balance(child, token)), (3 * ONE // 2, ONE // 2))
+        self.assertIn(f"2.5 SHOP per block ({token}), and accounts on this chain hold 1.5 SHOP", self.firetower("status")[0])
+        self.assertTrue(self.parent.ask("evm_revert", snapshot))
+        child.wait("the deposit is undone", lambda: self.balance(child, token) == 0)
+        self.assert_supply(child, token)
+
+        self.parent.wait("the parent knows of the rollback", lambda: self.record(token)["era"] != "0x0")
+        era, bond = self.record(token)["era"], self.record(token)["bond"]
+        self.firetower("inject", "wrong-reward", "--child", "shop", "--level", "sealed")
+        self.parent.wait("the council is convicted", lambda: self.record(token)["era"] != era)
+        self.assertLess(int(self.record(token)["bond"], 16), int(bond, 16))
+        kept = self.record(token)["committed"]
+        self.parent.wait("the child continues", lambda: self.record(token)["committed"] != kept)
+        self.assert_supply(child, token)
+        self.firetower("reset", "--child", "shop")
+        self.assert_all_withdrawn(token)
+
+
+class Limits(RewardNetworks):
+    def test_a_child_cannot_withdraw_more_than_it_has_minted(self):
+        child, token = self.create("cheat", *self.manifest(development=True), *TOKEN)
+        forged = "0x" + (10**6 * ONE).to_bytes(32, "big").hex()
+        balance = Web3.solidity_keccak(["uint256", "uint256"], [1, int(self.owner, 16)]).to_0x_hex()
+        for slot in ("0x0", balance):
+            self.node("children/cheat").ask("anvil_setStorageAt", token, slot, forged)
+        self.parent.ask("anvil_mine", hex(10**6))
+        sent = self.bridge("send", "SHOP", 100_000, "--child", "cheat", "--to", "parent", code=NOT_ARRIVED)
+        self.assertEqual(sent["state"], "refunded")
+        self.assertIn("has not minted that much", sent["reason"])
+        self.assertEqual(self.functions(self.parent, token).totalSupply().call(), 0)
+        child.wait("the ranger has the refund", lambda: self.balance(child, token) == 10**6 * ONE)
+
+        self.refused("or SHOP", "send", "GOLD", 1, "--child", "cheat", "--to", "parent", code=USAGE)
+        self.refused("not a validator", "send", "SHOP", 1, "--child", "cheat", "--to", "parent", "--validator", "rn1")
+        self.firetower("down", "--child", "cheat")
+        self.assertIn("2.5 SHOP", self.firetower("up", "--child", "cheat", "--reward-token", "3 SHOP", code=1)[1])
+        self.firetower("up", "--child", "cheat", *self.manifest(development=True, alloc={}), *TOKEN)
+
+    def test_invalid_tokens_are_refused(self):
+        for text in ("SHOP", "0 SHOP", "1 klay", "1e3 SHOP", "2,5 SHOP", f"{ONE + 1} SHOP"):
+            self.assertIn("2.5 SHOP", self.firetower("up", "--child", "bad", "--reward-token", text, code=USAGE)[1])
+        for words, settings in (
+                ("the symbol must", {"rewardToken": {"name": "Shop Points", "perBlock": 1}}),
+                ("cancun", {"rewardToken": "1 SHOP", "hardfork": "shanghai"})):
+            self.assertIn(words, self.firetower("up", "--child", "bad", *self.manifest(**settings), code=1)[1])
+
+    def test_a_root_and_a_child_of_an_older_parent_are_refused(self):
+        old = ("--dir", "old", *SMALL)
+        self.assertIn("only a child chain", self.firetower("up", *old, *TOKEN, code=1)[1])
+        self.addCleanup(self.firetower, "reset", "--now", "--dir", "old")
+        self.firetower("up", *old, *self.manifest(features={"rewardTokens": False}))
+        self.assertIn("lacks the rewardTokens amendment", self.firetower("up", *old, "--child", "shop", *TOKEN, code=1)[1])
+
+
+class Exits(RewardNetworks):
+    def exit(self, parent, child, account):
+        key = self.directory / "payer.key"
+        key.touch(mode=0o600)
+        key.write_text(re.findall(r"PRIVATE_KEY_2=(\w+)", (self.directory / ".testnet/.env").read_text())[0])
+        urls = ("--parent", parent.provider.endpoint_uri, "--child-url", child.provider.endpoint_uri)
+        return "".join(self.firetower("exit", *urls, "--key", key, account))
+
+    def test_a_frozen_child_and_its_child_pay_every_token_once(self):
+        child, token = self.create("shop", *TOKEN)
+        till, other = self.create("shop/till", *TOKEN)
+        validator, stranger = child.eth.get_block(1)["miner"], Account.create().address
+        self.refused("both chains", "send", "SHOP", 1, "--child", "shop/till", "--to", "parent", code=USAGE)
+        self.bridge("deploy", "--child", "shop/till")
+        # The first validators of all chains have the same reward account.
+        self.bridge("send", token, 1, "--child", "shop/till", "--to", "child", "--validator", "cn1", "--recipient", stranger)
+        self.withdraw("shop/till", other, 2, "--recipient", self.friend)
+        self.withdraw("shop", token, 2, "--recipient", self.owner)
+        self.assertEqual([self.balance(child, one, self.friend) for one in (other, token)], [2 * ONE, 0])
+
+        # Without a relayer, this deposit is still in transit at the last good checkpoint.
+        self.firetower("stop", "rn1", "--child", "shop")
+        self.bridge("send", token, "0.5", "--child", "shop", "--to", "child", "--timeout", "100ms", code=NOT_ARRIVED)
+        self.assertEqual(len(self.bridge("status", "--child", "shop")["rewardToken"]["transfers"]), 1)
+        self.firetower("inject", "wrong-reward", "--child", "shop", "--level", "sealed")
+        self.firetower("start", "rn1", "--child", "shop")
+        self.parent.wait("the child is frozen", lambda: self.record(token)["frozen"])
+
+        self.exit(self.parent, child, validator)
+        self.assertIn("nothing to withdraw", self.exit(self.parent, child, validator))
+        minted = int(self.record(token)["committed"], 16) * REWARD
+        self.assertEqual(self.balance(self.parent, token, validator), minted - 3 * ONE)
+        self.assertIn("cannot be withdrawn", self.exit(child, till, stranger))
+        self.assertEqual(self.balance(self.parent, token, stranger), ONE)
+        self.firetower("reset", "--child", "shop")
+        self.assertEqual(self.balance(self.parent, token), 2 * ONE)
+        self.assert_all_withdrawn(token)
+
+
+if __name__ == "__main__":
+    main()
