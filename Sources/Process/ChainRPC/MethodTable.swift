@@ -46,7 +46,8 @@ extension Dispatcher {
     /// Dispatches to all methods that exist for the chain of `context`.
     convenience init(_ context: RPCContext, testnet: (any TestnetService)?) {
         self.init(
-            methodTable(context, testnet: testnet), limits: context.limits, dialect: context.requestDialect,
+            methodTable(context, testnet: testnet).map(\.takingKaiaIntegers), limits: context.limits,
+            dialect: context.requestDialect,
             unsupported: unsupportedMethods(context)
         ) {
             context.chain.rollbacks

@@ -1,3 +1,4 @@
+import EthRPC
 import JSON
 import RPCServer
 
@@ -12,8 +13,7 @@ extension RPCMethod {
 
     /// Runs this row with `values`, on behalf of the client that has sent `original`.
     func run(_ values: [JSONValue], as original: Arguments, _ writer: inout JSONWriter) async throws(RPCError) {
-        var arguments: Arguments = .init(values: values, caller: original.caller, access: original.access)
-        arguments.usesDialect = original.usesDialect
+        let arguments: Arguments = original.replacing(values)
         switch body {
         case .immediate(let run), .reading(let run): try run(arguments, &writer)
         case .asking(let run): try await run(arguments, &writer)

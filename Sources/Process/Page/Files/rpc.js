@@ -112,11 +112,12 @@ function send([method, ...params], token) {
 }
 
 /**
- * With `--like kaia`, rewards are numbers that JavaScript would round, so Klaytn's methods ask for the default format.
+ * Asks for the default format of the results that `--like kaia` changes. JavaScript would round its rewards.
  * @param {number} id @param {string} method @param {unknown[]} params @param {string} [token]
  */
 function requestOf(id, method, params, token) {
-  return { jsonrpc: "2.0", id, method, params, token, dialect: method.startsWith("klay_") ? "geth" : undefined };
+  const dialect = /^(klay|governance|txpool)_/.test(method) ? "geth" : undefined;
+  return { jsonrpc: "2.0", id, method, params, token, dialect };
 }
 
 /**

@@ -1,4 +1,5 @@
 import Crypto
+import EthRPC
 import GatewayAgents
 import JSON
 import NodeAPI
@@ -9,15 +10,13 @@ import Waiting
 extension Gateway {
     /// The error code of EIP-7966 for a transaction that was accepted, but not mined in time.
     static let receiptTimeoutCode: Int = 4
-    /// Klaytn's clients put it before Ethereum's typed transactions. It is not part of the hash.
-    private static let klaytnEnvelopeByte: UInt8 = 0x78
 
     /// What a provider returns that accepts the call's transactions and loses them. Nil if the call is to be passed on.
     func losing(_ call: GatewayCall, by decisions: [FaultDecision]) async throws(RPCError)
         -> Result<JSONValue, RPCError>?
     {
         guard decisions.concern(.lostTransaction), let encodings = try await encodings(ofUnsent: call),
-            case let hashes = encodings.compactMap({ try? Self.hash(ofEncoding: dataArgument($0)).hex }),
+            case let hashes = encodings.compactMap({ try? keccak256(dataArgument($0).withoutKaiaPrefix).hex }),
             let first = hashes.first, hashes.count == encodings.count,
             let decision = strike(.lostTransaction, in: decisions)
         else { return nil }
@@ -40,10 +39,6 @@ extension Gateway {
         RPCError(
             code: receiptTimeoutCode, message: "the transaction was accepted, but was not mined in time",
             data: .string(hash))
-    }
-
-    private static func hash(ofEncoding bytes: Bytes) -> Hash32 {
-        keccak256(bytes.first == klaytnEnvelopeByte ? Bytes(bytes.dropFirst()) : bytes)
     }
 
     /// Nil if the transaction is invalid, so that the node can say why.
