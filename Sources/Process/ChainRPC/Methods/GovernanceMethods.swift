@@ -68,8 +68,10 @@ private func motionMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
         RPCMethod(
             "governance_votes", "Returns all open proposals and the validators that voted for each.",
-            result: "array of objects",
-            .reading { _, writer throws(RPCError) in writer.motions(try context.motions()) }),
+            [.optional("block", .block)], result: "array of objects",
+            .reading { arguments, writer throws(RPCError) in
+                writer.motions(try context.motions(at: context.stateHeight(arguments.block(0))))
+            }),
         RPCMethod(
             "governance_myVotes", "Returns the open proposals that this validator has voted for.",
             result: "array of objects",
@@ -81,7 +83,7 @@ private func motionMethods(_ context: RPCContext) -> [RPCMethod] {
                 [.optional("block", .block)], result: "object",
                 .reading { arguments, writer throws(RPCError) in
                     let height = try context.height(of: arguments.blockOrHash(0)) ?? context.chain.headHeight
-                    writer.value(.object(JSONObject(try context.parameters(at: height))))
+                    writer.value(try context.klaytnParameters(at: height, likeKaia: context.isLikeKaia(arguments)))
                 })
         }
 }
@@ -95,20 +97,22 @@ extension RPCContext {
         }
     }
 
-    /// What the council's contract answers at the head.
-    fileprivate func askCouncil(_ question: Bytes) throws(RPCError) -> Bytes {
-        try ask(SystemAddress.council, question, at: chain.headHeight)
+    /// What the council's contract answers, by default at the head.
+    fileprivate func askCouncil(_ question: Bytes, at height: Height? = nil) throws(RPCError) -> Bytes {
+        try ask(SystemAddress.council, question, at: height ?? chain.headHeight)
     }
 
-    private func count(_ question: Bytes) throws(RPCError) -> UInt64 {
-        (try? Hash32(checking: try askCouncil(question)))?.word3 ?? 0
+    private func count(_ question: Bytes, at height: Height? = nil) throws(RPCError) -> UInt64 {
+        (try? Hash32(checking: try askCouncil(question, at: height)))?.word3 ?? 0
     }
 
-    fileprivate func motions() throws(RPCError) -> [OpenMotion] {
+    fileprivate func motions(at height: Height? = nil) throws(RPCError) -> [OpenMotion] {
         try requireMotions()
         var motions: [OpenMotion] = []
-        for position in 0..<(try count(OpenMotion.countQuestion)) {
-            if let motion = OpenMotion(answer: try askCouncil(OpenMotion.question(position))) { motions.append(motion) }
+        for position in 0..<(try count(OpenMotion.countQuestion, at: height)) {
+            if let motion = OpenMotion(answer: try askCouncil(OpenMotion.question(position), at: height)) {
+                motions.append(motion)
+            }
         }
         return motions
     }
@@ -285,6 +289,13 @@ extension JSONWriter {
                     writer.name("height")
                     writer.quantity(height)
                 }
+                // Kaia's names. A vote is listed only once it is in a block.
+                writer.name("Key")
+                writer.string(name)
+                writer.name("Value")
+                writer.value(ChainParameter(name: name)?.isText == false ? .number(value) : .string(value))
+                writer.name("Casted")
+                writer.bool(true)
                 writer.name("agreeing")
                 writer.addresses(motion.agreeing)
             }
