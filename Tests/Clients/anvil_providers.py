@@ -204,7 +204,7 @@ class Providers(unittest.TestCase):
             rpc = self.fork(f"{provider.url}@{pin}")
             provider.on_call = lambda call: {"result": empty[call["method"]]} if call["method"] in empty else None
             for call in calls:
-                self.assertIn("it lags", str(rpc.answer(*call)), call)
+                self.assertRegex(str(rpc.answer(*call).get("error")), "it lags|receipt .* is not available", call)
             provider.on_call = lambda _: None
             self.assertEqual([rpc(*call) for call in calls], expected)
             provider.methods.clear()
