@@ -82,7 +82,7 @@ class Notes(WithFile):
         rpc("anvil_loadState", packed)
         self.assertRegex(notes(network), f"dropped the pending transaction {outdated}.*nonce")
         run("reset", "--dir", network)
-        network, nodes = self.up("--dev", *ONE_VALIDATOR)
+        network, nodes = self.up(*ONE_VALIDATOR)
         self.assertEqual(notes(network), "")
         nodes["cn1"]("anvil_loadState", packed)
         self.assertIn("not like anvil", notes(network))
