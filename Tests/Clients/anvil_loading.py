@@ -5,9 +5,10 @@
 """
 
 import shutil
+import subprocess
 
 import anvil
-from anvil import CONTRACT, DEADLINE, DEV0, DEV1, STRANGER
+from anvil import CONTRACT, DEADLINE, DEV0, DEV1, STRANGER, Client, free_port
 from anvil_state import BLOCK_HASH, PROBE, WithFile, block, send
 from forks import STORE, run, store, word
 from subscribers import subscriber
@@ -132,6 +133,16 @@ class Audit(WithFile):
         for height in (4, 5, 6):
             send(rpc, to=PROBE, data=word(height - 2))
             self.assertRegex(follow(height, 0), f"(?s)blocks 4 to {height}.*blocks up to 3.*everything agrees")
+        address = f"127.0.0.1:{free_port()}"
+        words = ["follow", rpc.url, "--genesis", genesis, "--dir", self.folder / "audit", "--listen", address]
+        with subprocess.Popen([anvil.PROGRAM, *words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
+            try:
+                self.assertTrue(any("serving JSON-RPC" in line for line in process.stdout))
+                served = Client(f"http://{address}")
+                self.assertIsNone(served("eth_getBlockByNumber", "0x3", False))
+                self.assertEqual(served("eth_getBlockReceipts", "0x4")[0]["logs"][0]["data"], block(rpc, 2)["hash"])
+            finally:
+                process.kill()
         rpc("anvil_loadState", rpc("anvil_dumpState"))
         rpc("evm_mine")
         self.assertIn("another network", follow(7, 2))

@@ -51,7 +51,11 @@ struct StoredChain: FiledChain {
     }
 
     func block(at height: Height) throws(ChainReadError) -> EthereumBlock? {
-        try storedBlock(at: height)?.shown(as: presentation)
+        // `follow` lacks the blocks of a state file, and must not show empty ones instead. Calls need a head, though.
+        if board == nil, chain.genesis.start.stateFile != nil, height <= chain.genesis.height, height < headHeight {
+            return nil
+        }
+        return try storedBlock(at: height)?.shown(as: presentation)
     }
 
     private func storedBlock(at height: Height) throws(ChainReadError) -> EthereumBlock? {
