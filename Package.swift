@@ -483,7 +483,8 @@ let executable: [Target] = [
     program(
         "NodeCommand", in: "Sources/NodeCommand",
         uses: [
-            "Commands", "EconomyCommands", "ChildChainCommands", "BridgeCommands", "CourtCommands", "ChannelCommands",
+            "Commands", "EconomyCommands", "ChildChainCommands", "BridgeCommands", "CourtCommands", "DogecoinCommands",
+            "ChannelCommands",
             "PlasmaCommands", "ReserveCommands", "GatewayCommands", "ForkCommands", "ShardCommands",
         ])
 ]
