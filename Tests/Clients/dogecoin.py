@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Has Dogecoin headers judged on chain, mints for a payment over the bridge, and runs the sample programs.
+"""Calls the Dogecoin bridge with forgeries that the commands never send, and runs the sample programs.
 
     dogecoin.py --network .testnet/network.json --program firetower
 
@@ -22,17 +22,16 @@ from vyper import compile_code
 
 import doge_miner as doge
 from bridge import CONTRACTS
+from doge_miner import Block
+from doge_samples import SCRIPT
 from market import FINISHED, REWARD, command_line, main
 from nodes import expect, fees, rangers, validated
 
-SCRIPT = b"\x76\xa9\x14" + b"the bridge's keeper." + b"\x88\xac"
 CHECKPOINT = doge.digest(b"a block that everybody trusts")
 WORK_MIN, CONFIRMATIONS = 16, 3
 HEADER_MAX = 16_384
 # Enough to post any header. An estimate for each would take longer than its check.
 POST_GAS = 1_500_000
-# A node's pool takes only so many from one sender.
-BATCH = 50
 # Inputs and outputs; None is a trap.
 SAMPLES = {
     "primes": [((10_000).to_bytes(4, "big"), (1_229).to_bytes(4, "big")), (b"\xff" * 4, None)],
@@ -62,15 +61,12 @@ def working(m, role, account):
 
 def post_all(m, calls):
     """The tasks that the calls post, many in a block."""
-    tasks = []
-    for first in range(0, len(calls), BATCH):
-        terms = {"value": REWARD, "gas": POST_GAS, "chainId": m.id} | fees(m.node)
-        numbered = enumerate(calls[first:first + BATCH], m.eth.get_transaction_count(m.owner.address))
-        signed = [m.owner.sign_transaction(call.build_transaction(terms | {"nonce": nonce})) for nonce, call in numbered]
-        for receipt in map(m.node.receipt, [m.eth.send_raw_transaction(one.raw_transaction) for one in signed]):
-            expect(receipt["status"] == 1, f"a task was not posted: {receipt}")
-            tasks.append(m.posted(receipt))
-    return tasks
+    terms = {"value": REWARD, "gas": POST_GAS, "chainId": m.id} | fees(m.node)
+    numbered = enumerate(calls, m.eth.get_transaction_count(m.owner.address))
+    signed = [m.owner.sign_transaction(call.build_transaction(terms | {"nonce": nonce})) for nonce, call in numbered]
+    receipts = list(map(m.node.receipt, [m.eth.send_raw_transaction(one.raw_transaction) for one in signed]))
+    expect(all(receipt["status"] == 1 for receipt in receipts), f"a task was not posted: {receipts}")
+    return list(map(m.posted, receipts))
 
 
 def result(m, task):
@@ -86,20 +82,6 @@ def gas_of(m, tasks):
         logs = [log for log in m.market.events[event].get_logs(from_block=m.first) if log["args"]["task"] in tasks]
         medians.append(statistics.median_low(m.node.receipt(log["transactionHash"])["gasUsed"] for log in logs))
     return "Gas to post {:,}, to solve {:,}, to finish {:,}.".format(*medians)
-
-
-def judge_headers(m):
-    records = doge.records(m.options.headers) if m.options.headers else doge.fixture("headers.json.gz")
-    if not records:
-        expect(not m.options.headers, f"{m.options.headers} has no headers")
-        return
-    tasks = post_all(m, [m.posting(input=doge.input_of(record)) for record in records])
-    for record, task in zip(records, tasks):
-        status, output = result(m, task)
-        expect(status == 0, f"{record['header']}: trap {status}")
-        doge.expect_judged(record, output)
-    held = sum(record["valid"] for record in records)
-    print(f"{held} headers hold and {len(records) - held} fall, each as it should. {gas_of(m, tasks)}")
 
 
 def has_rust():
@@ -132,25 +114,6 @@ def run_samples(m):
         status, output = result(m, task)
         expect((None if status else output) == wanted, f"{name} ends with {status} and {output}; expected {wanted}")
     print(f"The samples {', '.join(names)} compile as the manual says, and end as they should.")
-
-
-class Block:
-    """Of Dogecoin. `seal` does the work."""
-
-    def __init__(self, previous, transactions=(), seal=doge.mine, **fields):
-        self.transactions = [doge.transaction([previous], [(10_000, b"\x51")]), *transactions]
-        root = doge.root_of(self.transactions[0], 0, doge.branch_of(self.transactions, 0))
-        self.header = seal(doge.header(previous=previous, root=root, **fields))
-        self.hash = doge.name_of(self.header)
-
-    def proof(self, transaction):
-        """The arguments of `mint`."""
-        index = self.transactions.index(transaction)
-        return {
-            "hash": self.hash, "payment": transaction, "index": index,
-            "branch": doge.branch_of(self.transactions, index),
-            "coinbaseHashedOnce": hashlib.sha256(self.transactions[0]).digest(),
-            "coinbaseBranch": doge.branch_of(self.transactions, 0)}
 
 
 class Bridge:
@@ -251,6 +214,8 @@ def mint(m, b):
     found = token.balanceOf(m.friend.address).call(), token.totalSupply().call()
     expect(found == (42 * 10**8 + 7,) * 2, f"balance and supply are {found}")
     b.refuse("minted already", call)
+    # The contract ignores the bits of an index above the tree's depth, so a payment has many proofs.
+    b.refuse("minted already", b.calls.mint(**b.paid.proof(b.payment) | {"index": 2**20 + 1}))
     b.refuse("only the bridge", token.mint(m.stranger.address, 1))
     print(f"A confirmed payment mints once, for whom it names. Gas {gas:,}.")
 
@@ -289,7 +254,7 @@ def cross_bridge(m):
         check(m, bridge)
 
 
-PARTS = {"headers": judge_headers, "bridge": cross_bridge, "samples": run_samples}
+PARTS = {"bridge": cross_bridge, "samples": run_samples}
 
 
 def run(m):
@@ -306,6 +271,5 @@ def run(m):
 
 if __name__ == "__main__":
     parser = command_line(__doc__)
-    parser.add_argument("--headers", type=pathlib.Path, help="other headers than the fixture's, as .json or .json.gz")
     parser.add_argument("--only", choices=PARTS, help="one part")
     main(parser, run)

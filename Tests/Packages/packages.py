@@ -14,6 +14,7 @@ import subprocess
 import tempfile
 import unittest
 
+import dogecoin_page
 import tutorial
 from steps import Shell, awaited, take_first_steps
 
@@ -143,6 +144,9 @@ class Packages(UserSession):
     def test_the_tutorial_works_with_the_wheel(self):
         # Python and pip's configuration may be readable only by this user.
         tutorial.run(self.wheel, self.user_folder(), lambda *command: alone(*command, is_user=False))
+
+    def test_the_dogecoin_page_works_with_the_wheel(self):
+        dogecoin_page.run(self.environment() / "bin/firetower", self.user_folder(), lambda *command: alone(*command, is_user=False))
 
     def test_the_wheel_runs_the_shop_and_the_examples_of_its_readme(self):
         home = self.user_folder()

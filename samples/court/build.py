@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Regenerates the compiled contracts and programs in configs, which the executable embeds.
 
-    python samples/court/build.py [court|bridge|channels|plasma|reserve]
+    python samples/court/build.py [court|bridge|channels|dogecoin|plasma|reserve]
 
 Run it after changing one of their sources. It needs Vyper 0.4.3; the court's files also need clang and wasm-ld.
 """
@@ -22,6 +22,7 @@ BRIDGE = REPOSITORY / "configs/bridge/contracts.json"
 REWARDS = REPOSITORY / "configs/bridge/rewards.json"
 CHANNELS = REPOSITORY / "configs/channels/contracts.json"
 CHANNEL_FORMATS = dict.fromkeys(["SecretRegistry", "TokenNetwork", "WrappedKLAY"], "bytecode")
+DOGECOIN_BRIDGE = REPOSITORY / "configs/dogecoin/contracts.json"
 PLASMA = REPOSITORY / "configs/plasma/contracts.json"
 RESERVE = REPOSITORY / "configs/reserve/contracts.json"
 # The wrapped tokens are deployed as blueprints (ERC-5202), from which the bridge creates one for each token.
@@ -76,6 +77,10 @@ def reserve() -> dict[str, str]:
     return creation_codes(dict.fromkeys(["BasketToken", "Reserve"], "bytecode"))
 
 
+def dogecoin_bridge() -> dict[str, str]:
+    return creation_codes(dict.fromkeys(["DogeBridge", "DogeBridgeList"], "bytecode"))
+
+
 def dogecoin() -> dict[str, str]:
     with tempfile.TemporaryDirectory() as folder:
         file = pathlib.Path(folder, "dogecoin.wasm")
@@ -90,7 +95,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     makers: dict[pathlib.Path, Callable[[], dict[str, Any]]] = {
         COMPILED / "dogecoin.json": dogecoin, COMPILED / "TaskMarket.json": market, BRIDGE: bridge, CHANNELS: channels,
-        PLASMA: plasma, RESERVE: reserve, REWARDS: rewards}
+        PLASMA: plasma, RESERVE: reserve, DOGECOIN_BRIDGE: dogecoin_bridge, REWARDS: rewards}
     parser.add_argument("only", nargs="?", choices=sorted({path.parent.name for path in makers}), help="a directory of configs")
     only = parser.parse_args().only
     for path, make in makers.items():
