@@ -266,6 +266,8 @@ package struct RunningNode: Sendable {
             configuration.cheatCodes.impersonation = neighbours?.impersonationPath.map(ImpersonationFolder.init)
             configuration.cheatCodes.changedGasPrice = GasPriceFile(folder: shared)
             configuration.cheatCodes.pool = HostPool(coordinator: coordinator, token: settings.rpcToken)
+        } else if profile.tool == .kaia {
+            configuration.cheatCodes.tool = profile
         }
         if chain.rules.hasOverrides {
             configuration.cheatCodes.overrides = HostOverrides(
