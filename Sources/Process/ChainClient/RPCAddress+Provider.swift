@@ -47,6 +47,9 @@ extension RPCAddress {
             && (next.endpoint.port == endpoint.port || isUpgrade)
         guard next.isSecure || !isSecure else { throw .badRedirect("to a URL without TLS") }
         guard isLoopback || !next.isLoopback else { throw .badRedirect("to this machine") }
+        guard isSameServer || !HTTPProxy.hasLegacyNotation(next.endpoint) else {
+            throw .badRedirect("to an IP address that is not written as four decimal numbers")
+        }
         guard isSameServer || !secrets.contains(where: { $0.utf8.count >= Self.keyBytesMin && location.contains($0) })
         else {
             throw .badRedirect("with your key to \(redacting(next.description)); if you trust that server, use its URL")

@@ -37,7 +37,10 @@ import Testing
         for location in ["//b.example", "http://a.example:81", "https://b.a.example", "http://me:word@b.example"] {
             #expect(try address.redirected(to: location).headers.isEmpty)
         }
-        for location in ["http://b.example/v3/0123456789ab", "http://localhost", "ftp://a.example"] {
+        for location in [
+            "http://b.example/v3/0123456789ab", "http://localhost", "http://127.1", "http://0x7f000001",
+            "ftp://a.example",
+        ] {
             #expect(throws: RPCAddressError.self) { try address.redirected(to: location) }
         }
         #expect(throws: RPCAddressError.self) {

@@ -62,6 +62,12 @@ struct HTTPProxy: Hashable, Sendable {
         return bytes.flatMap { byte in (0..<8).map { byte & (0x80 >> $0) != 0 } }
     }
 
+    /// Whether the resolver reads the host as an IPv4 address in an old notation, such as 127.1 or 0x7f000001.
+    static func hasLegacyNotation(_ server: Endpoint) -> Bool {
+        var address: in_addr = .init()
+        return unsafe inet_aton(server.host, &address) != 0 && bits(ofAddress: server.host) == nil
+    }
+
     static func isLoopback(_ server: Endpoint) -> Bool {
         ["localhost", "127.0.0.0/8", "0.0.0.0", "::1", "::", "::ffff:127.0.0.0/104"].contains { covers($0, server) }
     }
