@@ -26,7 +26,7 @@ public struct RewardToken: Hashable, Sendable {
     /// Why no chain can have this token. The texts reach revert reasons, so they are part of the chain rules.
     package var problem: String? {
         guard Self.isSymbol(symbol) else {
-            return "the symbol must be 1 to \(Self.symbolBytesMax) letters and digits, starting with a letter"
+            return "the symbol must be 1 to \(Self.symbolBytesMax) letters and digits, with no digit first"
         }
         guard symbol.uppercased() != "KLAY" else { return "the symbol must not be KLAY" }
         guard (1...Self.nameBytesMax).contains(name.utf8.count),

@@ -122,7 +122,6 @@ extension ChainFeature {
         // The supply follows from the height only if every block is executed, and a child derives none (`EmptyRun`).
         guard rules.parent != nil, rules.shards == nil else { return "only a child chain can have a reward token" }
         guard rules.hasTreeRules else { return "a reward token needs the chainTree amendment" }
-        guard rules.hardfork >= .cancun else { return "a reward token needs the hardfork cancun or a later one" }
         return token.problem
     }
 }
