@@ -4,7 +4,7 @@
 ANVIL_PARTS: list[str] = [
     "anvil-state", "anvil-reset", "anvil-forks", "anvil-providers", "anvil-cheat-codes", "anvil-start-options",
     "anvil-transactions", "anvil-fees", "anvil-events", "anvil-queries", "anvil-simulations", "anvil-traces",
-    "anvil-otterscan", "anvil-defaults", "anvil-exact", "anvil-saving", "anvil-state-shapes",
+    "anvil-otterscan", "anvil-defaults", "anvil-exact", "anvil-saving", "anvil-state-shapes", "anvil-loading",
 ]
 
 # An entry that starts with a capital letter is a Swift test module or suite, written as `swift test list` prints it.
@@ -38,15 +38,16 @@ FEATURES = {
     ],
     "court": ["CourtTests", "WasmTests", "court-tasks", "court-dogecoin", "court-market", "court-files"],
     "dashboard": ["RPCTests.PageTests", "dashboard-incidents", "dashboard-controls", "remote-health"],
+    "dogecoin": ["dogecoin-payments", "dogecoin-rewards", "dogecoin-council", "dogecoin-real-headers", "court-dogecoin"],
     "drop-in": ANVIL_PARTS,
     "economy": [
         "EconomyTests", "SimulatorTests.ClaimTests", "ProcessTests.Processes/`A network with an economy`",
-        "economy-clients",
+        "economy-clients", "partners",
     ],
     "evm": [
         "EVMTests", "ValidationTests", "EthereumChainTests", "CallsTests", "ConformanceTests", "specification", "old-hardforks",
     ],
-    "exits": ["forced-exits"],
+    "exits": ["forced-exits", "reward-tokens"],
     "faults": [
         "FaultProofsTests", "MisconductTests", "LabTests", "ProcessTests.Processes/`A fault`",
         "ProcessTests.Processes/`An answer for a test`", "ProcessTests.Processes/`A proof file on an empty machine`",
@@ -60,6 +61,7 @@ FEATURES = {
     "fork": ["forks", "fork-origins", "fork-recordings"],
     "gateway": ["GatewayTests", "request-limits", "gateway-providers", "gateway-coverage", "gateway-faults", "gateway-chaos"],
     "health": ["HealthTests"],
+    "kaia": ["kaia-api", "kaia-profile", "kaia-tools", "klaytn-tools", "klaytn-rpc", "klaytn-signing"],
     "launcher": [
         "LauncherTests", "ProcessTests.Processes/`A network of processes`",
         "ProcessTests.Processes/`A snapshot of a network`", "ProcessTests.Processes/`Starting a network`",

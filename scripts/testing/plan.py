@@ -182,7 +182,7 @@ class Plan:
 
         # Short epochs, so that a client sees one end and gets its stake back.
         economy = '{"economy": {"epochLength": 20, "withdrawalDelay": 10}}'
-        no_tips = '{"council": 1, "rangers": 1, "limits": {"poolTipMin": 0}}'
+        dogecoin = "Tests/Clients/dogecoin_commands.py"
         demos, gateway = "Tests/Clients/page_demos.py", "Tests/Clients/gateway.py"
         # `roots` checks the blocks that the scripts before it filled, and `page` breaks the chain on purpose.
         web3 = ["web3_transfers", "vyper_erc20", "shuffled", "pool", "web3_tools", "web3_websocket", "roots", "page"]
@@ -220,7 +220,16 @@ class Plan:
             client("access-control", *with_program("Tests/Clients/access.py", "Token", "Hardened")),
             client("access-features", *with_program("Tests/Clients/access.py", "Features"), installs=["chromium"], is_large=True),
             client("gateway-chaos", *with_program(gateway, "Chaos")),
-            client("klaytn-tools", STEPS, "run_clients", no_tips, "klaytn_tools"),
+            client("klaytn-tools", STEPS, "run_clients", '{"council": 1, "rangers": 1}', "klaytn_tools"),
+            client("kaia-tools", STEPS, "run_clients", '{"council": 1, "rangers": 1, "like": "kaia"}', "klaytn_tools"),
+            client("kaia-api", *with_program("Tests/Clients/kaia_api.py")),
+            client("kaia-profile", *with_program("Tests/Clients/kaia_profile.py")),
+            client("partners", *with_program("Tests/Clients/partners.py"), installs=["chromium"]),
+            client("reward-tokens", *with_program("Tests/Clients/reward_tokens.py")),
+            client("dogecoin-payments", *with_program(dogecoin, "Files", "Payments")),
+            client("dogecoin-rewards", *with_program(dogecoin, "Rewards")),
+            client("dogecoin-council", *with_program(dogecoin, "Council", "Demo")),
+            client("dogecoin-real-headers", *with_program(dogecoin, "RealHeaders")),
             client("child-chain-clients", STEPS, "run_child_chain_clients"),
             client("bridge-contracts", STEPS, "run_bridge_client"),
             client("economy-clients", STEPS, "run_clients", economy, "economy", "manual", "shop"),

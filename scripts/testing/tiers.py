@@ -24,11 +24,11 @@ DEFAULT_BUDGET: int = 600
 ONLY_WITH_ALL: list[str] = [
     *GROUPS["packages"], "container-image", *GROUPS["containers"], *GROUPS["demos"], *GROUPS["released-clients"],
     # Third-party frameworks and contracts.
-    *GROUPS["frameworks"], *GROUPS["upstream-suites"], "klaytn-tools", "channel-contracts", "differential",
+    *GROUPS["frameworks"], *GROUPS["upstream-suites"], "klaytn-tools", "kaia-tools", "channel-contracts", "differential",
     # Long runs with a browser.
     "dashboard-incidents", "web3-clients", "court-tasks", "shard-clients", "access-features",
     # Searches, load and long scenarios. Each of these features has other tests on real processes in CI.
     "gateway-chaos", "random-faults", "soak-step", "child-chain-clients", "economy-clients", "court-dogecoin", "bridge-contracts",
     "bridge-deployment", "fork-origins", "fork-recordings", "incident-scenarios", "dead-links", "url-walk", "remote-features",
-    "transcripts-guides", "transcripts-features", "transcripts-other",
+    "transcripts-guides", "transcripts-features", "transcripts-other", "dogecoin-council", "dogecoin-real-headers",
 ]
