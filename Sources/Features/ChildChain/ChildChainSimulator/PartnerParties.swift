@@ -21,7 +21,7 @@ struct PartnerParties: Sendable {
 
     /// The first is never approved, and the last never registers.
     private static let services: [Address] = (0..<4).map { address("service \($0)") }
-    private static let users: [AccountKey] = (400..<405).map(SimulatedNetwork.rangerAccount)
+    private static let users: [AccountKey] = (500..<505).map(SimulatedNetwork.rangerAccount)
     /// Passes its input on to the Contributions contract, and ignores the result.
     // CALLDATACOPY(0, 0, CALLDATASIZE); CALL(GAS, Contributions, 0, 0, CALLDATASIZE, 0, 0)
     private static let code: Bytes =
