@@ -50,11 +50,12 @@ def wrong_balances(name: str, url: str, node_url: str) -> list[str]:
     (token, first), accounts, numbers = deploy(node), node.eth.accounts[:5], random.Random(1)
     followed = Web3(Web3.HTTPProvider(url)).eth.contract(token.address, abi=token.abi)
     indexer = importlib.import_module(name).Indexer(followed, first)
+    price = Wei(max(10**10, 2 * node.eth.gas_price))
     for _ in range(TRANSFERS):
         # A reorganization may have just changed the nonce.
         with contextlib.suppress(Web3RPCError):
             token.functions.transfer(numbers.choice(accounts[1:]), numbers.randint(1, 99)).transact(
-                {"from": accounts[0], "gas": 100_000, "gasPrice": Wei(10**10)})
+                {"from": accounts[0], "gas": 100_000, "gasPrice": price})
         indexer.poll()
         time.sleep(0.05)
     last = node.eth.block_number + SETTLED

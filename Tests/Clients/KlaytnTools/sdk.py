@@ -12,15 +12,21 @@ from collections import UserList
 
 import web3py_ext.extend  # noqa: F401 (importing it is what extends web3.py)
 from eth_account import Account
+from eth_account.messages import encode_defunct
 from hexbytes import HexBytes
 from web3 import HTTPProvider, Web3
 from web3.exceptions import Web3Exception
 from web3py_ext.klaytn_account.account_store import AccountStore
+from web3py_ext.klaytn_account.middleware import construct_sign_and_send_raw_middleware
 from web3py_ext.klaytn_account.utils import compressed_key, compressed_key_from_xy
 from web3py_ext.transaction.transaction import TX_TYPE_HEX_TO_STRING, TxType, empty_tx, fill_transaction
 
 # Deploys a contract that stops at once.
 CODE = "0x60016000f3"
+# Deploys a contract that logs its argument and returns it.
+ECHO = "0x6f6004355f5260205fa060205ff30000005f5260106010f3"
+WORD = [{"name": "word", "type": "uint256"}]
+ECHO_ABI = [{"type": "function", "name": "echo", "inputs": WORD, "outputs": WORD, "stateMutability": "nonpayable"}]
 ROLES = ["roleTransactionKey", "roleAccountUpdateKey", "roleFeePayerKey"]
 LEGACY, NIL = {"type": 1, "key": []}, 0
 # The SDK insists on an empty list here, and eth-account would turn a plain one into a tuple.
@@ -37,7 +43,7 @@ def equal(found, wanted):
 
 def fill(transaction):
     """The SDK does it unless gas is given."""
-    if transaction["gas"] is None:
+    if transaction.get("gas") is None:
         # A copy, since the lists in a key become tuples on the way.
         return fill_transaction(copy.deepcopy(transaction), w3)
     nonce = w3.eth.get_transaction_count(transaction["from"])
@@ -45,7 +51,7 @@ def fill(transaction):
 
 
 def sign(kind, fields, signers, payers):
-    transaction = fill(empty_tx(kind) | {"from": signers[0].address} | fields)
+    transaction = fill(({} if kind is None else empty_tx(kind)) | {"from": signers[0].address} | fields)
     for signer in signers:
         transaction = Account.sign_transaction(transaction, signer.key).rawTransaction
     handed = transaction
@@ -67,7 +73,7 @@ def send(kind, fields, signers, payers=()):
     equal(receipt["transactionHash"], sent.hex())
     equal(receipt.get("feePayer"), payers[0].address.lower() if payers else None)
     equal((len(receipt["signatures"]), len(receipt.get("feePayerSignatures", []))), (len(signers), len(payers)))
-    if kind >= TxType.VALUE_TRANSFER:
+    if kind and kind >= TxType.VALUE_TRANSFER:
         equal((receipt["typeInt"], receipt["type"]), (kind, TX_TYPE_HEX_TO_STRING[kind]))
     return receipt
 
@@ -77,6 +83,54 @@ def ethereum_types():
     send(TxType.ETHEREUM_ACCESS_LIST, TRANSFER | {"type": 1, "accessList": []}, [sender])
     # The SDK sets the tip to 0, whatever it is given.
     send(TxType.ETHEREUM_DYNAMIC_FEE, TRANSFER, [sender])
+
+
+def untyped_transfer():
+    """The first example of the SDK's manual has no type and no price."""
+    send(None, TRANSFER, [sender])
+
+
+def contracts():
+    signing = Web3(w3.provider)
+    signing.middleware_onion.add(construct_sign_and_send_raw_middleware(sender))
+    created = signing.eth.contract(abi=ECHO_ABI, bytecode=ECHO).constructor().transact({"from": sender.address})
+    address = w3.eth.wait_for_transaction_receipt(created).contractAddress
+    contract = w3.eth.contract(address, abi=ECHO_ABI)
+    equal(contract.functions.echo(7).call(), 7)
+    kind = TxType.FEE_DELEGATED_SMART_CONTRACT_EXECUTION
+    receipt = send(kind, {"to": address, "data": contract.encodeABI("echo", [7])}, [sender], [payer])
+    height = int(receipt["blockNumber"], 16)
+    wanted = {"fromBlock": height, "toBlock": height, "address": address}
+    for logs in (w3.kaia.get_logs(wanted), w3.kaia.get_filter_logs(w3.kaia.new_filter(wanted))):
+        equal([int(log["data"], 16) for log in logs], [7])
+
+
+def generated_calls():
+    """The generated methods pass integers on as they are."""
+    height, account = int(send(TxType.VALUE_TRANSFER, TRANSFER, [sender])["blockNumber"], 16), sender.address
+
+    def answers(block):
+        kaia = w3.kaia
+        plain = [
+            kaia.get_header_by_number, kaia.get_block_receipts, kaia.get_block_transaction_count_by_number, kaia.get_council,
+            kaia.get_committee, kaia.get_council_size, kaia.get_committee_size, kaia.get_chain_config, kaia.get_params,
+            kaia.get_rewards, kaia.get_block_with_consensus_info_by_number, w3.governance.get_params]
+        of_account = [
+            kaia.get_balance, kaia.get_code, kaia.get_account, kaia.get_account_key, kaia.account_created,
+            kaia.is_contract_account, kaia.get_transaction_count]
+        return [ask(block) for ask in plain] + [ask(account, block) for ask in of_account] + [
+            kaia.get_block_by_number(block, True), kaia.get_storage_at(account, "0x0", block), kaia.fee_history(1, block, [50]),
+            kaia.get_transaction_by_block_number_and_index(block, "0x0"), kaia.call({"to": account}, block),
+            kaia.get_proof(account, [], block), w3.governance.get_rewards_accumulated(block, block)]
+
+    found = answers(height)
+    assert None not in found, found
+    equal(found, answers(hex(height)))
+
+
+def recovers_message(signer):
+    signature = Account.sign_message(encode_defunct(b"hi"), signer.key).signature.hex()
+    equal(w3.kaia.recover_from_message(signer.address, "0x6869", signature, "latest"), Account.from_key(signer.key).address.lower())
 
 
 def klaytn_types(payers):
@@ -149,6 +203,8 @@ def kinds_of_keys():
     refused([first])
     # One key for fees: the SDK cannot add a second signature of a fee payer.
     update(roles(multisig(first, third), public(second), public(third)), [second, third])
+    for signer in (first, second, third):
+        recovers_message(signer)
     send(TxType.FEE_DELEGATED_VALUE_TRANSFER, TRANSFER, [first, third], [payer])
     send(TxType.FEE_DELEGATED_VALUE_TRANSFER, TRANSFER, [payer], [third])
     update(roles(public(first), NIL, NIL), [second], roles(public(first), public(second), public(third)))
@@ -167,5 +223,7 @@ def fails(part):
 
 
 if __name__ == "__main__":
-    parts = [ethereum_types, lambda: klaytn_types([]), lambda: klaytn_types([payer]), sender_without_klay, kinds_of_keys]
+    parts = [
+        untyped_transfer, ethereum_types, contracts, generated_calls, lambda: klaytn_types([]),
+        lambda: klaytn_types([payer]), sender_without_klay, kinds_of_keys]
     sys.exit(sum(map(fails, parts)))

@@ -25,7 +25,10 @@ extension Processes {
             for limit in NodeLimit.allCases { usual[limit] = limit.usual }
             for limits in [[:], usual] {
                 let configuration = configuration(limits)
-                #expect(configuration.poolLimits == PoolLimits())
+                var pool: PoolLimits = .init()
+                // An explicit minimum tip of 0 also admits a fee cap of 0.
+                pool.tipMin = limits.isEmpty ? nil : 0
+                #expect(configuration.poolLimits == pool)
                 let (rpc, own) = (configuration.rpcLimits(isFork: false, transactionGasMax: 1 << 24), RPCLimits())
                 #expect(rpc.callGasMax == own.callGasMax && rpc.callTimeout == own.callTimeout)
                 #expect(rpc.logBlocksMax == own.logBlocksMax && rpc.answerTimeout == own.answerTimeout)
