@@ -292,6 +292,8 @@ class LikeKaia(WithNetwork):
             for name, value in config["governance"][section].items():
                 self.assertEqual(str(parameters[f"{section}.{name.lower()}"]), str(value), name)
         self.assertEqual(parameters["kip71.lowerboundbasefee"], 25 * GWEI)
+        # The validator may not have earned the fee of its vote yet.
+        self.receipt(rpc.pay(to=rpc("kaia_rewardbase"), value=hex(10 * KLAY)))
         height = int(self.receipt(rpc("governance_vote", "istanbul.committeesize", 7))["blockNumber"], 16)
         [vote] = rpc("governance_myVotes")
         self.assertEqual((vote["Key"], vote["Value"], vote["Casted"]), ("istanbul.committeesize", 7, True))
