@@ -220,6 +220,22 @@ class Providers(unittest.TestCase):
         found.append(self.cached_fork(cache, "--offline")("eth_getLogs", wide))
         self.assertEqual(found[1:], [receipt["logs"]] * 3)
 
+    def test_cached_logs_of_a_wide_range_do_not_depend_on_the_origin(self):
+        provider, _ = self.long_origin()
+        store(provider.node, 2, 2)
+        wide, released = {"fromBlock": "0x0", "toBlock": "0x52"}, threading.Event()
+        self.addCleanup(released.set)
+        rpc, expected = self.fork(provider.url), provider.node("eth_getLogs", wide)
+        self.assertEqual(rpc("eth_getLogs", wide), expected)
+        for answer in ({"result": []}, {"error": {"code": -32601, "message": "method not found"}}):
+            provider.on_call = lambda call, answer=answer: answer if call["method"] == "eth_getLogs" else None
+            with self.subTest(answer):
+                self.assertEqual(rpc("eth_getLogs", wide), expected)
+        provider.on_call = lambda _: released.wait() and {"result": None}
+        self.assertEqual(rpc("eth_getLogs", wide), expected)
+        provider.methods.clear()
+        self.assertEqual((rpc("eth_getLogs", wide), provider.methods), (expected, set()))
+
     def test_an_origin_behind_the_pinned_block_is_not_called_another_chain(self):
         provider = self.provider()
         rpc = self.fork(provider.url)

@@ -20,6 +20,8 @@ final class OriginFetcher: Sendable {
     let client: @Sendable () throws(OriginUnavailable) -> OriginClient?
     /// Whether retries have not brought the blocks before the pinned one, so that `OriginLagCheck` stops waiting for them.
     let lacksRecentBlocks: Mutex<Bool> = Mutex(false)
+    /// Until then, unconfirmed results come from the cache, because the origin has failed to repeat one.
+    let refreshResumes: Mutex<ContinuousClock.Instant> = Mutex(.now)
     /// Nil until the origin has answered in one way or the other.
     private let takesHashes: Mutex<Bool?> = Mutex(nil)
 

@@ -8,6 +8,7 @@ import NodeAPI
 import Primitives
 import Providers
 import RPCServer
+import Synchronization
 import ToolProfiles
 import Validation
 
@@ -20,6 +21,9 @@ extension NodeOrigin {
         let outcome: OriginClient.Outcome
         do throws(OriginUnavailable) {
             if let known = try OriginHistory.finalResult(of: request, name, in: fetcher.cache) { return known }
+            if let known = try fetcher.cache.value(name).flatMap(JSONValue.init(encoded:)) {
+                return try refreshed(known, of: request, about: subject)
+            }
             if let revert = try OriginHistory.refusal(OriginHistory.revertPrefix + name, in: fetcher.cache) {
                 outcome = revert
             } else {
@@ -36,6 +40,31 @@ extension NodeOrigin {
                 data: error.refusal?.data.map(JSONValue.string),
                 cause: error.refusal.flatMap(ErrorCause.init(origin:)))
         }
+    }
+
+    /// Asks again for an unconfirmed result. A run with a warm cache must not fail or stall because the origin does.
+    private func refreshed(_ known: JSONValue, of request: RawRequest, about subject: HistorySubject)
+        throws(OriginUnavailable) -> JSONValue
+    {
+        let (name, fetcher): (String, OriginFetcher) = (OriginHistory.name(of: request), fetcher)
+        guard fetcher.refreshResumes.withLock({ $0 <= .now }) else { return known }
+        typealias Fetched = Result<OriginClient.Outcome, OriginUnavailable>
+        let fetched: Fetched
+        do throws(OriginUnavailable) {
+            fetched = try wait(atMost: OriginHistory.refreshTimeout) { () async throws(OriginUnavailable) -> Fetched in
+                do throws(OriginUnavailable) {
+                    return .success(try await OriginHistory.fetch(request, name, about: subject, by: fetcher))
+                } catch {
+                    return .failure(error)
+                }
+            }
+        } catch {
+            // The fetch continues, so a slow origin still repairs the cache.
+            OriginHistory.pauseRefreshes(of: fetcher)
+            return known
+        }
+        guard case .success(let result) = try fetched.get() else { return known }
+        return result
     }
 
     func logs(of filter: LogFilter, in heights: ClosedRange<Height>) throws(RPCError) -> [JSONValue] {
@@ -78,6 +107,14 @@ enum OriginHistory {
     /// A result that a lagging server could have given is final only under the first prefix. Under its plain name, or
     /// under the second prefix if it is null, it is believed only when the origin cannot be asked.
     private static let (confirmedPrefix, absencePrefix): (String, String) = ("confirmed ", "absent ")
+
+    /// How long a request waits for the origin to repeat a cached result, and how long none asks after a failure.
+    fileprivate static let refreshTimeout: Duration = .seconds(5)
+    private static let refreshPause: Duration = .seconds(30)
+
+    fileprivate static func pauseRefreshes(of fetcher: OriginFetcher) {
+        fetcher.refreshResumes.withLock { $0 = .now + refreshPause }
+    }
 
     fileprivate static func finalResult(of request: RawRequest, _ name: String, in cache: OriginCache)
         throws(OriginUnavailable) -> JSONValue?
@@ -132,7 +169,10 @@ enum OriginHistory {
             }
             (client, outcome) = (online, try await ask(request, about: subject, online, by: fetcher))
         } catch {
-            if let known = try cache.value(name).flatMap(JSONValue.init(encoded:)) { return .success(known) }
+            if let known = try cache.value(name).flatMap(JSONValue.init(encoded:)) {
+                if try fetcher.client() != nil { pauseRefreshes(of: fetcher) }
+                return .success(known)
+            }
             if let known = try refusal(refusalPrefix + name, in: cache) { return known }
             guard try cache.value(absencePrefix + name) != nil else { throw error }
             return .success(.null)
@@ -142,14 +182,17 @@ enum OriginHistory {
         var (key, attempt): (String, Int) = (name, 0)
         checking: while case .success(let result) = outcome, OriginLagCheck.isSuspect(result, of: request) {
             let source: Int = client.source
+            if let known = try longerList(than: result, name, in: cache) {
+                outcome = .success(known)
+                continue
+            }
             switch try await check.verdict(on: result, of: request, about: subject) {
             case .confirmed:
                 key = confirmedPrefix + name
                 break checking
             case .unconfirmed:
-                // History does not shrink, so the shorter of two lists is from a server that lags.
-                let known: JSONValue? = try cache.value(name).flatMap(JSONValue.init(encoded:))
-                if let known, known.array?.count ?? 0 > result.array?.count ?? 0 { return .success(known) }
+                // Another process may have cached a longer list during the check.
+                if try longerList(than: result, name, in: cache) != nil { continue }
                 if result.isNull { key = absencePrefix + name }
                 break checking
             case .lacks(let missing):
@@ -167,6 +210,14 @@ enum OriginHistory {
         case .failure(let error): if let refusal = error.refusal { try remember(refusal, as: name, in: cache) }
         }
         return outcome
+    }
+
+    /// History does not shrink, so the shorter of two lists is from a server that lags.
+    private static func longerList(than result: JSONValue, _ name: String, in cache: OriginCache)
+        throws(OriginUnavailable) -> JSONValue?
+    {
+        let known: JSONValue? = try cache.value(name).flatMap(JSONValue.init(encoded:))
+        return known?.array?.count ?? 0 > result.array?.count ?? 0 ? known : Optional.none
     }
 
     private static func ask(
