@@ -297,6 +297,7 @@ class LikeKaia(WithNetwork):
         height = int(self.receipt(rpc("governance_vote", "istanbul.committeesize", 7))["blockNumber"], 16)
         [vote] = rpc("governance_myVotes")
         self.assertEqual((vote["Key"], vote["Value"], vote["Casted"]), ("istanbul.committeesize", 7, True))
+        self.assertNotIn("value", vote)
         self.assertEqual([rpc("governance_votes", height - 1), rpc("governance_votes", height)], [[], [vote]])
 
 

@@ -70,12 +70,16 @@ private func motionMethods(_ context: RPCContext) -> [RPCMethod] {
             "governance_votes", "Returns all open proposals and the validators that voted for each.",
             [.optional("block", .block)], result: "array of objects",
             .reading { arguments, writer throws(RPCError) in
-                writer.motions(try context.motions(at: context.stateHeight(arguments.block(0))))
+                writer.motions(
+                    try context.motions(at: context.stateHeight(arguments.block(0))),
+                    likeKaia: context.isLikeKaia(arguments))
             }),
         RPCMethod(
             "governance_myVotes", "Returns the open proposals that this validator has voted for.",
             result: "array of objects",
-            .reading { _, writer throws(RPCError) in writer.motions(try context.ownMotions()) }),
+            .reading { arguments, writer throws(RPCError) in
+                writer.motions(try context.ownMotions(), likeKaia: context.isLikeKaia(arguments))
+            }),
     ]
         + ["governance", "klay", "kaia"].map { family in
             RPCMethod(
@@ -277,23 +281,20 @@ extension EconomyRules {
 }
 
 extension JSONWriter {
-    fileprivate mutating func motions(_ motions: [OpenMotion]) {
+    fileprivate mutating func motions(_ motions: [OpenMotion], likeKaia: Bool) {
         array(motions) { writer, motion in
             writer.object { writer in
                 let (name, value, height) = motion.decision.inKlaytnsTerms
-                writer.name("key")
+                // Never both spellings: some JSON decoders ignore the case of names.
+                writer.name(text: likeKaia ? "Key" : "key")
                 writer.string(name)
-                writer.name("value")
-                writer.string(value)
+                writer.name(text: likeKaia ? "Value" : "value")
+                writer.value(likeKaia && ChainParameter(name: name)?.isText == false ? .number(value) : .string(value))
                 if let height {
                     writer.name("height")
                     writer.quantity(height)
                 }
-                // Kaia's names. A vote is listed only once it is in a block.
-                writer.name("Key")
-                writer.string(name)
-                writer.name("Value")
-                writer.value(ChainParameter(name: name)?.isText == false ? .number(value) : .string(value))
+                // A vote is listed only once it is in a block.
                 writer.name("Casted")
                 writer.bool(true)
                 writer.name("agreeing")

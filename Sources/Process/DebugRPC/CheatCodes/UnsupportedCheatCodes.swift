@@ -40,5 +40,5 @@ private let reasons: [(names: [String], reason: String)] = [
 ]
 
 package let unsupportedCheatCodes: [UnsupportedMethods] = reasons.map {
-    UnsupportedMethods($0.names, because: $0.reason, isProtected: true)
+    UnsupportedMethods($0.names, because: $0.reason, isListed: true)
 }

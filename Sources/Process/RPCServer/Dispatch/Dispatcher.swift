@@ -63,6 +63,8 @@ package final class Dispatcher: Sendable {
         rollbacks: @escaping @Sendable () -> RollbackHistory = { RollbackHistory() }
     ) {
         (self.rollbacks, self.dialect, self.unsupported) = (rollbacks, dialect, unsupported)
+        let supported: Set<String> = Set(table.map(\.name))
+        let table: [RPCMethod] = table + unsupported.flatMap { $0.rows(besides: supported) }
         self.table = table.sorted { $0.name < $1.name }
         self.limits = limits
         metrics = RequestMetrics(methodCount: table.count)
@@ -283,7 +285,7 @@ package final class Dispatcher: Sendable {
 
     private func absence(of call: RPCCall) -> RPCError {
         let name: String = .init(call.method.prefix(RPCError.echoedTextMax))
-        return unsupported.compactMap { $0.error(for: name, access: call.access) }.first ?? .methodNotFound(name)
+        return unsupported.compactMap { $0.error(for: name) }.first ?? .methodNotFound(name)
     }
 
     private func arguments(of call: RPCCall, from caller: Caller? = nil) throws(RPCError) -> Arguments {
