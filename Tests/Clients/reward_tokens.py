@@ -13,6 +13,7 @@ from web3 import Web3
 
 from bridge import CONTRACTS
 from bridge_command import NOT_ARRIVED, SMALL, USAGE, Networks, compiled, main
+from dashboard import Dashboard
 
 SOURCE = (CONTRACTS / "RewardToken.vy").read_text(encoding="utf-8")
 ONE = 10**18
@@ -92,11 +93,14 @@ class Earning(RewardNetworks):
 class Limits(RewardNetworks):
     def test_a_child_cannot_withdraw_more_than_it_has_minted(self):
         child, token = self.create("cheat", *self.manifest(development=True), *TOKEN)
+        validator = self.node("children/cheat")
+        for node in (self.parent, validator):
+            node.ask("anvil_mine", hex(100))
+        self.assert_supply(validator, token)
         forged = "0x" + (10**6 * ONE).to_bytes(32, "big").hex()
         balance = Web3.solidity_keccak(["uint256", "uint256"], [1, int(self.owner, 16)]).to_0x_hex()
         for slot in ("0x0", balance):
-            self.node("children/cheat").ask("anvil_setStorageAt", token, slot, forged)
-        self.parent.ask("anvil_mine", hex(10**6))
+            validator.ask("anvil_setStorageAt", token, slot, forged)
         sent = self.bridge("send", "SHOP", 100_000, "--child", "cheat", "--to", "parent", code=NOT_ARRIVED)
         self.assertEqual(sent["state"], "refunded")
         self.assertIn("has not minted that much", sent["reason"])
@@ -114,13 +118,13 @@ class Limits(RewardNetworks):
             self.assertIn("2.5 SHOP", self.firetower("up", "--child", "bad", "--reward-token", text, code=USAGE)[1])
         for words, settings in (
                 ("the symbol must", {"rewardToken": {"name": "Shop Points", "perBlock": 1}}),
-                ("cancun", {"rewardToken": "1 SHOP", "hardfork": "shanghai"})):
+                ("turns off", {"rewardToken": "1 SHOP", "features": {"chainTree": False}})):
             self.assertIn(words, self.firetower("up", "--child", "bad", *self.manifest(**settings), code=1)[1])
 
     def test_a_root_and_a_child_of_an_older_parent_are_refused(self):
         old = ("--dir", "old", *SMALL)
-        self.assertIn("only a child chain", self.firetower("up", *old, *TOKEN, code=1)[1])
         self.addCleanup(self.firetower, "reset", "--now", "--dir", "old")
+        self.assertIn("only a child chain", self.firetower("up", *old, *TOKEN, code=1)[1])
         self.firetower("up", *old, *self.manifest(features={"rewardTokens": False}))
         self.assertIn("lacks the rewardTokens amendment", self.firetower("up", *old, "--child", "shop", *TOKEN, code=1)[1])
 
@@ -130,7 +134,7 @@ class Exits(RewardNetworks):
         key = self.directory / "payer.key"
         key.touch(mode=0o600)
         key.write_text(re.findall(r"PRIVATE_KEY_2=(\w+)", (self.directory / ".testnet/.env").read_text())[0])
-        urls = ("--parent", parent.provider.endpoint_uri, "--child-url", child.provider.endpoint_uri)
+        urls = ("--parent", parent.web3.provider.endpoint_uri, "--child-url", child.web3.provider.endpoint_uri)
         return "".join(self.firetower("exit", *urls, "--key", key, account))
 
     def test_a_frozen_child_and_its_child_pay_every_token_once(self):
@@ -162,6 +166,20 @@ class Exits(RewardNetworks):
         self.firetower("reset", "--child", "shop")
         self.assertEqual(self.balance(self.parent, token), 2 * ONE)
         self.assert_all_withdrawn(token)
+
+
+class Page(RewardNetworks):
+    def test_the_dashboard_shows_the_token_and_a_balance_without_transfers(self):
+        child, token = self.create("shop", *TOKEN)
+        child.reach(1)
+        with Dashboard() as page:
+            for node in (self.parent, child):
+                page.open(f"{node.web3.provider.endpoint_uri}/#/chains")
+                page.wait("the token", lambda: page.rows("#reward-tokens")[0][:4] == ["shop", "SHOP", "SHOP", "2.5"])
+            page.go(f"address/{child.eth.get_block(1)['miner']}")
+            holding = f"[data-token='{token.lower()}']"
+            page.find(holding)
+            self.assertIn(int(page.attribute(holding, "data-balance")), range(REWARD, (child.eth.block_number + 1) * REWARD, REWARD))
 
 
 if __name__ == "__main__":
