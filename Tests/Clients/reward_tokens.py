@@ -16,6 +16,13 @@ from bridge_command import NOT_ARRIVED, SMALL, USAGE, Networks, compiled, main
 from dashboard import Dashboard
 
 SOURCE = (CONTRACTS / "RewardToken.vy").read_text(encoding="utf-8")
+VAULT = """
+from ethereum.ercs import IERC20
+
+@external
+def pay(token: IERC20, receiver: address, amount: uint256):
+    extcall token.transfer(receiver, amount)
+"""
 ONE = 10**18
 REWARD = 25 * ONE // 10
 TOKEN = ("--reward-token", "2.5 SHOP")
@@ -166,6 +173,22 @@ class Exits(RewardNetworks):
         self.firetower("reset", "--child", "shop")
         self.assertEqual(self.balance(self.parent, token), 2 * ONE)
         self.assert_all_withdrawn(token)
+
+
+class Deletion(RewardNetworks):
+    def test_a_contract_keeps_the_chain_open_and_burned_tokens_do_not(self):
+        child, token = self.create("shop", *TOKEN)
+        self.withdraw("shop", token, 2)
+        self.bridge("send", token, 2, "--to", "child", "--validator", "cn1", "--recipient", self.owner)
+        child.wait("the ranger has the deposit", lambda: self.balance(child, token))
+        vault, below = self.deploy(child, VAULT), self.functions(child, token)
+        for receiver in (vault.address, token, below.bridge().call()):
+            self.transact(child, below.transfer(receiver, ONE // 2))
+        self.assertIn(vault.address, self.firetower("reset", "--child", "shop", code=1)[1])
+        self.assertFalse(self.record(token)["frozen"])
+        self.transact(child, vault.functions.pay(token, self.friend, ONE // 2))
+        self.assertIn("except 1 SHOP", self.firetower("reset", "--child", "shop")[0])
+        self.assertEqual(self.balance(self.parent, token, self.friend), ONE // 2)
 
 
 class Page(RewardNetworks):

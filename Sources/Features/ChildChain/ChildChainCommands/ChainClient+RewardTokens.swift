@@ -6,6 +6,12 @@ import ChildChainAgents
 import ChildChainContracts
 import NativeCalls
 import Primitives
+import Validation
+
+extension RewardContracts {
+    /// Accounts from which nobody can ever move the token, so that what they hold is as good as burned.
+    var ownerless: [Address] { [.zero, token, bridge] }
+}
 
 extension ChainClient {
     /// More reward addresses than a chain's councils can plausibly have had.
@@ -19,12 +25,31 @@ extension ChainClient {
         return RewardContracts(parent: chainID, child: child)
     }
 
-    /// Whether a child has minted tokens, up to its last checkpoint, that are not on this chain.
-    func hasRewardsAway(on child: UInt64) async throws(ChainError) -> Bool {
-        guard let contracts = try await rewardContracts(of: child) else { return false }
+    /// How much of what a child has minted up to its last checkpoint is not on this chain.
+    func rewardsAway(on child: UInt64) async throws(ChainError) -> UInt256 {
+        guard let contracts = try await rewardContracts(of: child) else { return 0 }
         let perBlock: UInt256 = try await read(RewardTokenABI.perBlock, (), of: contracts.token)
         let locked: UInt256 = try await read(TokenEscrowABI.locked, contracts.token, of: contracts.bridge)
-        return try await locked &+ perBlock &* UInt256(checkpointHeight(of: child)) > RewardContracts.initiallyLocked
+        let backing: UInt256 = try await locked &+ perBlock &* UInt256(checkpointHeight(of: child))
+        return backing - min(backing, RewardContracts.initiallyLocked)
+    }
+
+    /// The contracts that hold this chain's own token now.
+    func contracts(holding rewards: RewardContracts) async throws(ChainError) -> [Address] {
+        let head: Height = try await height()
+        let query: LogQuery = .init(contract: rewards.token, topics: [[TokenExit.transferTopic]])
+        let receivers: [Address] = try await allLogs(matching: query, in: 0...head)
+            .compactMap { $0.topics.last.map { Address(lastBytesOf: $0) } }
+        let rewarded: [Address] = try await earners(of: rewards.token, at: .height(head))
+        var found: [Address] = []
+        for account in Set(receivers + rewarded).subtracting(rewards.ownerless).sorted() {
+            let code: Bytes = try await code(of: account, at: .height(head))
+            guard !code.isEmpty, !isDelegation(code) else { continue }
+            let balance: UInt256 = try await read(
+                RewardTokenABI.balanceOf, account, of: rewards.token, at: .height(head))
+            if !balance.isZero { found.append(account) }
+        }
+        return found
     }
 
     /// The accounts that this chain has ever rewarded in its token.

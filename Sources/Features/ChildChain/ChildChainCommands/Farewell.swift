@@ -9,6 +9,7 @@ import Commands
 import Configuration
 import Crypto
 package import Launcher
+import NativeCalls
 import Primitives
 import Waiting
 
@@ -66,7 +67,9 @@ struct Farewell {
     /// Whether an earlier try has closed the chain, or forced exits have emptied it.
     func isComplete() async throws -> Bool {
         guard try await parent.registration(of: child.chainID)?.bond == 0, try await held().isZero else { return false }
-        guard try await !hasFrozenAncestor(), try await !parent.hasRewardsAway(on: child.chainID) else { return false }
+        guard try await !hasFrozenAncestor(), try await parent.rewardsAway(on: child.chainID).isZero else {
+            return false
+        }
         return try await parent.tokensAway(on: child.chainID).isEmpty
     }
 
@@ -77,7 +80,10 @@ struct Farewell {
             return report(try await leaveWithAncestor())
         }
         let isFrozen = try await parent.registration(of: child.chainID)?.isFrozen == true
-        if !isFrozen { try await requireNoTokens() }
+        if !isFrozen {
+            try await requireNoTokens()
+            try await requireNoRewardsInContracts()
+        }
         let hasTokens = isFrozen ? try await !parent.tokensAway(on: child.chainID).isEmpty : false
         if try await !held().isZero || hasTokens {
             report("withdrawing all KLAY\(hasTokens ? " and tokens" : "") from chain \(child.chainID)")
@@ -88,9 +94,36 @@ struct Farewell {
         // It must commit to nothing more.
         _ = try await network.down()
         report(try await close(leaving: remainder.amount) + remainder.remark)
-        guard try await parent.hasRewardsAway(on: child.chainID) else { return }
-        try await withdrawRewards()
-        report("all reward tokens were withdrawn to the parent chain")
+        guard let token = try network.genesis().rules.rewardToken else { return }
+        if try await !parent.rewardsAway(on: child.chainID).isZero {
+            do { try await withdrawRewards() } catch {
+                _ = try await network.down()
+                throw error
+            }
+        }
+        let rest: UInt256 = try await parent.rewardsAway(on: child.chainID)
+        report(
+            rest.isZero
+                ? "all reward tokens were withdrawn to the parent chain"
+                : "the reward tokens were withdrawn to the parent chain, except "
+                    + "\(RewardToken.formatted(rest, symbol: token.symbol)) in a bridge or at an address without an owner"
+        )
+    }
+
+    /// A forced exit would pay them to a contract's payee or to nobody, while its users can still take them out now.
+    private func requireNoRewardsInContracts() async throws {
+        guard let rewards = RewardContracts(of: try network.genesis().rules) else { return }
+        try requireRunningNode()
+        let holders: [Address] = try await child.contracts(holding: rewards)
+        guard let first = holders.first else { return }
+        throw TestnetError.operation(
+            "reward tokens are still in \(holders.count.counted("contract")) on chain \(child.chainID)",
+            reason: "their owners must take them out first, beginning with \(first.checksummed)")
+    }
+
+    private func requireRunningNode() throws(TestnetError) {
+        guard network.runningNodes.isEmpty else { return }
+        throw .operation("none of its nodes is running", reason: "start them with \(network.command("up"))")
     }
 
     /// Every block mints more, so the balances are settled only once the chain is closed. One node then proves them.
@@ -165,10 +198,7 @@ struct Farewell {
 
     /// Returns once all of it has arrived.
     func bringHome() async throws {
-        guard !network.runningNodes.isEmpty else {
-            throw TestnetError.operation(
-                "none of its nodes is running", reason: "start them with \(network.command("up"))")
-        }
+        try requireRunningNode()
         var trouble = "balances on the child chain keep changing"
         let end = ContinuousClock.now + Self.patience
         while true {

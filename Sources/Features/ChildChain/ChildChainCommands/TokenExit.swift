@@ -41,8 +41,10 @@ struct TokenExit {
     private var partner = Address.zero
     /// Holders that no log names, because the end of a block has paid them.
     private var earners: [Address] = []
+    /// Holders that are nobody's, and are not paid.
+    private var ownerless: [Address] = []
 
-    private static let transferTopic = keccak256(Bytes("Transfer(address,address,uint256)".utf8))
+    static let transferTopic = keccak256(Bytes("Transfer(address,address,uint256)".utf8))
 
     private static func hash(_ words: UInt256...) -> UInt256 { UInt256(keccak256(words.flatMap(\.hash.bytes))) }
 
@@ -56,6 +58,7 @@ struct TokenExit {
         if let rewards = try await line.payer.rewardContracts(of: line.ids[0]) {
             var start = TokenExit(line: line, isERC721: false, route: ExitProver(line), tokens: [rewards.token])
             if line.last == 0 {
+                start.ownerless = rewards.ownerless
                 start.earners = try await line.client(0).earners(of: rewards.token, at: .height(line.height(0)))
             }
             exits.append(try await start.passing(rewards.bridge))
@@ -92,7 +95,7 @@ struct TokenExit {
     func withdraw(where isWanted: (Address) -> Bool, paidBy key: AccountKey) async throws(ChainError) -> ExitResult {
         var result = ExitResult()
         for (claim, prover) in try await holdings(where: isWanted) + refunds(toParent: true) + refunds(toParent: false)
-        where isWanted(claim.owner) {
+        where isWanted(claim.owner) && !ownerless.contains(claim.owner) {
             result += try await pay(claim, prover, paidBy: key)
         }
         return result
