@@ -228,19 +228,22 @@ class Council(WithBridge):
     def setUp(self):
         self.deploy()
 
-    def test_cheating_is_refuted_after_a_recovery_and_with_a_validator_down(self):
+    def test_cheating_is_refuted_with_a_validator_down_and_the_bridge_survives_a_recovery(self):
         first = Block(self.checkpoint.hash, [payment(7)])
         headers = [first.raw, Block(first.hash).raw, forge(first.hash).raw]
         self.submit(headers, "pending pending pending", "--timeout", 0)
-        self.network.run("inject", "hidden-mint", "--level", "S", "--wait")
-        self.assertIn("invalid block", self.error("submit", "input"))
-        self.network.run("recover")
+        self.network.run("kill", "cn1")
+        results = self.submit(headers, "accepted accepted rejected", "--with-cheater", "--timeout", "150s")
+        self.assertEqual([(result["task"], result["refutedClaim"]) for result in results], [(1, True), (2, True), (3, True)])
         self.network.run("down")
         self.assertIn(" up", self.error("submit", "input"))
         self.network.run("up")
-        self.network.run("kill", "cn1")
-        results = self.submit(headers, "accepted accepted rejected", "--with-cheater")
-        self.assertEqual([(result["task"], result["refutedClaim"]) for result in results], [(1, True), (2, True), (3, True)])
+        self.network.wait()
+        self.assertEqual(self.network.faults(), [])
+        self.network.run("inject", "hidden-mint", "--level", "S", "--wait")
+        self.assertIn("invalid block", self.error("mint", "input"))
+        self.network.run("recover")
+        self.assertEqual(self.submit(headers, "accepted accepted rejected"), results)
         self.assertEqual(self.mint(first.raw.hex()), ["minted"])
 
 
