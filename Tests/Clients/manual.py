@@ -32,11 +32,19 @@ SHOWN = {
 }
 # Their Python needs the installed package: the parts packages, tutorial and custom-faults run it.
 INSTALLED = ("tools.md", "tutorial-bapp.md", "gateway.md", "custom-faults.md")
-# Methods of other servers, by the page that names them.
+# Their Python needs a new network of its own, on which the transcripts run it.
+TRANSCRIBED = ("partners.md",)
+# Methods of other servers and other kinds of networks, by the page that names them.
 FOREIGN = {
     "follow.md": {"debug_dumpBlock"},
     "coordination.md": {"gateway_position"},
     "gateway.md": {"gateway_feeSpike", "gateway_log", "gateway_reorg", "gateway_setFaults"},
+    "fork.md": {"anvil_setRpcUrl"},
+    "providers.md": {"anvil_setRpcUrl"},
+    "anvil-transactions.md": {"anvil_setMinGasPrice"},
+    "kaia.md": {
+        "kaia_estimateComputationCost", "kaia_getBlsInfos", "kaia_getActiveAddressFromRegistry", "eth_getBlobSidecars",
+        "debug_isGaslessTx"},
 }
 # It also names absent methods. anvil_compatibility.py checks its tables.
 COMPARISON = "compatibility.md"
@@ -90,7 +98,7 @@ def run(nodes, network, options):
     for page in PAGES:
         if page.name != COMPARISON:
             check_names(page, names)
-        if page.name not in INSTALLED:
+        if page.name not in INSTALLED + TRANSCRIBED:
             scripts += run_python(page, nodes[0], folder)
         queries += run_sql(page, chain)
     print(f"manual: {scripts} pieces of Python and {queries} queries run, and the methods that it names exist")
