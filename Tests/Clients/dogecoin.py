@@ -32,6 +32,8 @@ WORK_MIN, CONFIRMATIONS = 16, 3
 HEADER_MAX = 16_384
 # Enough to post any header. An estimate for each would take longer than its check.
 POST_GAS = 1_500_000
+# A node's pool takes only so many from one sender.
+BATCH = 50
 # Inputs and outputs; None is a trap.
 SAMPLES = {
     "primes": [((10_000).to_bytes(4, "big"), (1_229).to_bytes(4, "big")), (b"\xff" * 4, None)],
@@ -61,12 +63,15 @@ def working(m, role, account):
 
 def post_all(m, calls):
     """The tasks that the calls post, many in a block."""
-    terms = {"value": REWARD, "gas": POST_GAS, "chainId": m.id} | fees(m.node)
-    numbered = enumerate(calls, m.eth.get_transaction_count(m.owner.address))
-    signed = [m.owner.sign_transaction(call.build_transaction(terms | {"nonce": nonce})) for nonce, call in numbered]
-    receipts = list(map(m.node.receipt, [m.eth.send_raw_transaction(one.raw_transaction) for one in signed]))
-    expect(all(receipt["status"] == 1 for receipt in receipts), f"a task was not posted: {receipts}")
-    return list(map(m.posted, receipts))
+    tasks = []
+    for first in range(0, len(calls), BATCH):
+        terms = {"value": REWARD, "gas": POST_GAS, "chainId": m.id} | fees(m.node)
+        numbered = enumerate(calls[first:first + BATCH], m.eth.get_transaction_count(m.owner.address))
+        signed = [m.owner.sign_transaction(call.build_transaction(terms | {"nonce": nonce})) for nonce, call in numbered]
+        for receipt in map(m.node.receipt, [m.eth.send_raw_transaction(one.raw_transaction) for one in signed]):
+            expect(receipt["status"] == 1, f"a task was not posted: {receipt}")
+            tasks.append(m.posted(receipt))
+    return tasks
 
 
 def result(m, task):
@@ -82,6 +87,23 @@ def gas_of(m, tasks):
         logs = [log for log in m.market.events[event].get_logs(from_block=m.first) if log["args"]["task"] in tasks]
         medians.append(statistics.median_low(m.node.receipt(log["transactionHash"])["gasUsed"] for log in logs))
     return "Gas to post {:,}, to solve {:,}, to finish {:,}.".format(*medians)
+
+
+def judge_headers(m):
+    """Only on request: released manuals document it, and dogecoin_commands.py already submits the fixture."""
+    if not m.options.headers and not m.options.only:
+        return
+    records = doge.records(m.options.headers) if m.options.headers else doge.fixture("headers.json.gz")
+    if not records:
+        expect(not m.options.headers, f"{m.options.headers} has no headers")
+        return
+    tasks = post_all(m, [m.posting(input=doge.input_of(record)) for record in records])
+    for record, task in zip(records, tasks):
+        status, output = result(m, task)
+        expect(status == 0, f"{record['header']}: trap {status}")
+        doge.expect_judged(record, output)
+    held = sum(record["valid"] for record in records)
+    print(f"{held} headers hold and {len(records) - held} fall, each as it should. {gas_of(m, tasks)}")
 
 
 def has_rust():
@@ -254,7 +276,7 @@ def cross_bridge(m):
         check(m, bridge)
 
 
-PARTS = {"bridge": cross_bridge, "samples": run_samples}
+PARTS = {"headers": judge_headers, "bridge": cross_bridge, "samples": run_samples}
 
 
 def run(m):
@@ -271,5 +293,6 @@ def run(m):
 
 if __name__ == "__main__":
     parser = command_line(__doc__)
+    parser.add_argument("--headers", type=pathlib.Path, help="other headers than the fixture's, as .json or .json.gz")
     parser.add_argument("--only", choices=PARTS, help="one part")
     main(parser, run)
