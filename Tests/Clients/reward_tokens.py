@@ -7,6 +7,8 @@
 import collections
 import json
 import re
+import subprocess
+import sys
 
 from eth_account import Account
 from web3 import Web3
@@ -14,6 +16,7 @@ from web3 import Web3
 from bridge import CONTRACTS
 from bridge_command import NOT_ARRIVED, SMALL, USAGE, Networks, compiled, main
 from dashboard import Dashboard
+from network import STORES
 
 SOURCE = (CONTRACTS / "RewardToken.vy").read_text(encoding="utf-8")
 VAULT = """
@@ -141,7 +144,7 @@ class Exits(RewardNetworks):
         key = self.directory / "payer.key"
         key.touch(mode=0o600)
         key.write_text(re.findall(r"PRIVATE_KEY_2=(\w+)", (self.directory / ".testnet/.env").read_text())[0])
-        urls = ("--parent", parent.web3.provider.endpoint_uri, "--child-url", child.web3.provider.endpoint_uri)
+        urls = ("--parent", parent.url, "--child-url", child.url)
         return "".join(self.firetower("exit", *urls, "--key", key, account))
 
     def test_a_frozen_child_and_its_child_pay_every_token_once(self):
@@ -191,13 +194,36 @@ class Deletion(RewardNetworks):
         self.assertEqual(self.balance(self.parent, token, self.friend), ONE // 2)
 
 
+class Stored(RewardNetworks):
+    def test_a_stored_network_with_a_partner_and_a_reward_token_replays_and_continues(self):
+        """It is like Kaia. Block 20 has paid a partner, and account 0 has withdrawn 2 SHOP."""
+        # An existing network gets no free ports by itself, so each stored chain takes those of a new one.
+        child = self.add_child("shop")
+        self.firetower("reset", "--now")
+        root = self.directory / ".testnet"
+        subprocess.run([sys.executable, "-m", "tarfile", "-e", STORES / "5d66030-rewards/network.tar.xz", root], check=True)
+        children = (root / "children").rename(self.directory / "children")
+        self.firetower("up", "--base-port", self.parent.url.rpartition(":")[2])
+        children.rename(root / "children")
+        self.firetower("up", "--child", "shop", "--base-port", child.url.rpartition(":")[2])
+        for path, options in ((".", ()), ("children/shop", ("--child", "shop"))):
+            self.firetower("resync", "rn1", *options)
+            self.node(path, -1).reach(self.node(path).eth.block_number)
+        token = self.withdraw("shop", "SHOP", 1, "--recipient", self.owner)["token"]
+        self.assertEqual(self.balance(self.parent, token), 3 * ONE)
+        self.assert_supply(child, token)
+        payee = "0x00000000000000000000000000000000000A11cE"
+        self.assertEqual(self.node(".", -1).eth.get_balance(payee, 20), 20_739_920_321_538_000_000)
+        self.assertEqual([self.node(path, -1).ask("ranger_getFaults") for path in (".", "children/shop")], [[], []])
+
+
 class Page(RewardNetworks):
     def test_the_dashboard_shows_the_token_and_a_balance_without_transfers(self):
         child, token = self.create("shop", *TOKEN)
         child.reach(1)
         with Dashboard() as page:
             for node in (self.parent, child):
-                page.open(f"{node.web3.provider.endpoint_uri}/#/chains")
+                page.open(f"{node.url}/#/chains")
                 page.wait("the token", lambda: page.rows("#reward-tokens")[0][:4] == ["shop", "SHOP", "SHOP", "2.5"])
             page.go(f"address/{child.eth.get_block(1)['miner']}")
             holding = f"[data-token='{token.lower()}']"
