@@ -1,4 +1,5 @@
 internal import Chain
+internal import ChainAccess
 package import Configuration
 internal import CourtAgents
 internal import Crypto
@@ -274,12 +275,13 @@ private struct ComparedNetwork: ExistingNetwork {
         // A chain whose features this program lacks cannot start, and its nodes report why.
         let ofFeatures = (try? InstalledFeatures.all.genesisAccounts(under: genesis.rules)) ?? []
         let ofTools: [GenesisAccount] = (try? TestnetManifest.toolContracts(deployer: true, requests: true)) ?? []
+        let ofProxy: [GenesisAccount] = (try? DeploymentProxy().genesisAccounts) ?? []
         let ofToken: [Address] = RewardContracts(of: genesis.rules).map { [$0.token, $0.bridge] } ?? []
         let own = Set(
             record.accounts.map(\.address) + record.nodes.compactMap(\.rewardAddress)
                 + (Predeploys.accounts + ofFeatures + ofTools).map(\.address)
                 + Genesis.accounts(impliedBy: genesis.rules, genesis.council).map(\.address)
-        ).union(ofToken)
+        ).union(ofToken + ofProxy.map(\.address))
         let wanted = [Address: GenesisAccount](uniqueKeysWithValues: manifest.alloc.map { ($0.address, $0) })
         let there = [Address: GenesisAccount](uniqueKeysWithValues: genesis.accounts.map { ($0.address, $0) })
         let purses = genesis.rules.economy.map { [Provision.purse.klay, (Provision.purse + $0.rangerBond).klay] } ?? []
