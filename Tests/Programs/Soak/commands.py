@@ -46,7 +46,7 @@ def pay(run, dice, node=None, method="eth_sendTransaction", **fields):
 
 
 def large(run, dice):
-    return pay(run, dice, data="0x" + "00" * (130_000 if "geth" in run.features else 300_000))
+    return pay(run, dice, data="0x" + "00" * (130_000 if {"geth", "kaia"} & set(run.features) else 300_000))
 
 
 def fund(run, dice):

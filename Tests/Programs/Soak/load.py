@@ -109,10 +109,10 @@ class Load(Crew):
                 continue
             except Refused as refusal:
                 text = str(refusal)
-                if "nonce too low" in text or "replacement transaction underpriced" in text:
+                if any(words in text for words in ("nonce too low", "replacement transaction underpriced", "has the same nonce")):
                     self.ledger.doubt(sender.sender, signed.nonce, signed.hash)
                     return True
-                if "already known" not in text:
+                if "already known" not in text and "known transaction" not in text:
                     self.refusals[text] += 1
                     continue
             offer = Offer(time.time(), node["name"], signed.kind, self.accident())

@@ -8,7 +8,7 @@ import random
 
 # The first of each is the default.
 CHOICES = (
-    ("geth", "anvil", "hardhat"), ("timed", "automine", "manual"), ("osaka", "prague", "cancun", "shanghai"),
+    ("geth", "anvil", "hardhat", "kaia"), ("timed", "automine", "manual"), ("osaka", "prague", "cancun", "shanghai"),
     ("council-4", "council-1", "council-6"), ("fees", "no-fees"))
 SWITCHES = (
     "pruning", "fork", "state-file", "economy", "court", "child", "klaytn", "channels", "plasma", "reserve", "shards", "gateway")
@@ -19,7 +19,7 @@ CONFLICTS = {
         ("shanghai", "economy court channels plasma reserve", "Cancun"), ("pruning", "economy shards", "prune"),
         ("fork", "economy child shards", "fork"), ("shards", "anvil hardhat automine manual", "interval"),
         ("shards", "shanghai cancun prague", "Osaka"),
-        ("state-file", "geth", "like"), ("state-file", "economy", "economy"), ("state-file", "shards", "shards"))
+        ("state-file", "geth kaia", "like"), ("state-file", "economy", "economy"), ("state-file", "shards", "shards"))
     for other in others.split()}
 # Each switch adds processes or steps. With more of them, a walk would seldom use each one.
 SWITCHES_MAX = 6
@@ -74,7 +74,7 @@ def manifest(names, block_time, origin):
         "pruning": {"pruneHistory": PRUNED_BLOCKS}, "fork": {"fork": origin}, "economy": {"economy": True}, "shards": {"shards": 2}}
     fields = {
         "council": council, "rangers": 2, "hardfork": hardfork, "baseFeePerGas": base_fee, "accountBalance": "1000000 KLAY",
-        "klaytnTransactions": "klaytn" in names}
+        "klaytnTransactions": "klaytn" in names or profile == "kaia"}
     fields |= {"blockTime": block_time} if mining == "timed" else {"automine": mining == "automine"}
     fields |= {} if profile == "geth" else {"like": profile}
     return fields | {key: value for name in names for key, value in optional.get(name, {}).items()}
