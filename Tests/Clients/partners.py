@@ -163,7 +163,9 @@ class Partners(unittest.TestCase):
             (ECONOMY | {"features": {"servicePartners": False}}, "without the servicePartners amendment"),
         ):
             self.start(**manifest, **SMALL)
-            self.assertNotIn("servicePartners", (self.network.folder / "genesis.json").read_text(encoding="utf-8"))
+            # A chain without an economy has the amendment, so that it accepts the genesis of one with an economy.
+            genesis = (self.network.folder / "genesis.json").read_text(encoding="utf-8")
+            self.assertEqual("servicePartners" in genesis, "amendment" not in reason)
             self.assertNotIn("Partner", json.dumps(self.node.ask("council_contracts")))
             self.refused(reason, "poc.addpartner", self.accounts[0])
 

@@ -43,7 +43,6 @@ extension TestnetManifest {
         let tree = ChainTreeRules(recoveryKey: recoveryKey, root: treeRoot).entry
         return ChainFeature.amendments.map(\.name)
             .filter { $0 == FeatureEntry.overrides.name ? isForDevelopment : needsAll }
-            .filter { $0 != FeatureEntry.servicePartners.name || self.economy != nil }
             .filter { name in self.parent == nil || parentFeatures.contains { $0.name == name } }
             .filter { document[SettingTable.key(\.features)]?[$0] != false }
             .map { $0 == tree.name ? tree : FeatureEntry(name: $0) }
