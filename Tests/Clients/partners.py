@@ -120,6 +120,8 @@ class Partners(unittest.TestCase):
         self.use(service, self.accounts[2])
         self.node.ask("anvil_mine", hex(EPOCH - 4 - self.eth.block_number))
         self.network.run("inject", "wrong-state-root", "--height", EPOCH, "--wait", "60s")
+        self.refused("invalid block", "poc.removepartner", service)
+        self.refused("invalid block", "reward.mintingamount", "9")
         self.network.run("recover")
         self.node = self.network.nodes["rn1"]
         self.node.ask("evm_mine")

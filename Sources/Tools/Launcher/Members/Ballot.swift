@@ -39,6 +39,7 @@ struct Ballot: Sendable {
         {
             throw .operation(decision.complaint, reason: reason)
         }
+        try await requireSoundChain()
         let keys = try keys()
         var (patience, notice) = (Patience(deadline, from: .now), WaitNotice(chain))
         var voters: [TransactionSender] = []
@@ -59,6 +60,12 @@ struct Ballot: Sendable {
             guard !Task.isCancelled else { throw .waitGivenUp }
             await notice.waitForChange()
         }
+        try await requireSoundChain()
+    }
+
+    /// Validators that have sealed an invalid block keep counting votes, on a branch that a recovery will discard.
+    private func requireSoundChain() async throws(TestnetError) {
+        try await onChain { () throws(ChainError) in try await ChainClient.requireSoundChain(at: chain.addresses) }
     }
 
     func head() async throws(TestnetError) -> Height {
