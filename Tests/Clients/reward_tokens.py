@@ -171,6 +171,8 @@ class Exits(RewardNetworks):
         self.assertIn("nothing to withdraw", self.exit(self.parent, child, validator))
         minted = int(self.record(token)["committed"], 16) * REWARD
         self.assertEqual(self.balance(self.parent, token, validator), minted - 3 * ONE)
+        shown = self.bridge("status", "--child", "shop")["rewardToken"]["holders"][0]
+        self.assertEqual([int(shown[key]) for key in ("earned", "child", "parent")], [minted, 0, minted - 3 * ONE])
         self.assertIn("cannot be withdrawn", self.exit(child, till, stranger))
         self.assertEqual(self.balance(self.parent, token, stranger), ONE)
         self.firetower("reset", "--child", "shop")

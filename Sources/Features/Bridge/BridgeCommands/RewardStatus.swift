@@ -1,6 +1,8 @@
 import Chain
 import ChainAccess
 import ChainClient
+import ChildChainAgents
+import ChildChainCommands
 import ChildChainContracts
 import Commands
 import Configuration
@@ -38,8 +40,19 @@ struct RewardStatus: Sendable {
         let named: [(String, Address)] =
             validators + child.network.record.accounts.enumerated().map { ("account \($0)", $1.address) }
         let (accounts, address): ([Address], Address) = (named.map(\.1), contracts.token)
-        let earned: [UInt256] = try await child.chain.read(RewardTokenABI.earned, each: accounts, of: address)
-        let below: [UInt256] = try await child.chain.read(RewardTokenABI.balanceOf, each: accounts, of: address)
+        // A frozen child's later blocks do not count, and its state still has the balances that exits have paid.
+        let isFrozen: Bool = try await parent.chain.registration(of: child.chainID)?.isFrozen == true
+        let block: BlockID = try await .height(
+            isFrozen ? parent.chain.checkpointHeight(of: child.chainID) : child.chain.height())
+        let earned: [UInt256] = try await child.chain.read(
+            RewardTokenABI.earned, each: accounts, of: address, at: block)
+        var below: [UInt256] = try await child.chain.read(
+            RewardTokenABI.balanceOf, each: accounts, of: address, at: block)
+        if isFrozen {
+            let paid: [Bool] = try await parent.chain.read(
+                TokenEscrowABI.hasLeft, each: accounts.map { (address, $0) }, of: contracts.bridge)
+            below = zip(below, paid).map { $1 ? 0 : $0 }
+        }
         // The parent has the token only while the child is registered.
         let above: [UInt256] =
             try await parent.hasCode(at: address)

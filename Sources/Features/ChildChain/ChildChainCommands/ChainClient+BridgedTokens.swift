@@ -11,6 +11,8 @@ package enum TokenEscrowABI {
     package static let neighbour = ABIMethod<Void, UInt64>.view("neighbour", returns: "chain")
     package static let locked = ABIMethod<Address, UInt256>.view("locked", "token", returns: "amount")
     package static let isKept = ABIMethod<(Address, UInt256), Bool>.view("isKept", "token", "id", returns: "isKept")
+    package static let hasLeft: ABIMethod<(Address, Address), Bool> = .view(
+        "hasLeft", "token", "owner", returns: "hasLeft")
     package static let requested = ContractEvent<UInt8, Address, Address, Address, UInt256, UInt64, UInt256, Bytes>(
         "RequestValueTransfer", .plain("tokenType"), .indexed("sender"), .indexed("to"), .indexed("token"),
         .plain("valueOrId"), .plain("requestNonce"), .plain("fee"), .plain("extraData"))
