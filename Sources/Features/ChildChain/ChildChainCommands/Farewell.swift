@@ -217,19 +217,24 @@ struct Farewell {
             for case .failure(let error) in rest { trouble = error.description }
             guard ContinuousClock.now < end else {
                 if isOnItsWay { trouble = "deposits from the parent chain are still in transit" }
-                let stopped = network.record.nodes.filter { !network.isRunning($0) }.map(\.name)
-                if !stopped.isEmpty { trouble += ". Start \(stopped.enumeration) with \(network.command("up"))" }
-                throw TestnetError.operation("could not send the withdrawals", reason: trouble)
+                throw TestnetError.operation("could not send the withdrawals", reason: trouble + startAdvice)
             }
             guard await Poll(every: Self.interval).next() else { throw TestnetError.waitGivenUp }
         }
         let sent = try await child.messageCounts(with: parent.chainID).sent
         var isFrozen = false
-        try await wait("the withdrawals have not arrived on the parent chain") { () throws(ChainError) in
+        try await wait("the withdrawals have not arrived on the parent chain", advice: startAdvice) {
+            () throws(ChainError) in
             isFrozen = try await parent.registration(of: child.chainID)?.isFrozen == true
             return try await parent.messageCounts(with: child.chainID).received >= sent || isFrozen
         }
         if isFrozen { try await leave(by: ForcedExit(parent: parent, child: child)) }
+    }
+
+    /// Names the stopped nodes, one of which may be the relayer.
+    private var startAdvice: String {
+        let stopped: [String] = network.record.nodes.filter { !network.isRunning($0) }.map(\.name)
+        return stopped.isEmpty ? "" : ". Start \(stopped.enumeration) with \(network.command("up"))"
     }
 
     /// - Returns: Whether there was anything to send.
@@ -299,11 +304,14 @@ struct Farewell {
             : "all KLAY was withdrawn to the parent chain, including the council's stake of \(bond.formattedKLAY)"
     }
 
-    private func wait(_ failure: String, until condition: () async throws(ChainError) -> Bool) async throws {
+    private func wait(_ failure: String, advice: String = "", until condition: () async throws(ChainError) -> Bool)
+        async throws
+    {
         var notice = WaitNotice(parent)
         try await parent.mining(every: Self.interval) {
             try await network.wait(
-                within: Self.patience, every: Self.interval, orSay: failure, "timed out after \(Self.patience.text)"
+                within: Self.patience, every: Self.interval, orSay: failure,
+                "timed out after \(Self.patience.text)\(advice)"
             ) { () throws(TestnetError) in
                 await notice.reportIfDue()
                 return try await onChain(condition)
