@@ -27,6 +27,7 @@ struct DogecoinBridge: Sendable {
 
     /// How many of the market's latest tasks are searched for the bridge's.
     private static let tasksMax: UInt64 = 100_000
+    private static let pendingCallTimeout: Duration = .seconds(15)
 
     init(at address: Address, on chain: ChainClient) async throws {
         (self.chain, self.address, market) = (chain, address, try ShippedTaskMarket().market)
@@ -103,7 +104,9 @@ struct DogecoinBridge: Sendable {
         _ call: ContractCall, from payer: AccountKey, unless isDone: () async throws(ChainError) -> Bool
     ) async throws(ChainError) -> Bool {
         do throws(ChainError) { try await chain.send(call, from: payer) } catch {
-            guard try await isDone() else { throw error }
+            // A gas estimate also sees the other party's pending call, which no block has yet.
+            let timeout: Duration = error.rejection == .reverted ? Self.pendingCallTimeout : .zero
+            guard try await chain.wait(atMost: timeout, until: isDone) else { throw error }
             return false
         }
         return true

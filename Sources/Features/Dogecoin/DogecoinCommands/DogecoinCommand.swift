@@ -70,6 +70,7 @@ struct DogecoinDeployCommand: ResultCommand {
         try checkOption(confirmations, 1...Self.confirmationsMax, "confirmations")
         try checkOption(challengePeriod, TaskTerms.solvableWindowMin...CourtMove.windows.upperBound, "challenge-period")
         try checkOption(deadline, 1...Self.deadlineMax, "deadline")
+        guard deposit?.peb != 0 else { throw ValidationError("--deposit must be more than 0") }
         guard checkpointHash == nil || minWork != nil else {
             throw ValidationError(
                 "--checkpoint with a hash needs --min-work, because a hash does not show the difficulty")
