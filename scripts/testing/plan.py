@@ -225,7 +225,7 @@ class Plan:
             client("kaia-api", *with_program("Tests/Clients/kaia_api.py")),
             client("kaia-profile", *with_program("Tests/Clients/kaia_profile.py")),
             client("partners", *with_program("Tests/Clients/partners.py"), installs=["chromium"]),
-            client("reward-tokens", *with_program("Tests/Clients/reward_tokens.py")),
+            client("reward-tokens", *with_program("Tests/Clients/reward_tokens.py"), installs=["chromium"]),
             client("dogecoin-payments", *with_program(dogecoin, "Files", "Payments")),
             client("dogecoin-rewards", *with_program(dogecoin, "Rewards")),
             client("dogecoin-council", *with_program(dogecoin, "Council", "Demo")),
