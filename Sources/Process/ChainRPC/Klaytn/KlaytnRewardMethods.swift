@@ -124,7 +124,9 @@ extension RPCContext {
         let amounts: [UInt64] = stakes.map { ($0.staked / UInt64(1).klay).asUInt64 ?? 0 }
         var inequality: Double?
         if likeKaia {
-            let minimum: UInt64 = try JSONObject(parameters(at: block))[ChainParameter.minimumStake.name]?.unsigned ?? 0
+            guard let minimum = try JSONObject(parameters(at: block))[ChainParameter.minimumStake.name]?.unsigned else {
+                throw .server("the minimum stake at block \(block) cannot be read")
+            }
             let owners: [Address: Double] = .init(
                 zip(stakes, amounts).map { ($0.seat.rewardAddress, Double($1)) }, uniquingKeysWith: +)
             inequality = giniCoefficient(of: owners.values.filter { $0 >= Double(minimum) })
