@@ -119,7 +119,7 @@ class WithNetwork(unittest.TestCase):
             needs_arguments = any(parameter["required"] for parameter in listed[name]["params"])
             self.assertEqual(self.rpc.error_code(name), -32602 if needs_arguments else None, name)
         for name in names(REFUSED):
-            error = self.rpc.answer(name, *range(5))["error"]
+            error = self.rpc.answer(name, *range(4))["error"]
             self.assertEqual(error["code"], -32601, name)
             self.assertRegex(error["message"], f"^the method {name} is not supported: .{{20}}")
             alternatives = {word.strip(",;") for word in error["message"].split(": ", 1)[1].split() if "_" in word}
