@@ -165,6 +165,17 @@ class Payments(WithBridge):
         status = self.command("status", "--balance-of", RECIPIENT, "--rpc-url", self.network.url)
         self.assertEqual((status["supply"], status["balance"], status["headers"]), ("511", "511", 2))
 
+    def test_simultaneous_commands_mint_each_payment_once_and_both_succeed(self):
+        self.deploy("--confirmations", 1)
+        paid = Block(self.checkpoint.hash, [payment(2**power) for power in range(4)])
+        self.submit([paid.raw], "accepted")
+        rival = self.network.start("dogecoin", "mint", self.file(paid.raw.hex(), "block"), "--account", 2, "--json")
+        own = self.mint(paid.raw.hex())
+        output, errors = rival.communicate()
+        self.assertEqual(rival.returncode, 0, errors)
+        states = own + [one["state"] for one in json.loads(output)["payments"]]
+        self.assertEqual((states.count("minted"), self.command("status")["supply"]), (4, "15"))
+
     def test_the_options_alone_decide_the_address(self):
         snapshot, first = self.rpc("evm_snapshot"), self.deploy()
         sent = self.sent()
