@@ -43,9 +43,8 @@ struct EconomyDemo: Sendable {
             "Four validators have staked \(economy.minimumStake.klay.formattedKLAY) each. Two rangers post a bond of "
                 + "\(economy.rangerBond.klay.formattedKLAY) each, which qualifies them for rewards for checking blocks."
         )
-        try await narrator.step("A staker, a service and a third ranger join")
+        try await narrator.step("A staker, three services and a third ranger join")
         let service = try await settle(cast)
-        try await narrator.step("The council approves two service partners")
         let partners: [Address] = try await approvePartners(cast)
         try await narrator.step("The chain pays contribution rewards for an epoch")
         try await payday(cast, service, partners)
