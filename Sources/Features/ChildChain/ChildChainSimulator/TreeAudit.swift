@@ -119,7 +119,7 @@ struct TreeAudit {
         return found == escrow ? nil : .wrongSupply(chain: id(level), expected: escrow, found: found)
     }
 
-    /// One for each chain below the root, or none.
+    /// One for each descendant of the root, or none.
     var rewards: [RewardAudit] {
         links.filter { chains[$0].sight.rules.rewardToken != nil }.map {
             RewardAudit(

@@ -5,7 +5,7 @@ package enum SimulatedFeature: Int, CaseIterable, Sendable {
     case tokens
     /// The root is a development chain.
     case cheatCodes
-    /// Every chain below the root rewards its validators in a token of its own.
+    /// Every descendant of the root rewards its validators in a token of its own.
     case rewardTokens
     /// Services on the root, which the council approves as partners. Epochs are short, so that rollbacks cross payouts.
     case partners
