@@ -42,13 +42,19 @@ public struct StoreView {
     let recent: [RecentBlock]
     /// The height whose state the state tables hold.
     let flushedHeight: Height
+    /// The highest block that may have history rows. It is above `flushedHeight` while a flush is under way.
+    let historyHeight: Height
     /// The highest block that can be read.
     public let headHeight: Height
     /// The highest block whose state can be read.
     public let stateHeight: Height
 
     /// - Parameter headHeight: Nil to see blocks as far as their state is known.
-    init(tables: Tables, recent: [RecentBlock], flushedHeight: Height, headHeight: Height? = nil) {
+    init(
+        tables: Tables, recent: [RecentBlock], flushedHeight: Height, historyHeight: Height? = nil,
+        headHeight: Height? = nil
+    ) {
+        self.historyHeight = historyHeight ?? flushedHeight
         self.tables = tables
         self.recent = Array(recent.drop { $0.height <= flushedHeight })
         self.flushedHeight = flushedHeight
@@ -205,7 +211,7 @@ public struct StoreView {
         for block in recent.reversed() where block.height <= height {
             if let change = block.change(of: address) { return change.after }
         }
-        if height < flushedHeight, let before = try tables.history.account(address, at: height) { return before }
+        if height < historyHeight, let before = try tables.history.account(address, at: height) { return before }
         return try tables.state.account(address)
     }
 
@@ -217,7 +223,7 @@ public struct StoreView {
         for block in recent.reversed() where block.height <= height {
             if let change = block.change(of: address, slot) { return change.after }
         }
-        if height < flushedHeight, let before = try tables.history.word(address, slot, at: height) { return before }
+        if height < historyHeight, let before = try tables.history.word(address, slot, at: height) { return before }
         return try tables.state.word(address, slot)
     }
 
@@ -228,7 +234,7 @@ public struct StoreView {
     public func slots(of address: Address, at height: Height, countMax: Int) throws(StorageError) -> [UInt256] {
         try checkState(at: height)
         var found = Set(try tables.state.slots(of: address, countMax: countMax + 1))
-        if height < flushedHeight {
+        if height < historyHeight {
             found.formUnion(try tables.history.slots(of: address, countMax: countMax + 1))
         }
         for block in recent where block.height <= height { found.formUnion(block.slots(of: address)) }
@@ -243,7 +249,7 @@ public struct StoreView {
         try checkState(at: height)
         var found = Set(try tables.state.addresses(countMax: countMax + 1))
         found.formUnion(
-            try tables.history.accountsChanged(above: height, through: flushedHeight, countMax: countMax + 1))
+            try tables.history.accountsChanged(above: height, through: historyHeight, countMax: countMax + 1))
         for block in recent where block.height <= height { found.formUnion(block.changes.accounts.map(\.address)) }
         guard found.count <= countMax else { throw .tooMany("accounts", countMax: countMax) }
         return Array(found)

@@ -11,6 +11,8 @@ final class MetaTable {
         case stateHeight = "state_height"
         /// The root of that state as it was computed: a lax council may have sealed a header that names another.
         case stateRoot = "state_root"
+        /// Present while a flush is under way: the `stateHeight` that it leads to.
+        case flushHeight = "flush_height"
         /// Present once a vote log has been made beside this chain.
         case voteLog = "vote_log"
         /// What whoever follows another network's chain has to remember.
@@ -59,6 +61,12 @@ final class MetaTable {
         }
         guard version <= Schema.version else { throw .newerVersion(path: path, newest: Schema.version, found: version) }
         return version
+    }
+
+    /// See `StoreView.flushedHeight` and `StoreView.historyHeight`.
+    func stateHeights() throws(StorageError) -> (flushed: Height, history: Height) {
+        let flushed: Height = try height(.stateHeight) ?? 0
+        return (flushed, try height(.flushHeight) ?? flushed)
     }
 
     /// Which state the state tables hold.
