@@ -31,6 +31,8 @@ let basics: [Target] = [
     pure("Crypto", uses: ["COpenSSL", "CSecp256k1", "CMachine", "Primitives", "Permutations", "Accelerated"]),
     pure("Trie", uses: ["Primitives", "Crypto"]),
     pure("Curves", uses: ["Primitives"]),
+    // Commitments to blobs and their proofs, with Ethereum's trusted setup.
+    pure("KZG", uses: ["Primitives", "Crypto", "Curves"]),
     // The JSON parser and writer, and the means to declare documents and JSON-RPC methods.
     shell("JSON", uses: ["Primitives", .nio]),
     // Solidity's ABI, and typed declarations of contract functions and events.
@@ -41,9 +43,11 @@ let basics: [Target] = [
 let blocks: [Target] = [
     pure("EVM", uses: ["Primitives", "Crypto", "Curves"]),
     pure("Chain", uses: ["Primitives", "Crypto", "Trie"]),
+    // The sidecars of blob transactions: their encodings and their verification.
+    pure("Blobs", uses: ["Primitives", "Crypto", "KZG", "Chain"]),
     pure("Validation", uses: ["Primitives", "Crypto", "Trie", "ABI", "EVM", "Chain"]),
     // Ethereum's own blocks: for other people's tests and chains.
-    pure("EthereumChain", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation"]),
+    pure("EthereumChain", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Blobs", "Validation"]),
     // How the validators of other people's permissioned networks seal their blocks.
     pure("Seals", uses: ["Primitives", "Crypto", "EthereumChain"]),
     // What would come of a transaction, or came of one: calls, simulated blocks, traces.
@@ -855,7 +859,7 @@ extension [SwiftSetting] {
         // Tests spend most of their time in these few, which seldom change. Their assertions stay.
         let hot: [String] = [
             "Primitives", "Journals", "Permutations", "Accelerated", "Crypto", "Trie", "Curves", "JSON", "ABI", "EVM",
-            "Wasm", "HTTPHeads",
+            "Wasm", "HTTPHeads", "KZG",
         ]
         if hot.contains(module) { debug += ["-O", "-assert-config", "Debug"] }
         // These two passes over the interpreter would be half of the module's build.

@@ -33,7 +33,7 @@ protocol LimbVector: Equatable, Sendable, BitwiseCopyable {
     /// reduction interleaved limb by limb as in Koç, Acar and Kaliski 1996).
     ///
     /// - Parameters:
-    ///   - p: An odd modulus with at least two leading zero bits, so that no carry leaves the limbs.
+    ///   - p: An odd modulus with a leading zero bit. The running sum stays below 2p, so no carry leaves the limbs.
     ///   - inverse: `-1/p mod 2^64`.
     static func montgomeryProduct(_ a: Self, _ b: Self, modulus p: Self, inverse: UInt64) -> Self
 

@@ -44,10 +44,7 @@ extension AffinePoint<G1<BLS12>> {
         let difference = JacobianPoint.sum(
             of: BLS12.generator.negated.scaled(by: y) + proof.scaled(by: z)
         ).adding(self).affine
-        var terms: [(point: AffinePoint, lines: PreparedLines<BLS12>)] = []
-        if !difference.isInfinity { terms.append((difference, KZGSetup.negatedGenerator)) }
-        if !proof.isInfinity { terms.append((proof, KZGSetup.tau)) }
-        return BLS12.finalExponentiation(BLS12.millerLoop(&terms)) == .one
+        return HiddenScalar.tau.multiplies(proof, into: difference)
     }
 }
 

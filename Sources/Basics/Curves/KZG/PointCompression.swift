@@ -13,8 +13,8 @@ extension AffinePoint<G1<BLS12>> {
         static let all: UInt8 = 0xe0
     }
 
-    /// The point, in the subgroup, that is written compressed from `start`.
-    init(compressed input: ArraySlice<UInt8>, at start: Int) throws(CurveError) {
+    /// The point, in the subgroup, that is written compressed from `start`. A trusted point is known to be in it.
+    init(compressed input: ArraySlice<UInt8>, at start: Int, isTrusted: Bool = false) throws(CurveError) {
         let flags = input[start] & Flag.all
         var bytes = input[start..<(start + Self.compressedBytes)]
         bytes[start] ^= flags
@@ -29,7 +29,7 @@ extension AffinePoint<G1<BLS12>> {
         guard let x = Fp<BLS12>(SixLimbs(bigEndian: bytes, at: start)) else { throw .coordinateTooLarge(at: start) }
         guard let root = (x.squared * x + G1<BLS12>.coefficient).squareRoot else { throw .notOnCurve(at: start) }
         self.init(x, root.isGreaterRoot == (flags & Flag.greaterRoot != 0) ? root : -root)
-        guard isInSubgroup else { throw .notInSubgroup(at: start) }
+        guard isTrusted || isInSubgroup else { throw .notInSubgroup(at: start) }
     }
 
     var compressed: Bytes {
