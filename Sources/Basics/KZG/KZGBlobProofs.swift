@@ -7,6 +7,11 @@ public enum KZGBlobProofs {
         commit(to: try fieldElements(of: blob, count: KZGSize.elementsPerBlob))
     }
 
+    /// The commitment to the blob whose elements all equal `value`. It needs no trusted setup.
+    public static func commitment(toConstant value: UInt64) -> Bytes {
+        BLSPoint.sum(of: [.generator], times: [BLSScalar(reducing: UInt256(value))]).compressed
+    }
+
     /// The proof verifies only if `commitment` is the blob's.
     public static func proof(of blob: Bytes, commitment: Bytes) throws(KZGError) -> Bytes {
         _ = try BLSPoint(commitment: commitment)

@@ -62,6 +62,16 @@ public struct BlobSidecar: Hashable, Sendable {
         try self.init(blobs: blobs, commitments: commitments, proofs: proofs)
     }
 
+    private init(unchecked blobs: [CommittedBlob]) { self.blobs = blobs }
+
+    /// A valid sidecar that is cheap to create, for injected faults and simulations. Each element of blob i is
+    /// `value` + i.
+    public static func constant(_ value: UInt64, count: Int = 1, version: Version = .blobProofs) -> BlobSidecar {
+        precondition((1...blobsMax).contains(count), "a sidecar has 1 to \(blobsMax) blobs")
+        return BlobSidecar(
+            unchecked: (0..<UInt64(count)).map { CommittedBlob(constant: value &+ $0, version: version) })
+    }
+
     private static func checkCount(_ count: Int) throws(SidecarError) {
         guard (1...blobsMax).contains(count) else { throw .blobCount(max: blobsMax, found: count) }
     }

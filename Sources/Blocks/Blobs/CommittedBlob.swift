@@ -30,6 +30,16 @@ public struct CommittedBlob: Hashable, Sendable {
         (self.data, self.commitment, self.proofs) = (data, commitment, proofs)
     }
 
+    /// The valid blob whose elements all equal `value`. Its quotients are zero, so each proof commits to zero.
+    init(constant value: UInt64, version: BlobSidecar.Version) {
+        var elements: Bytes = UInt256(value).bigEndianBytes
+        while elements.count < Self.byteCount { elements += elements }
+        data = elements
+        commitment = KZGBlobProofs.commitment(toConstant: value)
+        proofs = Array(repeating: KZGBlobProofs.commitment(toConstant: 0), count: version.proofsPerBlob)
+        self.version = version
+    }
+
     public static func commitment(to data: Bytes) throws(SidecarError) -> Bytes {
         do { return try KZGBlobProofs.commitment(to: data) } catch { throw .invalidBlob(0, error) }
     }
