@@ -10,6 +10,15 @@ extension MerkleTrie {
         return RootWriter.root(of: sorted.map(\.key), keeping: nil) { $1.appendRaw(sorted[$0].value) }
     }
 
+    /// The same for a state or storage trie. Its keys are hashes, which need no memory of their own.
+    ///
+    /// - Parameter write: Writes the value for the key at an index of `keys`.
+    public static func root(ofHashed keys: [Hash32], write: @escaping (Int, inout RLPEncoder) -> Void) -> Hash32 {
+        var sorted: [HashedKey] = keys.indices.map { HashedKey(hash: keys[$0], position: $0) }
+        sorted.sort { $0.hash < $1.hash }
+        return RootWriter.root(of: sorted, keeping: nil) { [sorted] in write(sorted[$0].position, &$1) }
+    }
+
     /// The root of a list: a trie whose keys are the RLP of the positions 0, 1, 2, …, as for the
     /// transactions and receipts of a block.
     ///
@@ -41,6 +50,15 @@ extension NibbleKey {
 }
 
 extension Array: NibbleKey where Element == UInt8 {}
+
+private struct HashedKey: NibbleKey {
+    let hash: Hash32
+    let position: Int
+
+    var count: Int { 32 }
+
+    subscript(index: Int) -> UInt8 { hash[index] }
+}
 
 /// The bytes of a position's RLP.
 private struct PositionKey: NibbleKey {
