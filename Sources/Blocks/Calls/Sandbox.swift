@@ -38,7 +38,8 @@ public struct Sandbox<Ledger: LedgerReader> {
         let block = BlockEnvironment(
             under: chain.rules, number: height ?? head.height + 1, timestamp: header.timestamp + 1,
             beneficiary: header.beneficiary, gasLimit: header.gasLimit, baseFeePerGas: baseFee,
-            prevRandao: header.prevRandao)
+            prevRandao: header.prevRandao,
+            excessBlobGas: chain.rules.excessBlobGas(after: header, runLength: head.extension.runLength))
         var journal = Journal(BlockState(before: head.height + 1, parentHash: head.hash, on: ledger, of: chain.fork))
         // The next block begins by writing this down.
         try journal.setStorage(

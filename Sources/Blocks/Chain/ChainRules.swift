@@ -85,8 +85,13 @@ public struct ChainRules: Hashable, Sendable {
     public var hasCourt: Bool
     /// The features that have no field above, sorted by name.
     public var features: [FeatureEntry] = [] {
-        didSet { features.sort(by: FeatureEntry.precedes) }
+        didSet {
+            features.sort(by: FeatureEntry.precedes)
+            blobs = feature(named: BlobRules.featureName).flatMap { BlobRules($0, under: hardfork) }
+        }
     }
+    /// Nil if the chain refuses blob transactions. It is decoded once, because every transaction and call needs it.
+    public private(set) var blobs: BlobRules?
 
     /// Ethereum's limit.
     public static let codeBytesUsual = 24_576

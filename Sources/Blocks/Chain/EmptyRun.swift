@@ -44,12 +44,15 @@ extension ChainHead {
     }
 
     /// The header of the block of its run at `height`. Unlike that of a sealed block, its extra data is empty.
-    public func derivedHeader(at height: Height) -> Header {
+    ///
+    /// - Parameter rules: Without them, the excess blob gas is left at zero.
+    public func derivedHeader(at height: Height, under rules: ChainRules? = nil) -> Header {
         precondition(header.number < height && height <= self.height, "the height is in the run")
         return Header(
             parentHash: hash(at: height - 1), beneficiary: header.beneficiary, stateRoot: header.stateRoot,
             number: height, gasLimit: header.gasLimit,
             timestamp: header.timestamp &+ (height - header.number) &* (`extension`.cheats.run?.step ?? 0),
-            extraData: [], prevRandao: header.prevRandao, baseFeePerGas: header.baseFeePerGas)
+            extraData: [], prevRandao: header.prevRandao, baseFeePerGas: header.baseFeePerGas,
+            excessBlobGas: rules?.excessBlobGas(after: header, runLength: height - header.number - 1) ?? 0)
     }
 }

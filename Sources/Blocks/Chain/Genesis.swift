@@ -156,7 +156,8 @@ public final class Genesis: Sendable {
         header = Header(
             stateRoot: MerkleTrie.root(of: leaves), number: 0, gasLimit: gasLimit,
             timestamp: timestampMilliseconds / 1_000, extraData: blockExtension.hash.bytes,
-            baseFeePerGas: baseFeePerGas, parentBeaconBlockRoot: rules.hash)
+            baseFeePerGas: baseFeePerGas, excessBlobGas: rules.blobs?.initialExcess ?? 0,
+            parentBeaconBlockRoot: rules.hash)
         hash = header.hash
     }
 

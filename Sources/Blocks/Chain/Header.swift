@@ -32,7 +32,7 @@ public struct Header: Hashable, Sendable {
     public var baseFeePerGas: UInt256
     /// Always the root of an empty trie: there are no withdrawals (EIP-4895).
     public var withdrawalsRoot: Hash32
-    /// Always 0: there are no blobs (EIP-4844).
+    /// Both are 0 on a chain without the `blobs` amendment (EIP-4844).
     public var blobGasUsed: Gas
     public var excessBlobGas: Gas
     /// Zero but in the genesis block, where it is the hash of the rules (EIP-4788's field; there is no beacon chain).

@@ -2,7 +2,7 @@ package import Primitives
 
 /// What code sees on a fork's origin, and our headers cannot hold. A fork has this entry only if it needs it.
 package struct InheritedEnvironment: Hashable, Sendable {
-    /// It never changes, because a fork has no blob transactions.
+    /// The constant fee of a fork without the `blobs` amendment.
     package var blobBaseFee: UInt256 = 1
     /// On Arbitrum, NUMBER is the height of its parent chain. This is added to the block's height, modulo 2⁶⁴.
     package var numberOffset: UInt64?

@@ -1,3 +1,4 @@
+public import Chain
 public import EVM
 public import Primitives
 
@@ -113,31 +114,4 @@ public struct EthereumRules: Hashable, Sendable {
     public static let elasticity: Gas = 2
     /// The base fee moves by one part in so many at most (EIP-1559).
     public static let baseFeeChangeDenominator: UInt256 = 8
-}
-
-/// How many blobs a block may and should have (EIP-7840), and how fast their price follows.
-public struct BlobSchedule: Hashable, Sendable {
-    /// Blobs a block, in the long run.
-    public let target: UInt64
-    /// Blobs a block, at most.
-    public let max: UInt64
-    /// BLOB_BASE_FEE_UPDATE_FRACTION
-    public let baseFeeUpdateFraction: UInt64
-
-    public init(target: UInt64, max: UInt64, baseFeeUpdateFraction: UInt64) {
-        self.target = target
-        self.max = max
-        self.baseFeeUpdateFraction = baseFeeUpdateFraction
-    }
-
-    /// Before Cancun there are no blobs.
-    public static let none = BlobSchedule(target: 0, max: 0, baseFeeUpdateFraction: 1)
-    /// EIP-4844
-    public static let cancun = BlobSchedule(target: 3, max: 6, baseFeeUpdateFraction: 3_338_477)
-    /// EIP-7691; Osaka keeps it.
-    public static let prague = BlobSchedule(target: 6, max: 9, baseFeeUpdateFraction: 5_007_716)
-    /// EIP-7892, the first of the forks that change this schedule alone.
-    public static let firstBlobFork = BlobSchedule(target: 10, max: 15, baseFeeUpdateFraction: 8_346_193)
-    /// EIP-7892, the second one.
-    public static let secondBlobFork = BlobSchedule(target: 14, max: 21, baseFeeUpdateFraction: 11_684_671)
 }

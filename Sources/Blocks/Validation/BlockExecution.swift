@@ -21,7 +21,7 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
     public private(set) var gasUsed: Gas = 0
     public private(set) var blobGasUsed: Gas = 0
     public private(set) var receipts: [Receipt] = []
-    /// Peb that transactions have taken out of the world: penalties, and what contracts destroyed with themselves.
+    /// Peb that transactions have taken out of the world: penalties, blob fees, and what contracts destroyed with themselves.
     /// Counted where there is an economy; below zero, in two's complement, where orders to a chain for development have
     /// made more.
     public private(set) var destroyed: UInt256 = 0

@@ -14,7 +14,8 @@ public enum BlockRule: String, CaseIterable, Hashable, Sendable {
     // The body, without any state.
     case blockSize, transactionsRoot
     case transactionSignature, chainID, transactionKind, transactionGasLimit, intrinsicGas, feeCap
-    /// Initcode longer than EIP-3860 allows; blobs that EIP-4844 does not; no authorization where EIP-7702 wants one.
+    /// Initcode longer than EIP-3860 allows; blobs, or blob gas in a header, that EIP-4844 does not; no authorization
+    /// where EIP-7702 wants one.
     case initCode, blobs, authorizations
     /// A field that a type of Klaytn does not allow; a key that the account cannot be given, which may depend on the state.
     case transactionField, accountKey

@@ -80,6 +80,7 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
     private let request: BuildRequest
     private let chain: ChainSpec
     private let cheats: BlockCheats
+    private let transactionRules: TransactionRules
     package var execution: BlockExecution<BlockState<Ledger>>
     private var transactions: [Transaction] = []
     /// An upper bound of the block's encoding.
@@ -110,7 +111,9 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
             prevRandao: overridden.prevRandao
                 ?? prevRandao(parentHash: request.ancestry.parentHash, number: request.ancestry.height),
             baseFeePerGas: overridden.baseFee ?? chain.baseFee(after: parent),
+            excessBlobGas: chain.rules.excessBlobGas(after: parent, runLength: parentExtension.runLength),
             parentBeaconBlockRoot: overridden.beaconRoot ?? .zero)
+        transactionRules = TransactionRules(header, under: chain.rules)
         execution = try BlockExecution(header, cheats, on: chain, reading: ledger)
         execution.reserve(transactions: request.candidates.count)
         encodedBytes = cheats.overrides.reduce(Self.frameBytesMax) { $0 + $1.weight }
@@ -155,10 +158,9 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
 
     private mutating func append(_ candidate: SentTransaction) throws(ValidationFailure<Ledger.Failure>) {
         let transaction = candidate.transaction
-        let check = TransactionRules(header, under: chain.rules)
         do throws(BlockFault) {
             try checkSize(adding: transaction)
-            _ = try check.sender(of: transaction, at: transactions.count, known: candidate.sender)
+            _ = try transactionRules.sender(of: transaction, at: transactions.count, known: candidate.sender)
         } catch {
             throw .invalid(error)
         }
@@ -204,6 +206,7 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
         header.receiptsRoot = Receipt.root(of: outcome.receipts)
         header.logsBloom = Receipt.bloom(of: outcome.receipts)
         header.gasUsed = outcome.gasUsed
+        if chain.rules.blobs != nil { header.blobGasUsed = Block.blobGas(of: transactions) }
         header.extraData = blockExtension.hash.bytes
         let block = Block(header: header, transactions: transactions, extension: blockExtension)
         return ValidatedBlock(block: block, outcome: outcome)

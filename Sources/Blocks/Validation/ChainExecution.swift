@@ -56,7 +56,7 @@ extension BlockExecution {
     ) throws(Ledger.Failure) where State == BlockState<Ledger> {
         self.init(
             in: BlockEnvironment(header, under: chain.rules), policy: TransactionPolicy(chain.rules),
-            natives: chain.natives,
+            natives: chain.natives, blobGasLimit: chain.rules.blobs?.gasMax ?? 0,
             on: BlockState(before: header.number, parentHash: header.parentHash, on: ledger, of: chain.fork))
         (gasCapacity, runLength) = (chain.rules.gasCapacity(of: header), cheats.run?.count ?? 0)
         try apply(cheats, of: header)

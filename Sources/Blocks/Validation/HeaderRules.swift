@@ -8,7 +8,7 @@ public import Primitives
 ///   - committee: The committee of the header's height.
 ///   - council: The council that seals the header's height.
 ///   - chain: Says whether members of the council may come and go.
-/// - Throws: `extraData`, `fixedFields`, `nextCouncil`, `timestamp`, `gasUsed`, `overrides` or `proposer`.
+/// - Throws: `extraData`, `fixedFields`, `nextCouncil`, `timestamp`, `gasUsed`, `blobs`, `overrides` or `proposer`.
 public func checkHeader(
     _ header: Header, _ blockExtension: BlockExtension, committee: Committee, council: Council, round: RoundBound,
     on chain: ChainSpec
@@ -16,7 +16,7 @@ public func checkHeader(
     try require(
         .extraData, header.extraData == blockExtension.hash.bytes, expected: "\(blockExtension.hash)",
         found: header.extraData.hex)
-    try checkFixedFields(header, blockExtension)
+    try checkFixedFields(header, blockExtension, hasBlobs: chain.rules.blobs != nil)
     try checkNextCouncil(blockExtension, after: council, on: chain)
     try require(
         .timestamp, header.timestamp == blockExtension.timestampMilliseconds / 1_000,
@@ -25,6 +25,11 @@ public func checkHeader(
     try require(
         .gasUsed, header.gasUsed <= header.gasLimit, expected: "at most \(header.gasLimit.grouped)",
         found: header.gasUsed.grouped)
+    let blobGasMax: Gas = chain.rules.blobs?.gasMax ?? 0
+    try require(
+        .blobs, header.blobGasUsed <= blobGasMax,
+        expected: "at most \(blobGasMax.grouped) blob gas (\(Int(blobGasMax / GasSchedule.blob).counted("blob")))",
+        found: header.blobGasUsed.grouped)
     try checkCheats(blockExtension.cheats, under: chain.rules)
     if let coinbase = blockExtension.cheats.coinbase { return try require(.proposer, header.beneficiary, is: coinbase) }
     try checkProposer(header, committee: committee, round: round)
@@ -46,7 +51,8 @@ private func checkNextCouncil(
 /// The rules between a header and its parent.
 ///
 /// - Parameter chain: What it is above the parent.
-/// - Throws: `parentHash`, `number`, `nextCouncil`, `overrides`, `timestamp`, `gasLimit`, `baseFee` or `rulesVersion`.
+/// - Throws: `parentHash`, `number`, `nextCouncil`, `overrides`, `timestamp`, `gasLimit`, `baseFee`, `blobs` or
+///   `rulesVersion`.
 public func checkHeader(
     _ header: Header, _ blockExtension: BlockExtension, after parent: Header, _ parentExtension: BlockExtension,
     parentHash: Hash32, on chain: ChainSpec
@@ -72,6 +78,12 @@ public func checkHeader(
         try checkGasLimit(header, after: parent, under: chain.rules)
     }
     try require(.baseFee, header.baseFeePerGas, is: overridden.baseFee ?? chain.baseFee(after: parent))
+    if chain.rules.blobs != nil {
+        let excess: Gas = chain.rules.excessBlobGas(after: parent, runLength: parentExtension.runLength)
+        try require(
+            .blobs, header.excessBlobGas == excess, expected: "an excess blob gas of \(excess.grouped)",
+            found: header.excessBlobGas.grouped)
+    }
     let (next, inForce) = (blockExtension.rulesVersion, parentExtension.rulesVersion)
     try require(
         .rulesVersion, next ?? 0 >= inForce ?? 0 && next.map { $0 > chain.genesis.rules.version } ?? true,
@@ -103,7 +115,7 @@ private func checkGasLimit(_ header: Header, after parent: Header, under rules: 
         found: header.gasLimit.grouped)
 }
 
-private func checkFixedFields(_ header: Header, _ blockExtension: BlockExtension) throws(BlockFault) {
+private func checkFixedFields(_ header: Header, _ blockExtension: BlockExtension, hasBlobs: Bool) throws(BlockFault) {
     func demand<Value: Equatable>(_ name: String, _ found: Value, _ expected: Value) throws(BlockFault) {
         try require(.fixedFields, found == expected, expected: "\(name) \(expected)", found: "\(found)")
     }
@@ -111,8 +123,10 @@ private func checkFixedFields(_ header: Header, _ blockExtension: BlockExtension
     try demand("nonce", header.nonce, 0)
     try demand("ommersHash", header.ommersHash, Header.emptyOmmersHash)
     try demand("withdrawalsRoot", header.withdrawalsRoot, Header.emptyTrieRoot)
-    try demand("blobGasUsed", header.blobGasUsed, 0)
-    try demand("excessBlobGas", header.excessBlobGas, 0)
+    if !hasBlobs {
+        try demand("blobGasUsed", header.blobGasUsed, 0)
+        try demand("excessBlobGas", header.excessBlobGas, 0)
+    }
     try demand(
         "parentBeaconBlockRoot", header.parentBeaconBlockRoot, blockExtension.cheats.settings.beaconRoot ?? .zero)
     try demand("requestsHash", header.requestsHash, Header.emptyRequestsHash)

@@ -25,6 +25,8 @@ public struct TransactionPolicy: Hashable, Sendable {
     package var namesBeneficiaries: Bool = false
     /// Whether an account with code may send, against EIP-3607.
     var allowsSendersWithCode: Bool = false
+    /// The rule that a transaction of type 3 without blobs breaks. Fault files expect the same on all of our chains.
+    var emptyBlobListRule: BlockRule = .blobs
 
     public init(gasMax: Gas?, blobsMax: Int, takesClaims: Bool = false, economy: EconomyRules? = nil) {
         self.gasMax = gasMax
@@ -33,10 +35,12 @@ public struct TransactionPolicy: Hashable, Sendable {
         self.economy = economy
     }
 
-    /// What a chain with `rules` takes: there are no blobs on it.
+    /// What a chain with `rules` takes.
     public init(_ rules: ChainRules) {
         self.init(
-            gasMax: rules.transactionGasMax, blobsMax: 0, takesClaims: rules.isForDevelopment, economy: rules.economy)
+            gasMax: rules.transactionGasMax, blobsMax: rules.blobs?.transactionBlobsMax ?? 0,
+            takesClaims: rules.isForDevelopment, economy: rules.economy)
+        emptyBlobListRule = .transactionKind
         (takesKlaytn, takesKlaytnClaims) = (rules.hasKlaytnTransactions, rules.hasOverrides)
         allowsSendersWithCode = rules.allowsSendersWithCode
         if rules.parent != nil { (envelopeBytesMax, shard) = (Self.shownBytesMax, rules.shard) }
@@ -67,20 +71,22 @@ extension BlockEnvironment {
     public init(_ header: Header, under rules: ChainRules) {
         self.init(
             under: rules, number: header.number, timestamp: header.timestamp, beneficiary: header.beneficiary,
-            gasLimit: header.gasLimit, baseFeePerGas: header.baseFeePerGas, prevRandao: header.prevRandao)
+            gasLimit: header.gasLimit, baseFeePerGas: header.baseFeePerGas, prevRandao: header.prevRandao,
+            excessBlobGas: header.excessBlobGas)
     }
 
     /// The same for a block that has no header.
     public init(
         under rules: ChainRules, number: Height, timestamp: UInt64, beneficiary: Address, gasLimit: Gas,
-        baseFeePerGas: UInt256, prevRandao: Hash32
+        baseFeePerGas: UInt256, prevRandao: Hash32, excessBlobGas: Gas
     ) {
         self.init(
             fork: rules.fork, chainID: rules.chainID, number: number, timestamp: timestamp, beneficiary: beneficiary,
-            gasLimit: gasLimit, baseFeePerGas: baseFeePerGas, prevRandao: prevRandao)
+            gasLimit: gasLimit, baseFeePerGas: baseFeePerGas, prevRandao: prevRandao,
+            blobBaseFee: rules.blobBaseFee(excess: excessBlobGas))
         codeBytesMax = rules.codeBytesMax
         if let inherited = rules.inheritedEnvironment {
-            (blobBaseFee, numberOffset) = (inherited.blobBaseFee, inherited.numberOffset ?? 0)
+            numberOffset = inherited.numberOffset ?? 0
             historyContract = SystemAddress.history
         }
     }
@@ -117,9 +123,6 @@ extension Transaction {
         if fork < .shanghai, isCreation { gas -= Gas((data.count + 31) / 32) * GasSchedule.initCodeWord }
         return gas
     }
-
-    /// The gas that its blobs take, which is counted apart from other gas (EIP-4844).
-    var blobGas: Gas { Gas(blobVersionedHashes.count) * GasSchedule.blob }
 
     /// Whether it has more than a few fixed fields: only then it is worth encoding to see how long it is.
     var isLong: Bool { data.count > 1 << 10 || !accessList.isEmpty || !authorizations.isEmpty }

@@ -111,7 +111,7 @@ extension TransactionContext {
         self.init(
             in: block, policy: TransactionPolicy(chain.rules), natives: chain.natives,
             gasLeft: block.gasLimit > subject.gasUsedBefore ? block.gasLimit - subject.gasUsedBefore : 0,
-            index: subject.position)
+            blobGasLeft: chain.rules.blobs?.gasMax ?? 0, index: subject.position)
     }
 }
 

@@ -35,7 +35,7 @@ public struct TransactionRules: Sendable {
     public init(_ rules: ChainRules) {
         let block: BlockEnvironment = BlockEnvironment(
             under: rules, number: 0, timestamp: 0, beneficiary: .zero, gasLimit: .max, baseFeePerGas: 0,
-            prevRandao: .zero)
+            prevRandao: .zero, excessBlobGas: 0)
         self.init(in: block, policy: TransactionPolicy(rules))
     }
 
@@ -73,7 +73,7 @@ public struct TransactionRules: Sendable {
             guard transaction.signature.isLowS else { throw .highS }
             return known
         } catch {
-            throw BlockFault(error, of: transaction, at: index)
+            throw BlockFault(error, of: transaction, at: index, under: policy)
         }
     }
 
@@ -152,7 +152,9 @@ public struct TransactionRules: Sendable {
 
 extension BlockFault {
     /// What a transaction in a block breaks by itself.
-    fileprivate init(_ error: TransactionError, of transaction: Transaction, at index: Int) {
+    fileprivate init(
+        _ error: TransactionError, of transaction: Transaction, at index: Int, under policy: TransactionPolicy
+    ) {
         let (rule, expected, found): (BlockRule, String, String) =
             switch error {
             case .kindNotAllowed(let kind):
@@ -172,7 +174,8 @@ extension BlockFault {
             case .nonceTooHigh: (.nonce, "at most \(Transaction.nonceMax)", "\(transaction.nonce)")
             case .aboveBlockGasLimit(let limit, let found):
                 (.blockGas, "at most the block gas limit of \(limit.grouped)", found.grouped)
-            case .blobCount(let max, let found): (.blobs, "1 to \(max) blobs", "\(found)")
+            case .blobCount(let max, let found):
+                (found == 0 ? policy.emptyBlobListRule : .blobs, "1 to \(max) blobs", "\(found)")
             case .blobVersion(let hash): (.blobs, "a blob hash of version 1", "\(hash)")
             case .blobFeeCap(let baseFee, let feeCap):
                 (.blobs, "a blob fee cap of at least \(baseFee)", "\(feeCap)")

@@ -305,7 +305,7 @@ private struct TransactionRun {
     }
 
     /// Returns what was paid for gas that is left, and pays the tip for the rest; where there is an economy, all goes
-    /// into the pot that the end of the block divides.
+    /// into the pot that the end of the block divides. The blob fee is always burned.
     private func settle<State: StateReader>(
         _ gasUsed: Gas, _ payment: Payment, succeeded: Bool, on journal: inout Journal<State>
     ) throws(State.Failure) {
@@ -313,8 +313,8 @@ private struct TransactionRun {
             account.balance = account.balance.lessened(by: payment.lent)
             try journal.setAccount(sender, to: account)
         }
-        let owed = price.timesSaturating(gasUsed).plusSaturating(blobFee)
-        var rest = (payment.paid + payment.sponsored).lessened(by: owed)
+        let owed = price.timesSaturating(gasUsed)
+        var rest = (payment.paid + payment.sponsored).lessened(by: owed.plusSaturating(blobFee))
         if !payment.sponsored.isZero, let fields = transaction.klaytn?.fields, let payer = fields.feePayer {
             // Divided once more, as Kaia does it: what each has paid in the end can be a peb off its share.
             let back = fields.feePayerShare(of: rest)

@@ -110,20 +110,25 @@ private func checkExecution<Ledger: LedgerReader>(
 public func checkBody(
     _ block: Block, under rules: ChainRules, senders: [Hash32: Address] = [:]
 ) throws(BlockFault) -> [Address] {
-    try checkBodyAsWhole(block)
+    try checkBodyAsWhole(block, under: rules)
     return try TransactionRules(block.header, under: rules).checkAll(block.transactions, known: senders)
 }
 
 /// Those of them that are about the body as a whole.
 ///
-/// - Throws: `blockSize` or `transactionsRoot`.
-public func checkBodyAsWhole(_ block: Block) throws(BlockFault) {
+/// - Throws: `blockSize`, `transactionsRoot` or `blobs`.
+public func checkBodyAsWhole(_ block: Block, under rules: ChainRules) throws(BlockFault) {
     let size = block.encoding.byteCount
     // EIP-7934
     try require(
         .blockSize, size <= Block.encodedBytesMax, expected: "at most \(Block.encodedBytesMax.grouped) bytes",
         found: "\(size.grouped) bytes")
     try require(.transactionsRoot, block.header.transactionsRoot, is: block.transactionsRoot)
+    guard rules.blobs != nil else { return }
+    let blobGas: Gas = Block.blobGas(of: block.transactions)
+    try require(
+        .blobs, block.header.blobGasUsed == blobGas, expected: "the \(blobGas.grouped) blob gas of its transactions",
+        found: block.header.blobGasUsed.grouped)
 }
 
 /// Runs a block whatever its header says came of it: what the header should have said.

@@ -74,7 +74,7 @@ struct Rulebook {
         guard block.header.extraData == extensionHash.bytes else {
             return BlockFault(rule: .extraData, expected: "\(extensionHash)", found: block.header.extraData.hex)
         }
-        return caught { () throws(BlockFault) in try checkBodyAsWhole(block) }
+        return caught { () throws(BlockFault) in try checkBodyAsWhole(block, under: rules) }
     }
 
     /// The senders of the transactions of a block with `header`, or the first rule that one breaks by itself.

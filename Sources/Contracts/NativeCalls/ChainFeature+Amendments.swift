@@ -4,6 +4,7 @@ extension ChainFeature {
     /// Entries of `ChainRules.features` that correct the behavior of built-in contracts. They add no contract of their
     /// own, so every program knows them. New networks get them by default, and older chains keep their rules.
     package static let amendments: [ChainFeature] = [
+        amendment(BlobRules.featureName) { $0.blobsProblem },
         amendment(FeatureEntry.isolatedMessages.name),
         amendment(FeatureEntry.overrides.name),
         .rewardTokens,

@@ -21,6 +21,8 @@ public struct Conduct: Hashable, Sendable {
     public var payee: Address?
     /// Whether the first fee that somebody has promised to pay is taken from the fund for improvements instead.
     public var shiftsFee: Bool
+    /// Whether senders keep the fee for their blobs.
+    public var waivesBlobFee: Bool = false
 
     public init(
         waiving waived: Set<BlockRule> = [], state: [StateEdit] = [], wrongWriteMask: UInt256? = nil,
@@ -44,7 +46,7 @@ public struct Conduct: Hashable, Sendable {
             try demand { () throws(BlockFault) in
                 try checkHeader(of: block, after: ancestry, on: chain, round: round)
             }
-            try demand { () throws(BlockFault) in try checkBodyAsWhole(block) }
+            try demand { () throws(BlockFault) in try checkBodyAsWhole(block, under: chain.rules) }
             transactions = try sent(block.transactions, in: block.header, under: chain.rules)
         } catch {
             throw .invalid(error)

@@ -40,6 +40,10 @@ struct LaxRun {
                 try spoil(write.address, write.slot, in: &execution)
             }
             try shiftFee(of: sent.transaction, outcome.gasUsed, in: &execution)
+            if conduct.waivesBlobFee, outcome.blobGasUsed > 0 {
+                let fee: UInt256 = execution.block.blobBaseFee &* UInt256(outcome.blobGasUsed)
+                _ = try execution.amend { (journal) throws(State.Failure) in try journal.credit(sent.sender, fee) }
+            }
         } catch {
             throw .unreadable(error)
         }

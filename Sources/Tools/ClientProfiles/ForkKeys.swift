@@ -1,3 +1,4 @@
+import Chain
 import Configuration
 import EVM
 import EthereumChain

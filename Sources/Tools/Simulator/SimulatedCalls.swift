@@ -64,7 +64,9 @@ extension SimulatedCalls.State {
         let environment = BlockEnvironment(
             under: chain.rules, number: header.number + ahead, timestamp: header.timestamp + ahead,
             beneficiary: header.beneficiary, gasLimit: header.gasLimit, baseFeePerGas: chain.baseFee(after: header),
-            prevRandao: header.prevRandao)
+            prevRandao: header.prevRandao,
+            excessBlobGas: isInNextBlock
+                ? chain.rules.excessBlobGas(after: header, runLength: block.extension.runLength) : header.excessBlobGas)
         let machine = Machine()
         let outcome = readingWholeLedger { () throws(StateGap) in
             var journal = Journal(BlockState(before: header.number + 1, parentHash: block.hash, on: ledger))

@@ -57,11 +57,8 @@ public struct BlockSimulation {
     /// The fees, which depend on the block before.
     private func complete(_ header: inout EthereumHeader, after parent: EthereumHeader) {
         let isPriced: Bool = profile.fork(of: header) >= .london
-        if case .ethereum(let rules) = profile.rules {
-            let phase = rules.phase(of: header)
-            if phase.fork >= .cancun {
-                header.excessBlobGas = parent.excessBlobGas == nil ? 0 : excessBlobGas(after: parent, under: phase)
-            }
+        if profile.fork(of: header) >= .cancun {
+            header.excessBlobGas = profile.excessBlobGas(after: parent, at: header.timestamp)
         }
         // Who names no price pays none, so without validation there is none to pay.
         if isPriced, header.baseFeePerGas == nil {

@@ -58,11 +58,13 @@ public struct BundleRun {
 
     /// Runs an unsigned call with its sender's current nonce. If it offers less than the base fee, that is zero.
     public func run(_ call: CallRequest) throws(CallError) -> BundleStep {
-        var content: Transaction.Content = try call.content(on: profile.chainID, takingBlobs: false)
+        var content: Transaction.Content = try call.content(
+            on: profile.chainID, takingBlobs: profile.blobGasMax(at: header.timestamp) > 0)
         content.nonce = try account(call.from)?.nonce ?? 0
         content.gasLimit = min(call.gas ?? header.gasLimit, gasMax)
         var context: TransactionContext = context()
         if content.maxFeePerGas < header.baseFee { context.block.baseFeePerGas = 0 }
+        if content.kind == .blob, content.maxFeePerBlobGas.isZero { context.block.blobBaseFee = 0 }
         (context.exemptions, context.supposedFeePayer) = ([.senderNotEOA, .senderKey, .senderShard], call.feePayer)
         try check(content, from: call.from, in: context.block, isValidated: false)
         return try execute(Transaction(content, signature: .nobodys), from: call.from, in: context)
@@ -83,7 +85,8 @@ public struct BundleRun {
         var block: BlockEnvironment = profile.environment(of: header)
         if let blobBaseFee { block.blobBaseFee = blobBaseFee }
         return TransactionContext(
-            in: block, policy: profile.policy(of: header), natives: natives, gasLeft: .max, precompileMoves: moves)
+            in: block, policy: profile.policy(of: header), natives: natives, gasLeft: .max,
+            blobGasLeft: profile.blobGasMax(at: header.timestamp), precompileMoves: moves)
     }
 
     private func account(_ address: Address) throws(CallError) -> Account? {

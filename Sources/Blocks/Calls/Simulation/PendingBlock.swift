@@ -27,6 +27,7 @@ public struct PendingBlock: Sendable {
     fileprivate init(_ header: EthereumHeader, _ transactions: [Transaction], _ effects: BlockEffects) {
         var header = header
         header.gasUsed = effects.gasUsed
+        if header.blobGasUsed != nil { header.blobGasUsed = effects.blobGasUsed }
         header.transactionsRoot = Block.transactionsRoot(of: transactions)
         header.receiptsRoot = Receipt.root(of: effects.receipts)
         header.logsBloom = Receipt.bloom(of: effects.receipts)
@@ -100,6 +101,7 @@ public struct PendingBlockDraft: ~Copyable {
         self.header = header
         execution = BlockExecution(
             in: profile.environment(of: header), policy: profile.policy(of: header), natives: profile.natives,
+            blobGasLimit: profile.blobGasMax(at: header.timestamp),
             on: CallState(chain, at: parent.header.number, within: limit))
     }
 
@@ -133,7 +135,9 @@ public struct PendingBlockDraft: ~Copyable {
         guard !stopped.contains(sender) else { return }
         // The pool may be ahead of what is on disk, or behind it.
         guard try transaction.nonce >= execution.nonce(of: sender) else { return }
-        guard transaction.maxFeePerGas >= header.baseFee else {
+        let paysForBlobs: Bool =
+            transaction.kind != .blob || transaction.maxFeePerBlobGas >= execution.block.blobBaseFee
+        guard transaction.maxFeePerGas >= header.baseFee, paysForBlobs else {
             stopped.insert(sender)
             return
         }
@@ -163,6 +167,9 @@ extension ChainProfile {
         header.prevRandao = prevRandao(parentHash: parent.hash, number: header.number)
         header.extraData = Bytes(repeating: 0, count: 32)
         header.gasUsed = 0
+        if blobGasMax(at: header.timestamp) > 0 {
+            (header.blobGasUsed, header.excessBlobGas) = (0, excessBlobGas(after: parent.header, at: header.timestamp))
+        }
         return header
     }
 }

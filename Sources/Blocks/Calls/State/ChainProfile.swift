@@ -59,7 +59,8 @@ public struct ChainProfile: Sendable {
         case .own(let chain):
             BlockEnvironment(
                 under: chain.rules, number: header.number, timestamp: header.timestamp, beneficiary: header.beneficiary,
-                gasLimit: header.gasLimit, baseFeePerGas: header.baseFee, prevRandao: header.prevRandao)
+                gasLimit: header.gasLimit, baseFeePerGas: header.baseFee, prevRandao: header.prevRandao,
+                excessBlobGas: header.excessBlobGas ?? 0)
         case .ethereum(let rules): BlockEnvironment(header, under: rules)
         }
     }
@@ -101,21 +102,40 @@ public struct ChainProfile: Sendable {
     ///
     /// - Parameter timestamp: Of that block, in seconds since 1970; it may begin a fork.
     public func blobBaseFee(after parent: EthereumHeader, at timestamp: UInt64) -> UInt256 {
-        guard parent.excessBlobGas != nil else { return 0 }
-        guard case .ethereum(let rules) = rules else { return inherited?.blobBaseFee ?? 1 }
-        let phase = rules.phase(at: timestamp)
-        return blobBaseFee(excessBlobGas(after: parent, under: phase), at: timestamp)
+        guard parent.excessBlobGas != nil || blobSchedule != nil else { return 0 }
+        return blobBaseFee(excessBlobGas(after: parent, at: timestamp), at: timestamp)
+    }
+
+    /// The excess blob gas of the block after `parent`, which has this timestamp.
+    public func excessBlobGas(after parent: EthereumHeader, at timestamp: UInt64) -> Gas {
+        switch rules {
+        case .own(let chain):
+            guard let blobs = chain.rules.blobs else { return 0 }
+            guard parent.number != chain.genesis.height else { return blobs.initialExcess }
+            return blobs.excess(
+                after: parent.excessBlobGas ?? 0, used: parent.blobGasUsed ?? 0, baseFee: parent.baseFee)
+        case .ethereum(let rules):
+            guard parent.excessBlobGas != nil else { return 0 }
+            return EthereumChain.excessBlobGas(after: parent, under: rules.phase(at: timestamp))
+        }
     }
 
     private func blobBaseFee(_ excess: Gas, at timestamp: UInt64) -> UInt256 {
-        guard case .ethereum(let rules) = rules else { return inherited?.blobBaseFee ?? 1 }
-        return EthereumChain.blobBaseFee(excessBlobGas: excess, under: rules.phase(at: timestamp).blobs)
+        switch rules {
+        case .own(let chain): chain.rules.blobBaseFee(excess: excess)
+        case .ethereum(let rules): rules.phase(at: timestamp).blobs.baseFee(excess: excess)
+        }
+    }
+
+    /// Nil unless the chain is one of ours with the `blobs` amendment.
+    public var blobSchedule: BlobSchedule? {
+        if case .own(let chain) = rules { chain.rules.blobs?.schedule } else { nil }
     }
 
     /// The most blob gas of a block with this timestamp (EIP-4844); zero where there are no blobs.
     public func blobGasMax(at timestamp: UInt64) -> Gas {
         switch rules {
-        case .own: 0
+        case .own(let chain): chain.rules.blobs?.gasMax ?? 0
         case .ethereum(let rules): rules.phase(at: timestamp).blobs.max * GasSchedule.blob
         }
     }

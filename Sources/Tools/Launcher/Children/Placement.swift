@@ -42,6 +42,8 @@ extension TestnetManifest {
         let needsAll = self.children || self.parent != nil || self.economy != nil
         let tree = ChainTreeRules(recoveryKey: recoveryKey, root: treeRoot).entry
         return ChainFeature.amendments.map(\.name)
+            // It depends on the hardfork and on the origin, so it is among the `continuationEntries`.
+            .filter { $0 != BlobRules.featureName }
             .filter { $0 == FeatureEntry.overrides.name ? isForDevelopment : needsAll }
             .filter { name in self.parent == nil || parentFeatures.contains { $0.name == name } }
             .filter { document[SettingTable.key(\.features)]?[$0] != false }
