@@ -95,7 +95,7 @@ class RecordingTests(unittest.TestCase):
         with contextlib.closing(sqlite3.connect(path)) as store, store:
             slots = store.execute("SELECT * FROM storage").fetchall()
             store.execute("DELETE FROM meta WHERE key = 'stale_slots'")
-            store.execute("INSERT INTO storage VALUES (?, ?, ?, ?)", (b"\x77" * 20, *slots[0][1:]))
+            store.execute("INSERT INTO storage_rows VALUES (?, ?, ?, ?)", (b"\x77" * 20, *slots[0][1:]))
         self.assertEqual(0, self.follow("goquorum-qbft-contract").returncode)
         with contextlib.closing(sqlite3.connect(path)) as store:
             self.assertEqual(slots, store.execute("SELECT * FROM storage").fetchall())

@@ -37,6 +37,8 @@ actor LedgerWorker {
     private let appends: AppendWatch = AppendWatch()
     /// The number of the last append that the store was given.
     private var appended: Int = 0
+    private var isFlushStepScheduled: Bool = false
+    private var isClosed: Bool = false
 
     init(
         store: sending ChainStore, board: Board, console: ConsoleWorker?, origin: (any OriginConnection)?,
@@ -100,8 +102,21 @@ actor LedgerWorker {
                 if !isMoreComing { worker.board.keepAtHand(block.validated) }
                 worker.console?.appended(block.validated, isSyncing: isSyncing)
             }
-            // Behind everything that waits already: state is written while nobody needs the answer.
-            worker.enqueue(isOfSync: true) { $0.write(orElse: fail) { try $0.flushIfDue() } }
+            worker.scheduleFlushStep(orElse: fail)
+        }
+    }
+
+    /// Each step goes behind all work that is waiting, so none of that waits for more than one step.
+    private func scheduleFlushStep(orElse fail: @escaping @Sendable (String) -> Void) {
+        guard !isFlushStepScheduled, !isClosed else { return }
+        isFlushStepScheduled = true
+        enqueue(isOfSync: true) { worker in
+            worker.isFlushStepScheduled = false
+            guard !worker.isClosed else { return }
+            worker.write(orElse: fail) { store in
+                try store.flushIfDue()
+                if store.isFlushDue { worker.scheduleFlushStep(orElse: fail) }
+            }
         }
     }
 
@@ -226,6 +241,7 @@ actor LedgerWorker {
 
     /// Writes what waits in memory.
     func close() throws {
+        isClosed = true
         writeHeld()
         console?.drain()
         try store.close()

@@ -70,18 +70,18 @@ extension ChainStore {
 }
 
 extension Tables {
-    /// Rows that one flush deletes from each history table: more than it adds, so that a backlog shrinks.
-    private static let prunedRowsMax = 1 << 18
-
-    /// Records the window's start, and deletes a part of the history that lies more than the margin below it.
-    func prune(below window: HistoryWindow) throws(StorageError) {
-        guard window.oldest > 0 else { return }
+    /// Records the window's start, and deletes history that lies more than the margin below it: about `rowsMax` rows of each
+    /// table.
+    ///
+    /// - Returns: Whether more is left to delete.
+    func prune(below window: HistoryWindow, rowsMax: Int) throws(StorageError) -> Bool {
+        guard window.oldest > 0 else { return false }
         try meta.set(.historyStart, window.oldest)
         let oldest: Height = window.forRollback.oldest
-        guard let wanted = try blocks.height(through: oldest, skipping: ChainStore.pruningMargin) else { return }
-        let deleted = try history.forget(through: wanted, rowsMax: Self.prunedRowsMax)
+        guard let wanted = try blocks.height(through: oldest, skipping: ChainStore.pruningMargin) else { return false }
+        let deleted = try history.forget(through: wanted, rowsMax: rowsMax)
         let pruned = max(deleted, try meta.height(.prunedHeight) ?? 0)
         try meta.set(.prunedHeight, pruned)
-        try trieHistory.forget(below: pruned, rowsMax: Self.prunedRowsMax)
+        return try trieHistory.forget(below: pruned, rowsMax: rowsMax) || deleted < wanted
     }
 }

@@ -34,6 +34,7 @@ extension ChainStore {
             if eras.latest?.keepsTransactions == true { try addReplayInputs(to: &discarded, above: target) }
             return (newHead, left, discarded)
         }
+        try state.prepareRewind(to: newHead.height)
         let (target, flushedHeight) = (newHead.height, flushedHeight)
         let endsSnapshot: Bool = history.snapshot?.isValid(in: eras) == false
         try state.rewind(to: target) { () throws(StorageError) in

@@ -14,11 +14,11 @@ public import Validation
 public final class ChainStore {
     /// The state is written at the latest after this many blocks: so many are executed again after a crash.
     public static let pendingBlocksMax = 64
-    /// The state is written at the latest when so many bytes of changes wait in memory. A flush of a large state touches most
+    /// A flush begins at the latest when so many bytes of changes wait in memory, and ends before as many have gathered again.
+    /// A flush of a large state touches most
     /// pages of its tables whatever its size, so a larger one costs less per change.
     public static let pendingBytesMax = 64 << 20
-    /// The state is written at the latest when so many transactions wait for their index: those of 64 full blocks would hold
-    /// up the next one.
+    /// The same for transactions, which limits the time of re-execution after a crash.
     public static let pendingTransactionsMax: Int = 32_768
     /// Trie nodes kept in memory because they were read or written lately, in bytes.
     public static let cachedTrieBytesMax = 6 << 20
@@ -70,7 +70,8 @@ public final class ChainStore {
         tables = opened.tables
         head = opened.head
         state = StateStore(
-            database, tables, height: opened.stateHeight, root: opened.stateRoot, lead: opened.lead)
+            database, tables, height: opened.stateHeight, root: opened.stateRoot, lead: opened.lead,
+            interruptedFlush: opened.interruptedFlush)
         hasVoteLog = opened.hasVoteLog
         conversion = opened.conversion
         mayFollow = opened.hasFollowed
@@ -96,7 +97,7 @@ public final class ChainStore {
     /// Puts the next block on the medium, with its certificate and receipts, and takes over its state.
     ///
     /// Either all of it happens or, after an error, nothing, and it may be tried again: so it is with everything that
-    /// writes here. If much state waits to be written, that comes first: call `flushIfDue` when nobody waits.
+    /// writes here. If the flush of the state lags, a part of it comes first: call `flushIfDue` when nobody waits.
     public func append(_ block: SealedBlock) throws(StorageError) {
         try prepare(for: block)
         let oldest = try oldestState(after: block.block)
@@ -129,7 +130,7 @@ public final class ChainStore {
                 expectedHeight: head.height + 1, expectedParent: head.hash, foundHeight: header.number,
                 foundParent: header.parentHash)
         }
-        if isFlushDue { try flush() }
+        try keepPace()
     }
 
     private func write(_ blocks: [SealedBlock]) throws(StorageError) {
@@ -166,7 +167,7 @@ public final class ChainStore {
         guard block.number == height, block.hash == expected else {
             throw .otherBlock(height: height, expected: expected, found: block.hash)
         }
-        if isFlushDue { try flush() }
+        try keepPace()
         state.recent.window.oldest = try oldestState(after: block.block)
         state.adopt(RecentBlock(block))
     }
@@ -179,30 +180,8 @@ public final class ChainStore {
         state.recent.window.oldest = min(history.oldest, block.height)
     }
 
-    // MARK: Writing the state behind
-
-    /// Whether so much state waits that the next `append` would write it.
-    public var isFlushDue: Bool {
-        state.isFlushDue(after: Self.pendingBlocksMax, bytesMax: Self.pendingBytesMax)
-            || state.pendingTransactionCount >= Self.pendingTransactionsMax
-    }
-
-    /// Writes the state if enough has gathered, or else a part of what a file from an older version lacks. Good to
-    /// call when the node is idle, after a block is announced.
-    public func flushIfDue() throws(StorageError) {
-        if isFlushDue { try flush() } else { try state.addCheckpoint() }
-    }
-
-    /// Writes all state that waits in memory, and folds the write-ahead log into the file.
-    public func flush() throws(StorageError) {
-        let isCatchingUp = !held.isEmpty
-        try writeHeld()
-        try state.flush(isMoreComing: isCatchingUp)
-    }
-
     /// Writes what waits, and ends. Without it nothing is lost: the last blocks are executed again.
     public func close() throws(StorageError) {
-        try writeHeld()
         try flush()
     }
 

@@ -86,7 +86,7 @@ public final class ForeignStore {
     public var writtenHeight: Height { state.flushedHeight }
     /// How many accounts there are after block `writtenHeight`. Goes over all of them.
     public func accountCount() throws(StorageError) -> UInt64 {
-        let count = state.database.prepare("SELECT count(*) FROM accounts")
+        let count = state.database.prepare("SELECT count(*) FROM account_rows")
         return try count.first { (row) throws(StorageError) in row.uint64(0) } ?? 0
     }
     /// The state after the last block. Good until the next one.

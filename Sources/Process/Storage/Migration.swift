@@ -80,6 +80,12 @@ struct Migration {
             version: 4, change: "indexes logs, and stores blocks and trie history more compactly",
             statements: { (_) throws(StorageError) in [Schema.trieDeltas, Schema.logHeights] },
             rewrite: { (database, context) throws(StorageError) in try convertToVersion5(database, context) }),
+        Migration(version: 5, change: "lets the state be written between blocks") { (_) throws(StorageError) in
+            [
+                "ALTER TABLE accounts RENAME TO account_rows", "ALTER TABLE storage RENAME TO storage_rows",
+                Schema.stateViews,
+            ]
+        },
     ]
 
     static let oldestVersion = all.map(\.version).min() ?? Schema.version

@@ -14,6 +14,7 @@ struct OpenedChain {
     let stateRoot: Hash32
     /// See `StateStore`.
     let lead: Height
+    let interruptedFlush: Height?
     let hasVoteLog: Bool
     let hasFollowed: Bool
     let history: HistoryWindow
@@ -57,7 +58,8 @@ extension ChainStore {
         }
         let opened = OpenedChain(
             lock: lock, database: database, tables: tables, head: head, stateHeight: stateHeight, stateRoot: stateRoot,
-            lead: try tables.trieHistory.lead(at: stateHeight), hasVoteLog: try tables.meta.text(.voteLog) != nil,
+            lead: try tables.trieHistory.lead(at: stateHeight), interruptedFlush: try tables.meta.height(.flushHeight),
+            hasVoteLog: try tables.meta.text(.voteLog) != nil,
             hasFollowed: try tables.reports.followedHeight() != nil,
             history: try HistoryWindow(
                 oldest: tables.meta.height(.historyStart) ?? 0, snapshot: tables.meta.snapshotHold()),
@@ -157,18 +159,26 @@ extension ChainStore {
     ) throws(StorageError) -> (head: ChainHead, stateHeight: Height, stateRoot: Hash32) {
         let (stateHeight, stateRoot) = try tables.meta.state()
         let headHeight = try tables.blocks.headHeight() ?? 0
-        let view = StoreView(tables: tables, recent: [], flushedHeight: stateHeight, headHeight: headHeight)
+        let view = StoreView(
+            tables: tables, recent: [], flushedHeight: stateHeight, historyHeight: try tables.meta.height(.flushHeight),
+            headHeight: headHeight)
         guard let head = try view.head(at: headHeight), stateHeight <= head.height else {
             throw .corrupted(
                 path: tables.path, what: "meta.state_height", expected: "at most the height of the last block",
                 found: "\(stateHeight)")
+        }
+        guard (stateHeight...head.height).contains(view.historyHeight) else {
+            throw .corrupted(
+                path: tables.path, what: "meta.flush_height",
+                expected: "a height from \(stateHeight) to \(head.height)",
+                found: "\(view.historyHeight)")
         }
         if headHeight > 0, let parent = try view.hash(at: headHeight - 1), parent != head.header.parentHash {
             throw .corrupted(
                 path: tables.path, what: "block \(headHeight - 1)", expected: head.header.parentHash.hex,
                 found: parent.hex)
         }
-        if stateRoot != MerkleTrie.emptyRoot { _ = try tables.checkedNode(stateRoot, at: TrieKey(nil, .root)) }
+        if stateRoot != MerkleTrie.emptyRoot { _ = try StoredTries(latestIn: view).node(stateRoot, at: .root, in: nil) }
         return (head, stateHeight, stateRoot)
     }
 }

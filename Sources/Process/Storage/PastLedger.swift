@@ -29,7 +29,7 @@ public struct PastLedger: LedgerReader {
         self.height = height
         stateRoot = root
         guard height < view.flushedHeight else {
-            (stored, undone) = (StoredTries(latestIn: view), [:])
+            (stored, undone) = (try StoredTries(latestIn: view), [:])
             return
         }
         guard let checkpoint = try view.tables.trieHistory.checkpoint(from: height) else {

@@ -3,7 +3,7 @@ internal import Platform
 /// How the chain lies in its file. `sqlite3 chain.sqlite .schema` prints these comments: they are the manual.
 enum Schema {
     /// Raised whenever a table comes, goes or changes its meaning, together with a `Migration` that leads here.
-    static let version = 5
+    static let version = 6
     /// "FTWR", in the file's header: tells a chain from any other SQLite file.
     static let applicationID: Int32 = 0x4654_5752
 
@@ -41,7 +41,8 @@ enum Schema {
         ) STRICT;
 
         -- From here to trie_nodes: the results of executing the blocks, as of block meta.state_height. Written several
-        -- blocks at a time; blocks whose results are missing after a crash are re-executed.
+        -- blocks at a time; blocks whose results are missing after a crash are re-executed. While meta.flush_height
+        -- exists, the tables have a part of the results up to that block too.
 
         CREATE TABLE transactions( -- The location of each transaction.
             hash_prefix INTEGER NOT NULL, -- the first 8 bytes of its hash, as a signed integer
@@ -50,7 +51,7 @@ enum Schema {
             PRIMARY KEY (hash_prefix, height, position)
         ) STRICT, WITHOUT ROWID;
 
-        CREATE TABLE accounts( -- The latest state of each account.
+        CREATE TABLE "account_rows"( -- The latest state of each account. Query the view accounts instead.
             address BLOB PRIMARY KEY,
             nonce INTEGER NOT NULL,
             balance BLOB NOT NULL, -- peb, big-endian without leading zeros
@@ -58,7 +59,7 @@ enum Schema {
             crc INTEGER NOT NULL
         ) STRICT, WITHOUT ROWID;
 
-        CREATE TABLE storage( -- The latest storage slots of contracts; zero values have no row.
+        CREATE TABLE "storage_rows"( -- The latest storage slots of contracts; zero values have no row.
             address BLOB NOT NULL,
             slot BLOB NOT NULL, -- big-endian without leading zeros, like value
             value BLOB NOT NULL,
@@ -92,6 +93,8 @@ enum Schema {
             PRIMARY KEY (height, address, slot)
         ) STRICT, WITHOUT ROWID;
         CREATE INDEX storage_history_by_slot ON storage_history(address, slot, height);
+
+        \(stateViews)
 
         CREATE TABLE trie_nodes( -- The latest Merkle Patricia tries; nodes under 32 bytes are inlined.
             owner BLOB NOT NULL, -- empty: the account trie; 0: the storage of block hashes (EIP-2935); else
@@ -149,6 +152,37 @@ enum Schema {
             PRIMARY KEY (height, hash)
         ) STRICT;
         """
+
+    /// Since version 6. They are for users, and hide a flush that is under way: for a key that it has reached, the first
+    /// history row above `state_height` has the value.
+    static let stateViews: String = """
+        CREATE VIEW accounts AS -- Each account as of block meta.state_height.
+            SELECT address, nonce, balance, code_hash, crc FROM account_rows AS this
+            WHERE \(noFlush) OR NOT EXISTS (
+                SELECT 1 FROM account_history WHERE address = this.address AND height > \(stateHeight))
+            UNION ALL SELECT address, nonce, balance, code_hash, crc FROM account_history AS this
+            WHERE height > \(stateHeight) AND nonce IS NOT NULL AND NOT EXISTS (
+                SELECT 1 FROM account_history WHERE address = this.address AND height < this.height
+                    AND height > \(stateHeight));
+
+        CREATE VIEW storage AS -- Each storage slot that is not zero, as of block meta.state_height.
+            SELECT address, slot, value, crc FROM storage_rows AS this
+            WHERE \(noFlush) OR NOT EXISTS (
+                SELECT 1 FROM storage_history WHERE address = this.address AND slot = this.slot
+                    AND height > \(stateHeight))
+            UNION ALL SELECT address, slot, value, crc FROM storage_history AS this
+            WHERE height > \(stateHeight) AND value != x'' AND NOT EXISTS (
+                SELECT 1 FROM storage_history WHERE address = this.address AND slot = this.slot AND height < this.height
+                    AND height > \(stateHeight));
+        """
+
+    /// Lets a connection that cannot migrate read the state of a file from before version 6.
+    static let earlierStateTables: String = """
+        CREATE TEMP VIEW account_rows AS SELECT * FROM accounts; CREATE TEMP VIEW storage_rows AS SELECT * FROM storage;
+        """
+
+    private static let stateHeight: String = "(SELECT value FROM meta WHERE key = 'state_height')"
+    private static let noFlush: String = "NOT EXISTS (SELECT 1 FROM meta WHERE key = 'flush_height')"
 
     /// Since version 3; some files of version 2 have it.
     static let trieCheckpoints = """
@@ -236,6 +270,7 @@ enum Schema {
         PRAGMA cache_size = -\(ownerCacheKiB);
         PRAGMA temp_store = MEMORY;
         PRAGMA cell_size_check = ON;
+        PRAGMA secure_delete = OFF;
         PRAGMA wal_autocheckpoint = \(walPagesMax);
         PRAGMA journal_size_limit = \(walBytesKept);
         """
@@ -258,7 +293,8 @@ enum Schema {
     /// SQLite's own page cache, for each connection that reads.
     static let readerCacheKiB = 2 << 10
     /// The write-ahead log is copied into the file after a flush; at this many pages of 4 KiB also without one.
-    static let walPagesMax = 8_192
+    /// Blocks wait for that copy, so it is kept small.
+    static let walPagesMax = 2_048
     /// The write-ahead log is cut back to this size once it has been copied.
     static let walBytesKept = 32 << 20
 }

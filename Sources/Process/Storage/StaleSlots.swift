@@ -31,7 +31,7 @@ struct StaleSlots {
         guard try tables.meta.height(.staleSlots) == nil else { return }
         try database.transaction { () throws(StorageError) in
             var count: UInt64 = 0
-            for address in try database.prepare("SELECT DISTINCT address FROM storage").addresses() {
+            for address in try database.prepare("SELECT DISTINCT address FROM storage_rows").addresses() {
                 for slot in try slotsOutsideTrie(of: address) {
                     // A rollback to before the SELFDESTRUCT restores the value from this row.
                     if let height = try destruction(of: address, afterWriteOf: slot) {
@@ -62,8 +62,9 @@ struct StaleSlots {
     }
 
     private func value(of key: Hash32, root: Hash32, owner: Hash32?) throws(StorageError) -> Bytes? {
-        try inLedgerTerms { () throws(TrieFailure<StorageError>) in
-            try MerkleTrie.value(of: key, root: root, owner: owner, source: StoredTries(latestIn: view))
+        let tries = try StoredTries(latestIn: view)
+        return try inLedgerTerms { () throws(TrieFailure<StorageError>) in
+            try MerkleTrie.value(of: key, root: root, owner: owner, source: tries)
         }
     }
 

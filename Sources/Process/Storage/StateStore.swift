@@ -24,10 +24,15 @@ final class StateStore {
     private var codes: WriteBehind<Hash32, Bytes> = WriteBehind(cleanCostMax: ChainStore.cachedCodeBytesMax) {
         StateStore.entryBytes + $0.count
     }
-    /// The memory that `recent` takes.
-    private var recentBytes = 0
-    /// The entries that `recent` has for the index of transactions.
-    private(set) var pendingTransactionCount: Int = 0
+    /// Of the blocks in `recent` that are not part of `activeFlush`.
+    private(set) var pending = Totals()
+    /// The rows that the last block has changed, with its trie nodes.
+    private(set) var lastRowCount: Int = 0
+    private(set) var activeFlush: StateFlush?
+    /// The target of a flush that a crash has interrupted. It resumes when the state has reached that height again.
+    private var interruptedFlush: Height?
+    /// Whether the last pruning has left rows.
+    private(set) var isPruningDue: Bool = false
     /// What a changed account or word takes in `accounts` or `slots`.
     private static let entryBytes = 256
     /// Whether old blocks may lack checkpoints of their tries.
@@ -35,6 +40,18 @@ final class StateStore {
     /// How much higher checkpoints stand among the versions of trie nodes than their heights: more each time that the
     /// chain goes back.
     private var lead: Height
+
+    struct Totals {
+        var bytes: Int = 0
+        var rows: Int = 0
+        var transactions: Int = 0
+
+        mutating func add(_ block: RecentBlock, times factor: Int = 1) {
+            bytes += factor * block.byteCount
+            rows += factor * block.rowCount
+            transactions += factor * block.transactions.count
+        }
+    }
 
     struct StorageKey: QuicklyHashed, Comparable {
         let address: Address
@@ -48,7 +65,11 @@ final class StateStore {
     }
 
     /// The state after block `height`, which is in the file.
-    init(_ database: Database, _ tables: Tables, height: Height, root: Hash32, lead: Height) {
+    init(
+        _ database: Database, _ tables: Tables, height: Height, root: Hash32, lead: Height,
+        interruptedFlush: Height? = nil
+    ) {
+        self.interruptedFlush = interruptedFlush
         (self.database, self.tables, self.lead) = (database, tables, lead)
         (self.height, flushedHeight, self.root, flushedRoot) = (height, height, root, root)
         recent = RecentBlocks(above: height)
@@ -65,12 +86,19 @@ final class StateStore {
     var ledger: StoredLedger { StoredLedger(store: self, height: height, stateRoot: root) }
 
     func view(upTo headHeight: Height) -> StoreView {
-        StoreView(tables: tables, recent: recent.all, flushedHeight: flushedHeight, headHeight: headHeight)
+        StoreView(
+            tables: tables, recent: recent.all, flushedHeight: flushedHeight,
+            historyHeight: activeFlush?.target.height ?? interruptedFlush, headHeight: headHeight)
+    }
+
+    /// For keys that no block in memory has changed, and that `activeFlush` therefore leaves alone.
+    private var file: StoreView {
+        StoreView(tables: tables, recent: [], flushedHeight: flushedHeight, historyHeight: interruptedFlush)
     }
 
     func account(_ address: Address) throws(StorageError) -> Account? {
         if let known = accounts.value(address) { return known }
-        let account = try database.reading { () throws(StorageError) in try tables.state.account(address) }
+        let account = try database.reading { () throws(StorageError) in try file.account(address, at: flushedHeight) }
         accounts.remember(account, for: address)
         return account
     }
@@ -78,7 +106,8 @@ final class StateStore {
     func word(_ address: Address, _ slot: UInt256) throws(StorageError) -> UInt256 {
         let key = StorageKey(address: address, slot: slot)
         if let known = slots.value(key) { return known }
-        let word = try database.reading { () throws(StorageError) in try tables.state.word(address, slot) }
+        let word = try database.reading { () throws(StorageError) in try file.storage(address, slot, at: flushedHeight)
+        }
         slots.remember(word, for: key)
         return word
     }
@@ -88,7 +117,9 @@ final class StateStore {
             guard let node = known else { throw .malformedNode(hash) }
             return node
         }
-        let node = try database.reading { () throws(StorageError) in try tables.checkedNode(hash, at: key) }
+        let node = try database.reading { () throws(StorageError) in
+            try StoredTries(latestIn: file).node(hash, at: key.path, in: key.owner)
+        }
         nodes.remember(node, for: key)
         return node
     }
@@ -108,89 +139,115 @@ final class StateStore {
         for change in block.changes.storage {
             slots.change(StorageKey(address: change.address, slot: change.slot), to: change.after)
         }
-        block.forEachNode { nodes.change($0, to: $1) }
+        lastRowCount = block.rowCount
+        block.forEachNode { key, node in
+            nodes.change(key, to: node)
+            lastRowCount += 1
+        }
         (height, root) = (block.lastHeight, block.stateRoot)
         recent.add(block)
-        recentBytes += block.byteCount
-        pendingTransactionCount += block.transactions.count
+        pending.add(block)
+        if height == interruptedFlush {
+            interruptedFlush = nil
+            beginFlush()
+        }
     }
+
+    // MARK: Flushing
+
+    var canBeginFlush: Bool { activeFlush == nil && interruptedFlush == nil && flushedHeight < height }
+
+    /// The rows that the next flush would write.
+    var pendingRows: Int { pending.rows + nodes.pending.count }
 
     /// Whether so much waits that it should be written: so many sealed blocks, or so many bytes.
     func isFlushDue(after blocksMax: Int, bytesMax: Int) -> Bool {
         recent.count >= blocksMax || pendingBytes >= bytesMax
     }
 
-    /// About how much memory the unwritten state takes: each block's changes, for readers, and the latest of each key.
+    /// About how much memory the next flush would free: each block's changes, for readers, and the latest of each key.
     /// The two share the bytes of trie nodes.
     var pendingBytes: Int {
-        recentBytes + RecentBlock.nodeOverheadBytes * nodes.pending.count
+        pending.bytes + RecentBlock.nodeOverheadBytes * nodes.pending.count
             + Self.entryBytes * (accounts.pending.count + slots.pending.count)
     }
 
     /// Writes all state that waits in memory, and folds the write-ahead log into the file.
     ///
-    /// - Parameters:
-    ///   - isMoreComing: Leaves the log until it is full: the same pages are written again in a moment.
-    ///   - writeMore: Writes what must be there with it or not at all.
-    func flush(isMoreComing: Bool = false, with writeMore: () throws(StorageError) -> Void = {}) throws(StorageError) {
-        guard flushedHeight < height else { return }
-        let blocks = recent.all
+    /// - Parameter writeMore: Writes what must be there with it or not at all.
+    func flush(with writeMore: () throws(StorageError) -> Void = {}) throws(StorageError) {
+        if let activeFlush {
+            try database.transaction { () throws(StorageError) in try write(activeFlush, upTo: activeFlush.rowCount) }
+            try finish(activeFlush)
+        }
+        guard canBeginFlush else { return }
+        let flush: StateFlush = nextFlush
         try database.transaction { () throws(StorageError) in
             try writeMore()
-            try writeState()
-            try writeHistory(of: blocks)
-            try tables.meta.set(.stateHeight, height)
-            try tables.meta.set(.stateRoot, root.hex)
-            try tables.trieHistory.writeCheckpoint(at: height, root: root)
-            try tables.prune(below: recent.window)
+            try write(flush, upTo: flush.rowCount)
         }
-        (flushedHeight, flushedRoot) = (height, root)
+        freeze()
+        try finish(flush)
+    }
+
+    /// Makes the blocks in memory the `activeFlush`. It writes nothing.
+    func beginFlush() {
+        activeFlush = nextFlush
+        freeze()
+    }
+
+    /// Writes the next rows of `activeFlush`, if there is one, in one transaction.
+    func continueFlush(rowsMax: Int) throws(StorageError) {
+        guard let flush = activeFlush else { return }
+        let end: Int = flush.writtenCount + min(rowsMax, flush.rowCount - flush.writtenCount)
+        try database.transaction(isSynced: false) { () throws(StorageError) in try write(flush, upTo: end) }
+        flush.writtenCount = end
+        if end == flush.rowCount { try finish(flush) }
+    }
+
+    func continuePruning(rowsMax: Int) throws(StorageError) {
+        guard isPruningDue else { return }
+        isPruningDue = try database.transaction(isSynced: false) { () throws(StorageError) in
+            try tables.prune(below: recent.window, rowsMax: rowsMax)
+        }
+    }
+
+    private var nextFlush: StateFlush {
+        StateFlush(
+            to: TrieHistoryTables.Checkpoint(height: height, root: root, moment: height + lead), blocks: recent.all,
+            nodes: nodes.pending, tables)
+    }
+
+    private func freeze() {
+        accounts.freeze()
+        slots.freeze()
+        nodes.freeze()
+        pending = Totals()
+    }
+
+    private func write(_ flush: StateFlush, upTo end: Int) throws(StorageError) {
+        try flush.write(flush.writtenCount..<end) { nodes.stored($0) }
+        if end == flush.rowCount { isPruningDue = try tables.prune(below: recent.window, rowsMax: ChainStore.stepRows) }
+    }
+
+    private func finish(_ flush: StateFlush) throws(StorageError) {
+        (flushedHeight, flushedRoot, activeFlush) = (flush.target.height, flush.target.root, nil)
         accounts.settle()
         slots.settle()
         nodes.settle()
         recent.remove(through: flushedHeight)
-        (recentBytes, pendingTransactionCount) = (0, 0)
-        if !isMoreComing { try database.checkpoint() }
-    }
-
-    /// Keys ascend, so that rows that lie together are written together: ten times faster than as they come.
-    private func writeState() throws(StorageError) {
-        for (address, account) in accounts.pending.sorted(by: { $0.key < $1.key }) {
-            try tables.state.write(account, at: address)
-        }
-        for (key, word) in slots.pending.sorted(by: { $0.key < $1.key }) {
-            try tables.state.write(word, at: key.address, key.slot)
-        }
-        let sorted = nodes.pending.map { (columns: $0.key.columns, node: $0.value, cached: nodes.stored($0.key)) }
-            .sorted { $0.columns < $1.columns }
-        let segment = try tables.trieHistory.segment(for: height + lead, rowCount: sorted.count)
-        for (columns, node, cached) in sorted {
-            let earlier: Bytes? = if let cached { cached } else { try tables.state.node(at: columns) }
-            guard earlier != node else { continue }
-            if let earlier {
-                try tables.trieHistory.write(earlier, at: columns, in: segment, below: height + lead, before: node)
-            }
-            try tables.state.write(node, at: columns)
-        }
-    }
-
-    private func writeHistory(of blocks: [RecentBlock]) throws(StorageError) {
-        var places: [(prefix: UInt64, height: Height, position: Int)] = []
-        for block in blocks {
-            for change in block.changes.accounts { try tables.history.write(change, at: block.height) }
-            for change in block.changes.storage { try tables.history.write(change, at: block.height) }
-            for new in block.newCode { try tables.state.write(new.code, of: new.hash) }
-            try tables.logs.insert(block.logAddresses, at: block.height)
-            places += block.transactions.map { ($0.prefix, block.height, $0.position) }
-        }
-        // The order of SQLite's signed integers.
-        for place in places.sorted(by: { Int64(bitPattern: $0.prefix) < Int64(bitPattern: $1.prefix) }) {
-            try tables.state.writeTransaction(
-                prefix: place.prefix, height: place.height, position: place.position)
-        }
+        try database.checkpoint()
     }
 
     // MARK: Going back
+
+    /// Call it before `rewind`. A flush is undone only as a whole, so it completes one that goes beyond `target`.
+    func prepareRewind(to target: Height) throws(StorageError) {
+        if let interruptedFlush, interruptedFlush > target {
+            throw .behind(stateHeight: height, headHeight: interruptedFlush)
+        }
+        if let activeFlush, activeFlush.target.height > target { try continueFlush(rowsMax: .max) }
+    }
 
     /// Makes the state what it was after block `target`, in one transaction. The cost depends only on what the blocks above
     /// have changed. Their unflushed state is dropped from memory and never written.
@@ -212,7 +269,8 @@ final class StateStore {
             recent.replace(by: blocks, stateHeight: height)
             throw error
         }
-        for block in blocks[kept.count...] { drop(block, keeping: kept) }
+        let unfrozen = Array(kept.dropFirst(activeFlush?.blocks.count ?? 0))
+        for block in blocks[kept.count...] { drop(block, keeping: unfrozen) }
         (height, root) = (target, kept.last?.stateRoot ?? flushedRoot)
     }
 
@@ -226,8 +284,7 @@ final class StateStore {
             slots.revert(StorageKey(address: change.address, slot: change.slot), to: earlier?.after)
         }
         block.forEachNode { key, _ in nodes.revert(key, to: kept.newest { $0.node(key) }) }
-        recentBytes -= block.byteCount
-        pendingTransactionCount -= block.transactions.count
+        pending.add(block, times: -1)
     }
 
     /// Undoes the flushed blocks above `target`.

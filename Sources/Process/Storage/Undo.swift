@@ -90,12 +90,15 @@ struct StoredTries: TrieNodeSource {
     /// The moment of the checkpoint; nil for the latest one, of which nothing has changed.
     private let past: Height?
 
-    init(latestIn view: StoreView) {
-        (tables, past) = (view.tables, nil)
+    /// The tries at the flushed height.
+    init(latestIn view: StoreView) throws(StorageError) {
+        tables = view.tables
+        let height: Height = view.flushedHeight
+        past = try height < view.historyHeight ? height + tables.trieHistory.lead(at: height) : nil
     }
 
     init(at checkpoint: TrieHistoryTables.Checkpoint, in view: StoreView) {
-        (tables, past) = (view.tables, checkpoint.height < view.flushedHeight ? checkpoint.moment : nil)
+        (tables, past) = (view.tables, checkpoint.height < view.historyHeight ? checkpoint.moment : nil)
     }
 
     func node(_ hash: Hash32, at path: TriePath, in owner: Hash32?) throws(StorageError) -> Bytes {

@@ -1,13 +1,13 @@
 /// Values by key: the changed ones, which the file does not have yet, and some that were read from it lately.
 ///
-/// Changed values stay until `settle`. The others live in two generations: when the young one is full it becomes
+/// Changed values stay until `freeze` and `settle`. The others live in two generations: when the young one is full it becomes
 /// the old one, and the old one is let go. A value found in the old one moves to the young one, so what is used
 /// stays; that keeps the right things as well as a linked list would, at the cost of a dictionary.
 struct WriteBehind<Key: Hashable, Value> {
-    /// What the file lacks.
+    /// What the file lacks, and no flush has taken yet.
     private(set) var pending: [Key: Value] = [:]
-    /// The cost of `pending`.
-    private(set) var pendingCost = 0
+    /// What the current flush is writing.
+    private var frozen: [Key: Value] = [:]
 
     private var young: [Key: Value] = [:]
     private var old: [Key: Value] = [:]
@@ -26,19 +26,19 @@ struct WriteBehind<Key: Hashable, Value> {
 
     mutating func value(_ key: Key) -> Value? {
         if let value = pending[key] { return value }
+        if let value = frozen[key] { return value }
         if let value = young[key] { return value }
         guard let value = old.removeValue(forKey: key) else { return nil }
         remember(value, for: key)
         return value
     }
 
-    /// The file's value, if it is cached.
+    /// The file's value before the current flush, if it is cached.
     func stored(_ key: Key) -> Value? { young[key] ?? old[key] }
 
     /// Notes a value that the file does not have.
     mutating func change(_ key: Key, to value: Value) {
-        pendingCost += cost(value)
-        if let before = pending.updateValue(value, forKey: key) { pendingCost -= cost(before) }
+        pending[key] = value
     }
 
     /// Notes a value that the file has.
@@ -52,20 +52,24 @@ struct WriteBehind<Key: Hashable, Value> {
         if let before = young.updateValue(value, forKey: key) { youngCost -= cost(before) }
     }
 
-    /// The file now has everything that was pending.
+    /// A flush takes everything that is pending.
+    mutating func freeze() {
+        precondition(frozen.isEmpty, "one flush ends before the next begins")
+        (frozen, pending) = (pending, [:])
+    }
+
+    /// The file now has everything that was frozen.
     mutating func settle() {
-        for (key, value) in pending {
+        for (key, value) in frozen {
             old.removeValue(forKey: key)
             remember(value, for: key)
         }
-        pending.removeAll(keepingCapacity: true)
-        pendingCost = 0
+        frozen = [:]
     }
 
-    /// Replaces a pending value after a rollback. Nil means that the file's value is current again.
+    /// Replaces a pending value after a rollback. Nil means that the frozen or stored value is current again.
     mutating func revert(_ key: Key, to value: Value?) {
-        if let value { return change(key, to: value) }
-        if let dropped = pending.removeValue(forKey: key) { pendingCost -= cost(dropped) }
+        pending[key] = value
     }
 
     /// Drops the cached value of a key whose row was rewritten.

@@ -164,7 +164,7 @@ struct `A chain on disk` {
         try store.database.execute(
             """
             WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 400)
-            INSERT INTO accounts SELECT randomblob(20), i, randomblob(2000), NULL, 0 FROM n
+            INSERT INTO account_rows SELECT randomblob(20), i, randomblob(2000), NULL, 0 FROM n
             """)
         let killed = try reopen(store, chain)
         #expect(killed.head.hash == next.block.header.parentHash)
@@ -247,7 +247,7 @@ struct `A chain on disk` {
             #expect(!store.isFlushDue)
             try store.append(chain.grow(transfers: ChainStore.pendingTransactionsMax / 16))
         }
-        try store.flushIfDue()
+        while store.isFlushDue { try store.flushIfDue() }
         #expect(store.flushedHeight == 16 && !store.isFlushDue)
     }
 

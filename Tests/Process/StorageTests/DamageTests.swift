@@ -127,19 +127,19 @@ struct `A chain's file that is not what it should be` {
         Wound(sql: "DELETE FROM bodies WHERE height = 2") { view, _ in _ = try view.block(at: 2) },
         Wound(sql: "UPDATE receipts SET receipts = x'c0' WHERE height = 2") { view, _ in _ = try view.receipts(at: 2) },
         Wound(sql: "UPDATE receipts SET senders = x'' WHERE height = 2") { view, _ in _ = try view.senders(at: 2) },
-        Wound(sql: "UPDATE accounts SET nonce = nonce + 1") { view, chain in
+        Wound(sql: "UPDATE account_rows SET nonce = nonce + 1") { view, chain in
             _ = try view.account(chain.addresses[0], at: 4)
         },
-        Wound(sql: "UPDATE accounts SET balance = x'77'") { view, chain in
+        Wound(sql: "UPDATE account_rows SET balance = x'77'") { view, chain in
             _ = try view.account(chain.addresses[0], at: 4)
         },
-        Wound(sql: "UPDATE accounts SET balance = randomblob(40)") { view, chain in
+        Wound(sql: "UPDATE account_rows SET balance = randomblob(40)") { view, chain in
             _ = try view.account(chain.addresses[0], at: 4)
         },
-        Wound(sql: "UPDATE accounts SET code_hash = zeroblob(32)") { view, chain in
+        Wound(sql: "UPDATE account_rows SET code_hash = zeroblob(32)") { view, chain in
             _ = try view.account(chain.addresses[0], at: 4)
         },
-        Wound(sql: "UPDATE accounts SET code_hash = zeroblob(31)") { view, chain in
+        Wound(sql: "UPDATE account_rows SET code_hash = zeroblob(31)") { view, chain in
             _ = try view.account(chain.addresses[0], at: 4)
         },
         Wound(sql: "UPDATE account_history SET balance = x'77'") { view, chain in
@@ -148,7 +148,8 @@ struct `A chain's file that is not what it should be` {
         Wound(sql: "DELETE FROM account_history WHERE height = 3") { view, chain in
             _ = try view.proof(of: chain.addresses[0], slots: [], at: 1)
         },
-        Wound(sql: "UPDATE storage SET value = x'77'") { view, _ in _ = try view.storage(TestChain.contract, 3, at: 4)
+        Wound(sql: "UPDATE storage_rows SET value = x'77'") { view, _ in
+            _ = try view.storage(TestChain.contract, 3, at: 4)
         },
         Wound(sql: "UPDATE code SET code = x'77'") { view, _ in _ = try view.code(keccak256([0x60, 0x00])) },
         Wound(sql: "UPDATE trie_nodes SET node = CAST(node || x'77' AS BLOB)") { view, chain in

@@ -3,6 +3,12 @@ import Primitives
 @testable import Storage
 
 extension Database {
+    static let toVersion5 = """
+        DROP VIEW accounts; ALTER TABLE account_rows RENAME TO accounts;
+        DROP VIEW storage; ALTER TABLE storage_rows RENAME TO storage;
+        UPDATE meta SET value = 5 WHERE key = 'schema_version';
+        """
+
     /// Rewrites a store the way version 4 wrote it.
     func downgradeToVersion4() throws {
         let tables = Tables(self)
@@ -19,6 +25,7 @@ extension Database {
             """
             UPDATE trie_nodes SET owner = \(owner) WHERE owner = x'00';
             UPDATE trie_history SET owner = \(owner) WHERE owner = x'00';
+            \(Self.toVersion5)
             DROP TABLE trie_deltas; DROP TABLE trie_segments; DROP TABLE log_heights;
             DROP INDEX block_hashes; CREATE UNIQUE INDEX block_hashes ON blocks(hash);
             CREATE INDEX votes_by_validator ON votes(validator, round);

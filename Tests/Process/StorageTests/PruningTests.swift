@@ -17,7 +17,7 @@ struct PruningTests {
     private func grow(_ chain: inout TestChain, _ store: ChainStore, to height: Height) throws {
         while chain.head.number < height {
             try store.append(chain.grow(transfers: chain.head.number % 16 == 0 ? 2 : 0))
-            try store.flushIfDue()
+            while store.isFlushDue { try store.flushIfDue() }
         }
     }
 

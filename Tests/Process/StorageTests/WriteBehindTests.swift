@@ -9,6 +9,7 @@ struct `A write-behind cache` {
         var dice = Dice(seed: seed)
         var cache = WriteBehind<Int, Int>(cleanCostMax: 16)
         var pending: [Int: Int] = [:]
+        var frozen: [Int: Int] = [:]
         var file: [Int: Int] = [:]
         for step in 0..<2_000 {
             let key = Int.random(in: 0..<40, using: &dice)
@@ -18,14 +19,15 @@ struct `A write-behind cache` {
                 pending[key] = step
             case 3:
                 cache.settle()
-                file.merge(pending) { $1 }
-                pending = [:]
+                file.merge(frozen) { $1 }
+                cache.freeze()
+                (frozen, pending) = (pending, [:])
             case 4 where pending[key] == nil && file[key] != nil:
                 cache.remember(file[key]!, for: key)
             default:
                 let found = cache.value(key)
-                if let expected = pending[key] { #expect(found == expected) }
-                if let found { #expect(found == pending[key] ?? file[key]) }
+                if let expected = pending[key] ?? frozen[key] { #expect(found == expected) }
+                if let found { #expect(found == pending[key] ?? frozen[key] ?? file[key]) }
             }
             #expect(cache.pending == pending)
         }
@@ -41,16 +43,5 @@ struct `A write-behind cache` {
         }
         #expect(cache.value(-2) == nil)
         #expect((0..<1_000).count { cache.value($0) != nil } <= 100)
-    }
-
-    @Test func `counts what is pending by its cost`() {
-        var cache = WriteBehind<Int, [Int]>(cleanCostMax: 100) { $0.count }
-        cache.change(1, to: [1, 2, 3])
-        cache.change(2, to: [1])
-        cache.change(1, to: [1, 2])
-        #expect(cache.pendingCost == 3)
-        cache.settle()
-        #expect(cache.pendingCost == 0)
-        #expect(cache.value(1) == [1, 2])
     }
 }

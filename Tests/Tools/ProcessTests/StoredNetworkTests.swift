@@ -34,7 +34,7 @@ extension Processes {
                 // Its genesis has the entries `shanghai` and `sendersWithCode`.
                 Release(commit: "8403adb", storeVersion: 4),
                 // The first with store version 5. It has a rollback, and recorded logs and proofs.
-                Release(commit: "schema5", storeVersion: nil),
+                Release(commit: "schema5", storeVersion: 5),
             ]
 
             var testDescription: String { commit }

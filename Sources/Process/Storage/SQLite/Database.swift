@@ -17,6 +17,8 @@ final class Database {
     private var handle: OpaquePointer { unsafe connection.pointer }
     /// What begins and ends transactions: compiling it takes as long as reading a row.
     private var frequent: [String: Statement] = [:]
+    /// The value of `PRAGMA synchronous` that the next synced transaction restores.
+    private var suspendedSyncLevel: String?
     /// Tries again what the disk refuses for now; without it that fails at once.
     var patience: DiskPatience<StorageError>? {
         didSet { unsafe sqlite3_busy_timeout(handle, Self.busyMillisecondsMaxOfPatient) }
@@ -27,7 +29,11 @@ final class Database {
     /// The same where it is tried again: people are told soon, and the end does not wait long.
     static let busyMillisecondsMaxOfPatient: Int32 = 1_000
 
+    /// Runs before the first connection. SQLite's memory statistics take a global lock for every allocation.
+    private static let configuration: Void = disable_sqlite_memory_statistics()
+
     init(path: String, mode: Mode) throws(StorageError) {
+        Self.configuration
         let flags =
             switch mode {
             case .owner: SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX
@@ -84,9 +90,14 @@ final class Database {
     }
 
     /// Runs `body` in a transaction: all of it is kept, or none. It may run several times.
-    func transaction<Result>(_ body: () throws(StorageError) -> Result) throws(StorageError) -> Result {
+    ///
+    /// - Parameter isSynced: If not, a loss of power before the next synced transaction or checkpoint may undo it.
+    func transaction<Result>(isSynced: Bool = true, _ body: () throws(StorageError) -> Result) throws(StorageError)
+        -> Result
+    {
         try patience.insist { () throws(StorageError) in
             try letGo()
+            try setSyncing(isSynced)
             try run(often: "BEGIN IMMEDIATE")
             do throws(StorageError) {
                 let result = try body()
@@ -97,6 +108,17 @@ final class Database {
                 try? letGo()
                 throw error
             }
+        }
+    }
+
+    private func setSyncing(_ isSynced: Bool) throws(StorageError) {
+        if isSynced, let level = suspendedSyncLevel {
+            try execute("PRAGMA synchronous = \(level)")
+            suspendedSyncLevel = nil
+        } else if !isSynced, suspendedSyncLevel == nil, let level = try text("PRAGMA synchronous") {
+            suspendedSyncLevel = level
+            // 0 is OFF, which syncs even less.
+            if level != "0" { try execute("PRAGMA synchronous = NORMAL") }
         }
     }
 

@@ -66,7 +66,15 @@ final class Statement {
 
     @discardableResult
     func bind(_ index: Int32, _ value: Address) -> Statement {
-        bind(index, value.bytes)
+        let word: Hash32 = UInt256(value).hash
+        return bind(index, count: 20) { word[12 + $0] }
+    }
+
+    /// Big-endian, without leading zeros.
+    @discardableResult
+    func bind(_ index: Int32, word value: UInt256) -> Statement {
+        let (word, count): (Hash32, Int) = (value.hash, value.byteCount)
+        return bind(index, count: count) { word[32 - count + $0] }
     }
 
     @discardableResult

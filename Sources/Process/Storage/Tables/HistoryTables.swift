@@ -60,7 +60,7 @@ final class HistoryTables {
     }
 
     func write(_ change: StateChanges.StorageChange, at height: Height) throws(StorageError) {
-        writeSlot.bind(1, height).bind(2, change.address).bind(3, change.slot.minimalBytes)
+        writeSlot.bind(1, height).bind(2, change.address).bind(3, word: change.slot)
         try writeSlot.bind(change.before, from: 4, of: change.address, change.slot, at: height).run()
     }
 
@@ -92,7 +92,7 @@ final class HistoryTables {
 
     /// As `account`, for a word of storage.
     func word(_ address: Address, _ slot: UInt256, at height: Height) throws(StorageError) -> UInt256? {
-        slotAbove.bind(1, address).bind(2, slot.minimalBytes).bind(3, height)
+        slotAbove.bind(1, address).bind(2, word: slot).bind(3, height)
         return try slotAbove.first { (row) throws(StorageError) in
             try row.word(firstColumn: 0, of: address, slot, at: row.uint64(2), path: path)
         }

@@ -32,12 +32,13 @@ final class MetaTable {
     }
 
     private let read: Statement
-    private let write: Statement
+    private let write, delete: Statement
     let path: String
 
     init(_ database: Database) {
         path = database.path
         read = database.prepare("SELECT value FROM meta WHERE key = ?1")
+        delete = database.prepare("DELETE FROM meta WHERE key = ?1")
         write = database.prepare("INSERT OR REPLACE INTO meta(key, value) VALUES (?1, ?2)")
     }
 
@@ -96,6 +97,8 @@ final class MetaTable {
     }
 
     private static func historyKey(_ id: Hash32) -> String { "fault_history_\(id.hex)" }
+
+    func remove(_ key: Key) throws(StorageError) { try delete.bind(1, key.rawValue).run() }
 
     func set(_ key: Key, _ value: String) throws(StorageError) {
         try write.bind(1, key.rawValue).bind(2, value).run()

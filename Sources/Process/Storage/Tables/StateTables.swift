@@ -16,16 +16,16 @@ final class StateTables {
 
     init(_ database: Database) {
         path = database.path
-        readAccount = database.prepare("SELECT nonce, balance, code_hash, crc FROM accounts WHERE address = ?1")
+        readAccount = database.prepare("SELECT nonce, balance, code_hash, crc FROM account_rows WHERE address = ?1")
         writeAccount = database.prepare(
-            "INSERT OR REPLACE INTO accounts(address, nonce, balance, code_hash, crc) VALUES (?1, ?2, ?3, ?4, ?5)")
-        deleteAccount = database.prepare("DELETE FROM accounts WHERE address = ?1")
-        readAddresses = database.prepare("SELECT address FROM accounts LIMIT ?1")
-        readSlot = database.prepare("SELECT value, crc FROM storage WHERE address = ?1 AND slot = ?2")
+            "INSERT OR REPLACE INTO account_rows(address, nonce, balance, code_hash, crc) VALUES (?1, ?2, ?3, ?4, ?5)")
+        deleteAccount = database.prepare("DELETE FROM account_rows WHERE address = ?1")
+        readAddresses = database.prepare("SELECT address FROM account_rows LIMIT ?1")
+        readSlot = database.prepare("SELECT value, crc FROM storage_rows WHERE address = ?1 AND slot = ?2")
         writeSlot = database.prepare(
-            "INSERT OR REPLACE INTO storage(address, slot, value, crc) VALUES (?1, ?2, ?3, ?4)")
-        deleteSlot = database.prepare("DELETE FROM storage WHERE address = ?1 AND slot = ?2")
-        readSlots = database.prepare("SELECT slot FROM storage WHERE address = ?1 LIMIT ?2")
+            "INSERT OR REPLACE INTO storage_rows(address, slot, value, crc) VALUES (?1, ?2, ?3, ?4)")
+        deleteSlot = database.prepare("DELETE FROM storage_rows WHERE address = ?1 AND slot = ?2")
+        readSlots = database.prepare("SELECT slot FROM storage_rows WHERE address = ?1 LIMIT ?2")
         readCode = database.prepare("SELECT code FROM code WHERE hash = ?1")
         writeCode = database.prepare("INSERT OR IGNORE INTO code(hash, code) VALUES (?1, ?2)")
         readNode = database.prepare("SELECT node FROM trie_nodes WHERE owner = ?1 AND path = ?2")
@@ -65,7 +65,7 @@ final class StateTables {
     // MARK: Storage
 
     func word(_ address: Address, _ slot: UInt256) throws(StorageError) -> UInt256 {
-        readSlot.bind(1, address).bind(2, slot.minimalBytes)
+        readSlot.bind(1, address).bind(2, word: slot)
         return try readSlot.first { (row) throws(StorageError) in
             try row.word(firstColumn: 0, of: address, slot, at: 0, path: path)
         } ?? .zero
@@ -84,9 +84,9 @@ final class StateTables {
 
     func write(_ value: UInt256, at address: Address, _ slot: UInt256) throws(StorageError) {
         if value.isZero {
-            try deleteSlot.bind(1, address).bind(2, slot.minimalBytes).run()
+            try deleteSlot.bind(1, address).bind(2, word: slot).run()
         } else {
-            writeSlot.bind(1, address).bind(2, slot.minimalBytes)
+            writeSlot.bind(1, address).bind(2, word: slot)
             try writeSlot.bind(value, from: 3, of: address, slot, at: 0).run()
         }
     }
@@ -167,6 +167,9 @@ struct TrieKey: QuicklyHashed {
     }
 
     var columns: TrieColumns { TrieColumns(self) }
+
+    /// Orders the nodes of a trie like `columns`, except for very deep ones, and is much faster to compare.
+    var rank: (owner: UInt64, path: UInt64) { (owner?.word0 ?? 0, TrieColumns(TrieKey(nil, path)).pathPrefix) }
 }
 
 /// A `TrieKey` as the table has it, in the table's order.
@@ -204,7 +207,7 @@ extension Statement {
     @discardableResult
     func bind(_ account: Account?, from index: Int32, of address: Address, at height: Height) -> Statement {
         if let account {
-            bind(index, account.nonce).bind(index + 1, account.balance.minimalBytes)
+            bind(index, account.nonce).bind(index + 1, word: account.balance)
         } else {
             bindNull(index).bindNull(index + 1)
         }
@@ -234,7 +237,7 @@ extension Statement {
     func bind(
         _ value: UInt256, from index: Int32, of address: Address, _ slot: UInt256, at height: Height
     ) -> Statement {
-        bind(index, value.minimalBytes)
+        bind(index, word: value)
         return bind(index + 1, Self.checksum(value, of: address, slot, at: height))
     }
 

@@ -23,8 +23,8 @@ final class TrieHistoryTables {
     /// Has the rows from before version 5, and the checkpoints that are added below them.
     static let migratedSegment: Int64 = 0
 
-    private let writeNode, readNodes, extendSegment, addSegment: Statement
-    private let closeSegments, pruneNodes, pruneSegments, pruneCheckpoints: Statement
+    private let writeNode, readNodes, findSegment, extendSegment, addSegment: Statement
+    private let closeSegments, pruneNodes, pruneSegments, pruneCheckpoints, findUnneededSegment: Statement
     private let writeCheckpoint, nextCheckpoint, lastCheckpoint: Statement
     private let forgetNodes, forgetCheckpoints, forgetRollbacks, writeRollback, readLead: Statement
 
@@ -36,6 +36,9 @@ final class TrieHistoryTables {
             SELECT node FROM trie_segments CROSS JOIN trie_deltas
             WHERE last > ?3 AND segment = id AND owner = ?1 AND path = ?2 AND height > ?3 ORDER BY id, height
             """)
+        findSegment = database.prepare(
+            "SELECT id FROM trie_segments WHERE id = (SELECT max(id) FROM trie_segments) AND last = ?1")
+        findUnneededSegment = database.prepare("SELECT id FROM trie_segments WHERE last <= ?1")
         extendSegment = database.prepare(
             """
             UPDATE trie_segments SET last = ?1, room = room - ?2
@@ -76,9 +79,10 @@ final class TrieHistoryTables {
             ORDER BY rewinds.height DESC LIMIT 1), 0)
         """
 
-    /// The segment for about `rowCount` rows at `moment`, which is above all earlier ones.
+    /// The segment for about `rowCount` rows at `moment`, which is not below any earlier one. Each step of a flush gets the
+    /// same segment, also after a crash.
     func segment(for moment: Height, rowCount: Int) throws(StorageError) -> Int64 {
-        var id: Int64?
+        var id: Int64? = try findSegment.bind(1, moment).first { $0.int64(0) }
         for statement in [extendSegment, addSegment] where id == nil {
             try statement.bind(1, moment).bind(2, Int64(rowCount)).rows { row in
                 id = row.int64(0)
@@ -120,12 +124,15 @@ final class TrieHistoryTables {
     }
 
     /// Forgets the checkpoints below `height`, and at most `rowsMax` rows of the segments that only they need.
-    func forget(below height: Height, rowsMax: Int) throws(StorageError) {
-        guard let moment = try checkpoint(from: height)?.moment else { return }
+    ///
+    /// - Returns: Whether such rows are left.
+    func forget(below height: Height, rowsMax: Int) throws(StorageError) -> Bool {
+        guard let moment = try checkpoint(from: height)?.moment else { return false }
         try pruneCheckpoints.bind(1, height).run()
         try closeSegments.bind(1, moment).run()
         try pruneNodes.bind(1, moment).bind(2, Int64(rowsMax)).run()
         try pruneSegments.bind(1, moment).run()
+        return try findUnneededSegment.bind(1, moment).first { _ in true } ?? false
     }
 
     func writeCheckpoint(at height: Height, root: Hash32) throws(StorageError) {
