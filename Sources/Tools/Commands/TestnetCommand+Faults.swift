@@ -108,6 +108,11 @@ struct LoadCommand: ResultCommand {
     var senders = 200
     @Option(
         help: ArgumentHelp(
+            "Send KLAY to this many generated accounts in turn (default: the senders pay each other).",
+            valueName: "number"))
+    var recipients: Int?
+    @Option(
+        help: ArgumentHelp(
             "With shards: the share of transfers to another shard (default: random recipients).", valueName: "percent"))
     var crossing: Int?
     @Option(
@@ -127,6 +132,10 @@ struct LoadCommand: ResultCommand {
         guard LoadOptions.Kind(rawValue: kind) != nil else {
             let known = LoadOptions.Kind.allCases.map(\.rawValue).joined(separator: ", ")
             throw ValidationError("--kind: expected one of \(known), found \(kind)")
+        }
+        try checkOption(recipients, 1...LoadOptions.transactionsMax, "recipients")
+        guard recipients == nil || [.transfer, .feeDelegated].contains(LoadOptions.Kind(rawValue: kind)) else {
+            throw ValidationError("--recipients requires --kind transfer or fee-delegated")
         }
         try checkOption(crossing, 0...100, "crossing")
         try checkOption(zipf, 0...4, "zipf")
@@ -152,6 +161,7 @@ struct LoadCommand: ResultCommand {
             transfersPerSecond: tps > 0 ? tps : nil, duration: duration.duration,
             kind: LoadOptions.Kind(rawValue: kind) ?? .transfer, senders: senders)
         (load.call, load.crossingPercent, load.zipfExponent) = (try call(), crossing, zipf)
+        load.strangers = recipients.map { 0..<$0 }
         let summary: LoadSummary = try await send(load)
         for line in summary.lines { say(line) }
         return try verdict(summary.hasSucceeded, summary.fields)

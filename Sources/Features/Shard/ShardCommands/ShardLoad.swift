@@ -57,6 +57,9 @@ struct ShardLoad {
         guard options.kind != .feeDelegated else {
             throw TestnetError.operation("cannot send fee-delegated transactions", reason: "shards have no fees")
         }
+        guard options.strangers == nil else {
+            throw TestnetError.operation("cannot use --recipients", reason: "with shards, the senders pay each other")
+        }
         (self.network, self.options, onlyShard, router) = (network, options, shard, network.router)
     }
 
