@@ -6,8 +6,6 @@ With --baseline, two programs run in turn, and each row also has the ratio of th
 
 import argparse
 import contextlib
-import http.client
-import json
 import os
 import pathlib
 import statistics
@@ -17,32 +15,52 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from cheats import Client
 from network import Failure
+from usage import cpu_seconds
 
 # Longer than a node holds a message back, so that a call is charged for all that it causes.
 SETTLE_SECONDS = 0.08
 IDLE_SECONDS = 4
+# Processes count as idle while they use less than this share of a core.
+IDLE_SHARE = 0.05
+BUSY_SECONDS_MAX = 300
+ONE_VALIDATOR = ("--validators", "1", "--rangers", "0")
 EARLIER_REVERTS = 300
 LATER_REVERT = f"revert after {EARLIER_REVERTS} others, against the first"
 
 
 class Anvil:
-    def __init__(self, address: str, pids: list[int]) -> None:
-        self.connection, self.pids = http.client.HTTPConnection(address, timeout=60), pids
+    def __init__(self, address: str, start_seconds: float, pids: list[int]) -> None:
+        self.rpc, self.start_seconds, self.pids = Client(f"http://{address}"), start_seconds, pids
         self.at_start = self.cpu()
         self.sender, self.recipient = self.call("eth_accounts")[:2]
 
     def call(self, method: str, *parameters: Any) -> Any:
-        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}).encode()
-        self.connection.request("POST", "/", body, {"content-type": "application/json"})
-        answer = json.load(self.connection.getresponse())
-        if not answer.get("result"):
-            raise Failure(f"{method}: {answer}")
-        return answer["result"]
+        if not (result := self.rpc(method, *parameters)):
+            raise Failure(f"{method} returned {result}")
+        return result
+
+    @property
+    def node(self) -> int:
+        """The process id of the first validator."""
+        return next(pid for pid in self.pids if b"cn1/config.json" in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes())
 
     def cpu(self) -> float:
-        """Milliseconds so far. The clock id is that of clock_getcpuclockid(3)."""
-        return 1e3 * sum(time.clock_gettime(~pid << 3 | 2) for pid in self.pids)
+        """Milliseconds so far."""
+        return 1e3 * sum(map(cpu_seconds, self.pids))
+
+    def cpu_rate(self, seconds: float) -> float:
+        """Milliseconds per second."""
+        before = self.cpu()
+        time.sleep(seconds)
+        return (self.cpu() - before) / seconds
+
+    def wait_until_idle(self) -> None:
+        if not any(self.cpu_rate(1) < 1e3 * IDLE_SHARE for _ in range(BUSY_SECONDS_MAX)):
+            raise Failure(f"the processes are still busy after {BUSY_SECONDS_MAX} s")
+        # The node may have closed the unused connection.
+        self.rpc.connection.close()
 
     def cost(self, work: Callable[[], object], times: int = 1) -> float:
         """Milliseconds for each of so many calls in a row, less what the processes would have used idling."""
@@ -52,11 +70,9 @@ class Anvil:
         time.sleep(SETTLE_SECONDS)
         return (self.cpu() - before - self.idle_rate * (time.monotonic() - start)) / times
 
-    def measure_idling(self) -> float:
-        time.sleep(1)
-        before = self.cpu()
-        time.sleep(IDLE_SECONDS)
-        self.idle_rate = (self.cpu() - before) / IDLE_SECONDS
+    def measure_idling(self, seconds: float = IDLE_SECONDS) -> float:
+        self.wait_until_idle()
+        self.idle_rate = self.cpu_rate(seconds)
         return self.idle_rate
 
     def send(self) -> None:
@@ -89,15 +105,16 @@ def processes(folder: str) -> list[int]:
 
 
 @contextlib.contextmanager
-def started(program: str, *options: str) -> Iterator[Anvil]:
+def started(program: str, *options: str, **variables: str) -> Iterator[Anvil]:
     with tempfile.TemporaryDirectory(prefix="firetower-bench-") as folder:
         command = [program, "anvil", "--port", "0", *options]
-        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env=os.environ | {"TMPDIR": folder}) as owner:
+        environment, start = os.environ | variables | {"TMPDIR": folder}, time.perf_counter()
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env=environment) as owner:
             try:
                 line = next((line for line in owner.stdout or [] if line.startswith("Listening on")), None)
                 if line is None:
                     raise Failure(f"{program} ended before it listened")
-                yield Anvil(line.split()[-1], [owner.pid, *processes(os.path.realpath(folder))])
+                yield Anvil(line.split()[-1], time.perf_counter() - start, [owner.pid, *processes(os.path.realpath(folder))])
             finally:
                 owner.terminate()
                 owner.communicate()
@@ -116,11 +133,31 @@ def measure(program: str, times: int) -> dict[str, float]:
             anvil.send()
             anvil.call("evm_revert", anvil.call("evm_snapshot"))
         rows[LATER_REVERT] = anvil.revert_cost(times) / rows["revert, ms"]
-    with started(program, "--validators", "1", "--rangers", "0") as anvil:
+    with started(program, *ONE_VALIDATOR) as anvil:
         anvil.measure_idling()
         anvil.cost(anvil.send, 8)
         rows["send, one validator, ms"] = anvil.cost(anvil.send, 4 * times)
     return rows
+
+
+def in_turn(programs: list[str], rounds: int, run: Callable[[str], dict[str, float]]) -> list[tuple[str, list[float | None]]]:
+    """Returns each figure's label, and its median for each program. The programs take turns at going first."""
+    samples: dict[str, list[list[float]]] = {}
+    order = list(enumerate(programs))
+    for _ in range(rounds):
+        for index, program in order:
+            for label, value in run(program).items():
+                samples.setdefault(label, [[] for _ in programs])[index].append(value)
+        order.reverse()
+    return [(label, [statistics.median(each) if each else None for each in values]) for label, values in samples.items()]
+
+
+def print_table(rows: list[tuple[str, list[float | None]]]) -> None:
+    has_baseline = any(len(values) > 1 for _, values in rows)
+    print(f"{'':48}{'this build':>12}" + (f"{'baseline':>12}{'ratio':>8}" if has_baseline else ""))
+    for label, values in rows:
+        ratio = f"{values[0] / values[1]:8.2f}" if has_baseline and values[0] is not None and values[1] else ""
+        print(f"{label:48}" + "".join(f"{'failed':>12}" if value is None else f"{value:12.2f}" for value in values) + ratio)
 
 
 def main() -> None:
@@ -131,12 +168,7 @@ def main() -> None:
     parser.add_argument("--times", type=int, default=25, help="calls of each kind in a round (default 25)")
     arguments = parser.parse_args()
     programs = [arguments.node, *filter(None, [arguments.baseline])]
-    rounds = [[measure(program, arguments.times) for program in programs] for _ in range(arguments.rounds)]
-    print(f"{'':46}{'this build':>12}" + (f"{'baseline':>12}{'ratio':>8}" if arguments.baseline else ""))
-    for row in rounds[0][0]:
-        values = [statistics.median(results[index][row] for results in rounds) for index in range(len(programs))]
-        ratio = f"{values[0] / values[1]:8.2f}" if arguments.baseline and row != LATER_REVERT else ""
-        print(f"{row:46}" + "".join(f"{value:12.2f}" for value in values) + ratio)
+    print_table(in_turn(programs, arguments.rounds, lambda program: measure(program, arguments.times)))
 
 
 if __name__ == "__main__":

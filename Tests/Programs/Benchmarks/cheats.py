@@ -11,6 +11,7 @@ import json
 import os
 import pathlib
 import statistics
+import subprocess
 import sys
 import time
 import urllib.parse
@@ -22,6 +23,7 @@ from network import Failure, Network
 STRANGER = "0x" + "77" * 20
 # Lines that --tests prints.
 SAMPLES = 10
+RECEIPT_SECONDS = 120
 
 
 class Client:
@@ -37,6 +39,24 @@ class Client:
         if "result" not in answer:
             raise Failure(f"{method}: {answer.get('error')}")
         return answer["result"]
+
+    def wait_for_start(self, node: subprocess.Popen[bytes], seconds: float) -> int:
+        """Returns the node's height."""
+        deadline = time.monotonic() + seconds
+        while node.poll() is None and time.monotonic() < deadline:
+            try:
+                return int(self("eth_blockNumber"), 16)
+            except ConnectionError:
+                self.connection.close()
+                time.sleep(0.05)
+        raise Failure("the node did not start")
+
+    def transact(self, call: dict[str, str], poll_seconds: float = 0.002) -> None:
+        sent, deadline = self("eth_sendTransaction", call), time.monotonic() + RECEIPT_SECONDS
+        while not (receipt := self("eth_getTransactionReceipt", sent)) and time.monotonic() < deadline:
+            time.sleep(poll_seconds)
+        if not receipt or receipt["status"] != "0x1":
+            raise Failure(f"a transaction did not succeed; its receipt is {receipt}")
 
     def pay(self, sender: str) -> None:
         sent = self("eth_sendTransaction", {"from": sender, "to": STRANGER, "value": "0x1", "gas": "0x5208"})

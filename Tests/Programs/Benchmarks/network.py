@@ -13,6 +13,10 @@ class Failure(Exception):
     """Something did not work; nothing was measured."""
 
 
+def random_base_port():
+    return 20_000 + random.randrange(600) * 16
+
+
 class Network:
     """Processes in a temporary folder: a council of four and two rangers unless told otherwise.
 
@@ -23,7 +27,7 @@ class Network:
         self.node = node
         self.folder = folder or tempfile.mkdtemp(prefix="firetower-bench-")
         for _ in range(1 if base_port else 5):
-            base = base_port or 20_000 + random.randrange(600) * 16
+            base = base_port or random_base_port()
             found = self.command(
                 "up", "--base-port", str(base), "--block-time", block_time, "--council", str(council), "--rangers",
                 str(rangers), *settings)
