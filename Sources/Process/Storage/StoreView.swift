@@ -15,10 +15,11 @@ final class Tables {
     let councils: CouncilTable
     let eras: EraTable
     let logs: LogIndexTable
+    let database: Database
     let path: String
 
     init(_ database: Database) {
-        path = database.path
+        (self.database, path) = (database, database.path)
         meta = MetaTable(database)
         blocks = BlockTables(database, meta)
         state = StateTables(database)
