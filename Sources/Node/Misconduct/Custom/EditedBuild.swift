@@ -92,7 +92,7 @@ struct EditContext: Sendable {
             guard edit.operation == .remove || edit.operation == .change else {
                 let first: Int = min(edit.position ?? insertions, list.count)
                 for position in first..<first + edit.copies {
-                    let sent: SentTransaction = try edit.inserted(in: self) { sender in
+                    let sent: SentTransaction = try edit.inserted(in: self, under: valid.block.header) { sender in
                         try (pending.account(sender, before: state.account(sender)) { false }?.nonce ?? 0)
                             &+ UInt64(list[..<position].count { $0.sent.sender == sender })
                     }

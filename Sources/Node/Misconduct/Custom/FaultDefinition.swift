@@ -71,6 +71,7 @@ public struct FaultDefinition: Hashable, Sendable {
             UInt256(decimalOrHex: $0[...])
         }
         conduct.shiftsFee = try reader.flag("execution.feeFromFund") ?? false
+        conduct.waivesBlobFee = try reader.flag("execution.freeBlobs") ?? false
         try reader.rejectUnknown()
         namedAccounts = reader.namedAccounts
         guard editsBlock || !messages.isEmpty else {

@@ -19,6 +19,7 @@ struct TransactionEdit: Hashable, Sendable {
 
     static let positionMax: Int = 1 << 16
     private static let copiesMax: Int = 256
+    private static let blobsMax: Int = 64
     /// The funded development account, among the names of accounts.
     static let sponsor: String = "dev"
     private static let templates: [(String, Operation)] = [
@@ -35,6 +36,9 @@ struct TransactionEdit: Hashable, Sendable {
     private let fields: FieldEdits
     private let hasHighS: Bool
     private let feeRatio: Int?
+    private var blobCount: Int = 0
+    /// Applies to the blob base fee.
+    private var blobFeeCap: ValueEdit?
     /// By role.
     private var accounts: [String: String] = [:]
 
@@ -67,6 +71,9 @@ struct TransactionEdit: Hashable, Sendable {
             (hasHighS, feeRatio) = (try reader.flag("\(path).highS") ?? false, nil)
             if case .ethereum = operation { accounts["from"] = reader.text("\(path).from") }
         }
+        guard operation == .ethereum(.blob) else { return }
+        blobCount = try reader.count("\(path).blobs", max: Self.blobsMax) ?? 0
+        blobFeeCap = try reader.edit("\(path).set.maxFeePerBlobGas")
     }
 
     var needsSponsor: Bool {
@@ -77,7 +84,9 @@ struct TransactionEdit: Hashable, Sendable {
     }
 
     /// - Parameter nonce: The next one of an account, at this place of the block.
-    func inserted(in context: EditContext, nonce: (Address) throws -> UInt64) throws -> SentTransaction {
+    func inserted(in context: EditContext, under header: Header, nonce: (Address) throws -> UInt64) throws
+        -> SentTransaction
+    {
         switch operation {
         case .signed(let transaction): return try changed(transaction, under: context.rules)
         case .ethereum(let kind, let creates):
@@ -87,6 +96,14 @@ struct TransactionEdit: Hashable, Sendable {
                 kind == .dynamicFee ? context.rules.hardfork.defaultTransactionKind : kind, creates ? nil : content.to,
                 creates ? 100_000 : content.gasLimit
             )
+            if kind == .blob {
+                let fee: UInt256 = context.rules.blobBaseFee(of: header)
+                content.maxFeePerBlobGas = blobFeeCap?.applied(to: fee) ?? fee
+                // These hashes have the right version, but no blob matches them.
+                content.blobVersionedHashes = (0..<blobCount).map {
+                    (UInt256(context.injection.drawn("blob/\($0)")) >> 8 | UInt256(1) << 248).hash
+                }
+            }
             let sent: SentTransaction = SentTransaction(.signed(try edited(content), by: key), from: key.address)
             return hasHighS ? sent.withOtherSignature : sent
         case .klaytn(let purpose): return try klaytn(purpose, in: context, nonce: nonce)
