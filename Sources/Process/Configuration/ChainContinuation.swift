@@ -13,6 +13,8 @@ package struct ChainContinuation: Hashable, Sendable {
     /// Those of the state file.
     package var accounts: [GenesisAccount] = []
     package var recentHashes: [Origin.Pin] = []
+    var lastFileHeader: EthereumHeader?
+    package var originBlobs: OriginBlobs?
 }
 
 /// The settings that a chain has without an origin or a state file, and those of them that the user has chosen.
@@ -26,6 +28,9 @@ package struct ChainBaseline: Hashable, Sendable {
     fileprivate var children: Bool = false
     fileprivate var omitsCreate2Deployer: Bool = false
     fileprivate var chosen: [String] = []
+    /// False if the manifest turns off the `blobs` amendment, and for a network of a release without it.
+    var allowsBlobs: Bool = false
+    fileprivate var blobSchedule: BlobSchedule?
     /// The accounts of the genesis before a state file was loaded. Nil if none has been.
     package var accounts: [GenesisAccount]?
 
@@ -42,6 +47,8 @@ package struct ChainBaseline: Hashable, Sendable {
         fields.required("children", \.children, .bool)
         fields.required("omitsCreate2Deployer", \.omitsCreate2Deployer, .bool)
         fields.required("chosen", \.chosen, .array(.string))
+        fields.sparse("blobs", \.allowsBlobs, .bool)
+        fields.optional("blobSchedule", \.blobSchedule, BlobSchedule.format)
         fields.optional("alloc", \.accounts, .allocation())
     }
 
@@ -57,7 +64,8 @@ extension ChainBaseline {
     package init(_ genesis: Genesis, keepsHardfork: Bool) {
         self.init(
             chainID: genesis.rules.chainID, gasLimit: genesis.gasLimit, baseFee: genesis.baseFeePerGas,
-            hardfork: genesis.rules.hardfork)
+            hardfork: genesis.rules.hardfork, allowsBlobs: genesis.rules.blobs != nil,
+            blobSchedule: genesis.rules.blobs?.schedule)
         chosen = [SettingTable.key(\.chainID)]
         if genesis.rules.hasFixedBaseFee { chosen.append(SettingTable.key(\.baseFeePerGas)) }
         if keepsHardfork { chosen.append(SettingTable.key(\.hardfork)) }
@@ -75,7 +83,9 @@ extension TestnetManifest {
                 firstBaseFee: continuation.start.baseFee,
                 hardfork: self.hardfork, timestamp: self.timestamp, children: self.children,
                 omitsCreate2Deployer: omitsCreate2Deployer,
-                chosen: [key(\.chainID), key(\.gasLimit), key(\.baseFeePerGas), key(\.hardfork)].compactMap(\.self))
+                chosen: [key(\.chainID), key(\.gasLimit), key(\.baseFeePerGas), key(\.hardfork)].compactMap(\.self),
+                allowsBlobs: document[SettingTable.key(\.features)]?[BlobRules.featureName] != false,
+                blobSchedule: self.blobSchedule)
     }
 
     package init(_ baseline: ChainBaseline) {
@@ -91,6 +101,7 @@ extension TestnetManifest {
         restore(\.gasLimit, baseline.gasLimit)
         restore(\.baseFeePerGas, baseline.baseFee)
         restore(\.hardfork, baseline.hardfork)
+        self.blobSchedule = baseline.blobSchedule
         (self.timestamp, self.children, omitsCreate2Deployer) = (
             baseline.timestamp, baseline.children, baseline.omitsCreate2Deployer
         )
@@ -123,6 +134,7 @@ extension TestnetManifest {
     package mutating func continueFile(after header: EthereumHeader, hash: Hash32, gasLimit: Gas) {
         continuation.baseline = baseline
         continuation.start.lastBlock = Origin.Pin(number: header.number, hash: hash)
+        continuation.lastFileHeader = header
         let takesFees: Bool = !isChosen(\.baseFeePerGas) || (self.baseFeePerGas != 0 && !header.baseFee.isZero)
         follow(header, gasLimit: gasLimit, takesFees: takesFees)
         self.timestamp = header.timestamp
@@ -150,6 +162,6 @@ extension TestnetManifest {
         if let bounds = emulation.profile.baseFeeBounds, !isWithoutFees, self.parent == nil {
             start.baseFeeBounds = min(bounds.lowerBound, initialBaseFee)...max(bounds.upperBound, initialBaseFee)
         }
-        return [pinned?.origin.entry, pinned?.environment.entry, start.entry].compactMap(\.self)
+        return [pinned?.origin.entry, pinned?.environment.entry, start.entry, blobRules?.entry].compactMap(\.self)
     }
 }

@@ -6,6 +6,7 @@ import Primitives
 /// What an origin that is a development node like anvil says about itself. Other origins are not asked.
 struct DevelopmentOrigin: Sendable {
     var hardfork: Hardfork?
+    var blobSchedule: BlobSchedule?
     /// It changes with each reset of the origin, after which a block may have the same hash and another state.
     var instance: Hash32?
 
@@ -13,16 +14,19 @@ struct DevelopmentOrigin: Sendable {
         "anvil_nodeInfo", "Returns the origin's settings.", result: "object", .any)
     private static let metadata: MethodDeclaration<Void, JSONValue> = .init(
         "anvil_metadata", "Returns the origin's identity.", result: "object", .any)
+    private static let configuration: MethodDeclaration<Void, JSONValue> = .init(
+        "eth_config", "Returns the origin's rules (EIP-7910).", result: "object", .any)
 
     /// A proxy may refuse these methods, and the origin then counts as any other.
     static func ask(_ client: OriginClient) async -> DevelopmentOrigin {
         guard !client.settings.skipsNodeInfo else { return DevelopmentOrigin() }
-        let answers: [JSONValue] = await client.askBriefly([nodeInfo().raw, metadata().raw]).map {
+        let answers: [JSONValue] = await client.askBriefly([nodeInfo().raw, metadata().raw, configuration().raw]).map {
             if case .success(let value) = $0 { value } else { .null }
         }
         let name: String = answers[0]["hardFork"]?.string?.lowercased() ?? ""
         return DevelopmentOrigin(
-            hardfork: name == "merge" ? .paris : Hardfork(rawValue: name),
+            hardfork: name == "merge" ? .paris : name.hasPrefix("bpo") ? .osaka : Hardfork(rawValue: name),
+            blobSchedule: try? BlobSchedule.format.read(answers[2]["current"]?["blobSchedule"] ?? .null),
             instance: answers[1]["instanceId"]?.word?.hash)
     }
 }

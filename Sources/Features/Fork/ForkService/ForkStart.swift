@@ -71,7 +71,8 @@ extension TestnetManifest {
                 "the timestamp \(asked) is before the pinned block, so the clock starts at \(block.timestamp)")
         }
         pinned.environment = block.environment(as: emulation.profile)
-        if let found = try target?.prefix(after: block.pin, for: manifest) {
+        manifest.continuation.originBlobs = block.nextBlobs
+        if let found = try target?.prefix(after: block.pin, for: &manifest) {
             pinned.prefix = found.prefix
             pinned.warnings += found.warnings
         }

@@ -15,7 +15,7 @@ extension PinnedBlock {
     private static let earlyHeights: [UInt64: [Height]] = [
         1: [9_069_000, 12_244_000, 12_965_000, 15_537_394], 11_155_111: [0, 0, 0, 1_450_409],
     ]
-    private static let slotSeconds: UInt64 = 12
+    static let slotSeconds: UInt64 = 12
     private static let kaiaChains: Set<UInt64> = [8_217, 1_001]
     private static let arbitrumChains: Set<UInt64> = [42_161, 42_170, 421_614]
     /// OP Mainnet, Base, Unichain, World Chain, Zora, Mode and Ink, and the test networks of OP, Base and RISE.
@@ -75,7 +75,7 @@ extension PinnedBlock {
             ),
             (
                 fields["parentBeaconBlockRoot"]?.word.map { !$0.isZero && !client.contains("firetower") } ?? false,
-                "Ethereum: blocks have no blobs or withdrawals, and old beacon roots are lost."
+                "Ethereum: blocks have no withdrawals, and old blobs and beacon roots are lost."
             ),
         ]
         return found.filter(\.0).map(\.1)

@@ -1,6 +1,5 @@
 import Chain
-import EVM
-import EthereumChain
+import Configuration
 import JSON
 import Primitives
 import ToolProfiles
@@ -22,24 +21,26 @@ extension PinnedBlock {
 
     func environment(as tool: ToolProfile) -> InheritedEnvironment {
         var environment: InheritedEnvironment = .init()
-        environment.blobBaseFee = nextBlobBaseFee
+        environment.blobBaseFee = nextBlobs.map { $0.schedule.baseFee(excess: $0.excess) } ?? 1
         if tool.keepsArbitrumNumbers {
             environment.numberOffset = fields["l1BlockNumber"]?.word?.asUInt64.map { $0 &- pin.number }
         }
         return environment
     }
 
-    private var nextBlobBaseFee: UInt256 {
+    /// Nil if the origin has no blob market.
+    var nextBlobs: OriginBlobs? {
+        let guessed: Hardfork = fields["requestsHash"]?.word == nil ? .cancun : .prague
+        let rules: Hardfork = hardfork ?? development.hardfork ?? guessed
+        guard let excess = fields["excessBlobGas"]?.word?.asUInt64 else { return nil }
+        let schedules: [BlobSchedule] = [BlobSchedule(max(rules, .cancun)), .firstBlobFork, .secondBlobFork]
+        let begun: Int = Self.blobForks[chainID]?.count { $0 <= timestamp + Self.slotSeconds } ?? 0
+        let blobs: BlobRules = .init(schedule: development.blobSchedule ?? schedules[begun], under: rules)
+        let used: Gas = fields["blobGasUsed"]?.word?.asUInt64 ?? 0
         // Rollups keep the excess at zero, and may count something else in blobGasUsed.
-        guard let excess = fields["excessBlobGas"]?.word?.asUInt64, excess > 0 else { return 1 }
-        let rules: Hardfork = hardfork ?? (fields["requestsHash"]?.word == nil ? .cancun : .prague)
-        let schedules: [BlobSchedule] = [rules >= .prague ? .prague : .cancun, .firstBlobFork, .secondBlobFork]
-        let blobs: BlobSchedule = schedules[Self.blobForks[chainID]?.count { $0 <= timestamp } ?? 0]
-        let header: EthereumHeader = .init(
-            parentHash: .zero, stateRoot: .zero, number: pin.number, gasLimit: 0, timestamp: timestamp,
-            baseFeePerGas: fields["baseFeePerGas"]?.word, blobGasUsed: fields["blobGasUsed"]?.word?.asUInt64,
-            excessBlobGas: excess)
-        let phase: EthereumRules.Phase = .init(activation: 0, fork: rules >= .osaka ? .osaka : .cancun, blobs: blobs)
-        return blobBaseFee(excessBlobGas: excessBlobGas(after: header, under: phase), under: blobs)
+        guard excess > 0 || (used.isMultiple(of: GasSchedule.blob) && used <= blobs.gasMax) else { return nil }
+        return OriginBlobs(
+            hardfork: rules, schedule: blobs.schedule,
+            excess: blobs.excess(after: excess, used: used, baseFee: fields["baseFeePerGas"]?.word ?? 0))
     }
 }

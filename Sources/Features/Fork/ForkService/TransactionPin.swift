@@ -41,14 +41,17 @@ struct TransactionPin {
 
     /// The block up to and including the transaction, and a warning for each one that cannot be replayed as it is.
     ///
-    /// - Parameter manifest: That of the fork, with the pinned block's values.
-    func prefix(after pin: Origin.Pin, for manifest: TestnetManifest) throws(OriginUnavailable) -> (
+    /// - Parameter manifest: That of the fork, with the pinned block's values. It gets the block's excess blob gas, and
+    ///   the blob transactions that need no sidecar.
+    func prefix(after pin: Origin.Pin, for manifest: inout TestnetManifest) throws(OriginUnavailable) -> (
         prefix: BlockPrefix, warnings: [String]
     ) {
         guard pin == parent, let all = block["transactions"]?.array,
             let last = all.firstIndex(where: { $0["hash"]?.word?.hash == hash })
         else { throw OriginUnavailable("the origin has reorganized the block of transaction \(hash): try again") }
         var (prefix, warnings): (BlockPrefix, [String]) = (.init(), [])
+        if let excess = block["excessBlobGas"]?.word?.asUInt64 { manifest.continuation.originBlobs?.excess = excess }
+        let blobs: BlobRules? = manifest.continuation.originBlobs == nil ? nil : manifest.blobRules
         for (index, json) in all[...last].enumerated() {
             let name: String = "transaction \(json["hash"]?.word?.hash.hex ?? String(index))"
             if index < last, let type = json["type"]?.word, type > UInt256(UInt64(Transaction.Kind.setCode.rawValue)) {
@@ -60,12 +63,13 @@ struct TransactionPin {
                 throw OriginUnavailable("cannot replay \(name): \(error)")
             }
             var content: Transaction.Content = transaction.content
-            if content.kind == .blob {
+            if content.kind == .blob, blobs?.accepts(transaction, after: prefix.transactions) != true {
                 (content.kind, content.blobVersionedHashes, content.maxFeePerBlobGas) = (.dynamicFee, [], 0)
             }
             content.chainID = content.chainID.map { _ in manifest.chainID }
             guard content != transaction.content else {
                 prefix.transactions.append(transaction)
+                if content.kind == .blob { manifest.continuation.originBlobs?.replayed.append(transaction.hash) }
                 continue
             }
             guard let sender = json["from"]?.word else { throw OriginUnavailable("\(name) has no sender") }
@@ -73,7 +77,7 @@ struct TransactionPin {
             prefix.transactions.append(copy)
             warnings.append(
                 "\(name) is replayed as \(copy.hash), "
-                    + (transaction.content.kind == .blob ? "without its blobs" : "with the fork's chain id"))
+                    + (transaction.kind != content.kind ? "without its blobs" : "with the fork's chain id"))
         }
         prefix.changes = headerChanges(for: manifest)
         (prefix.succeeded, prefix.gasUsed) = (receipt["status"]?.word != 0, receipt["gasUsed"]?.word?.asUInt64 ?? 0)
@@ -94,6 +98,15 @@ struct TransactionPin {
             randao(of: block).map { .prevRandao($0) },
         ]
         return changes.compactMap(\.self)
+    }
+}
+
+extension BlobRules {
+    /// Whether the first block can have the transaction's blobs. The user may have chosen other rules than the origin's.
+    fileprivate func accepts(_ transaction: Transaction, after earlier: [Transaction]) -> Bool {
+        (1...transactionBlobsMax).contains(transaction.blobVersionedHashes.count)
+            && Block.blobGas(of: earlier) + transaction.blobGas <= gasMax
+            && transaction.maxFeePerBlobGas >= baseFee(excess: initialExcess)
     }
 }
 

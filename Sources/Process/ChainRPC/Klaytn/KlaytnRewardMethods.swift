@@ -56,8 +56,16 @@ extension RPCContext {
         return chain.rules
     }
 
-    /// Without an economy base fees are burnt, and tips are the proposer's.
+    /// Blob fees are burned in full on every chain, so they are no part of what an economy divides.
     func rewards(of block: LoadedBlock) throws(RPCError) -> RewardReport {
+        var report: RewardReport = try rewardsWithoutBlobs(of: block)
+        let blobFees: UInt256 = profile.blobBaseFee(of: block.header) &* UInt256(block.header.blobGasUsed ?? 0)
+        (report.fees, report.burnt) = (report.fees &+ blobFees, report.burnt &+ blobFees)
+        return report
+    }
+
+    /// Without an economy base fees are burnt, and tips are the proposer's.
+    private func rewardsWithoutBlobs(of block: LoadedBlock) throws(RPCError) -> RewardReport {
         let rules = try ownRules()
         let height = block.header.number
         let (burnt, tips) = try block.fees()

@@ -209,6 +209,15 @@ public final class SettingTable: Sendable {
             return ($0.hardfork == $1.rules.hardfork || isSubstitute, "the hardfork \($1.rules.hardfork)")
         })
 
+    public let blobSchedule: NetworkSetting<BlobSchedule?> = .init(
+        "blobSchedule", .optional(BlobSchedule.format), default: nil, shownAs: "that of the hardfork",
+        "The [blob schedule](blob-rules.md#schedules) of a chain that has blobs",
+        fixed: {
+            // Earlier releases created a chain without blobs for `--hardfork bpo1`, and the same command must resume it.
+            guard let actual = $1.rules.blobs?.schedule else { return (true, "no blobs") }
+            return ($0.blobSchedule ?? actual == actual, "another blob schedule, with at most \(actual.max) per block")
+        })
+
     public let timestamp: NetworkSetting<UInt64?> = .init(
         "timestamp", .optional(.integer(in: 0...Override.timestampMax)), default: nil, shownAs: "now",
         "The time of block 0 in Unix seconds, at which the chain's clock starts",

@@ -7,12 +7,15 @@ import Launcher
 struct GenesisOptions: ParsableArguments {
     @OptionGroup var settings: GenesisSettingOptions
     /// It is not in the table, because the warning about a substitute needs the name as it was typed.
-    @Option(help: ArgumentHelp("Ethereum's rules: a name from istanbul to osaka (the default).", valueName: "name"))
+    @Option(
+        help: ArgumentHelp(
+            "Ethereum's rules: a name from istanbul to osaka (the default), bpo1 or bpo2.", valueName: "name"))
     var hardfork: HardforkArgument?
 
     func values() throws(ValidationError) -> SettingValues {
         var values: SettingValues = try settings.values()
         values[given: \.hardfork] = hardfork?.fork
+        if let schedule = hardfork?.blobSchedule { values[given: \.blobSchedule] = schedule }
         return values
     }
 
@@ -39,15 +42,21 @@ struct HardforkArgument: ExpressibleByArgument {
     /// The glaciers changed only the difficulty.
     private static let aliases: [String: Hardfork] = [
         "muirglacier": .istanbul, "arrowglacier": .london, "grayglacier": .london, "merge": .paris,
+        "latest": .osaka,
     ]
-    /// These differ from Osaka only in blobs.
-    private static let likeOsaka: [String] = ["latest", "bpo1", "bpo2", "bpo3", "bpo4", "bpo5"]
+    /// These differ from Osaka only in blobs. The last three have no schedule of their own yet.
+    private static let blobForks: [String: BlobSchedule] = [
+        "bpo1": .firstBlobFork, "bpo2": .secondBlobFork, "bpo3": .secondBlobFork, "bpo4": .secondBlobFork,
+        "bpo5": .secondBlobFork,
+    ]
+
+    var blobSchedule: BlobSchedule? { Self.blobForks[name] }
 
     init?(argument: String) {
         name = String(argument.lowercased().trimmingPrefix("ethereum:").trimmingPrefix("eth:"))
         isSubstitute = Self.earlier.contains(name)
         let exact: Hardfork? = Self.aliases[name] ?? Hardfork(rawValue: name)
-        guard let fork = isSubstitute ? .shanghai : Self.likeOsaka.contains(name) ? .osaka : exact
+        guard let fork = isSubstitute ? .shanghai : Self.blobForks[name] != nil ? .osaka : exact
         else { return nil }
         self.fork = fork
     }
