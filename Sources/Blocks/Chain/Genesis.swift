@@ -44,9 +44,10 @@ public struct GenesisAccount: Hashable, Sendable {
 
     /// What the state trie holds for this account.
     public var leaf: AccountLeaf {
-        let slots = storage.map { (key: keccak256($0.slot.hash).bytes, value: $0.value.rlp) }
-        return AccountLeaf(
-            nonce: nonce, balance: balance, storageRoot: MerkleTrie.root(of: slots), codeHash: codeHash)
+        let root: Hash32 = MerkleTrie.root(ofHashed: storage.map { keccak256($0.slot.hash) }) {
+            $1.append(storage[$0].value)
+        }
+        return AccountLeaf(nonce: nonce, balance: balance, storageRoot: root, codeHash: codeHash)
     }
 }
 
@@ -150,11 +151,13 @@ public final class Genesis: Sendable {
             accounts.filter { !names.contains($0.address) } + implied, under: rules.hardfork)
         if rules.economy != nil { try SupplySlots.note(&canonical) }
         self.accounts = canonical
-        let leaves = self.accounts.map { (key: keccak256($0.address).bytes, value: $0.leaf.rlp) }
+        let root: Hash32 = MerkleTrie.root(ofHashed: canonical.map { keccak256($0.address) }) { [canonical] in
+            $1.append(canonical[$0].leaf)
+        }
         let blockExtension = Genesis.blockExtension(
             council, timestampMilliseconds, start.lastBlock ?? origin?.pin, start.gas)
         header = Header(
-            stateRoot: MerkleTrie.root(of: leaves), number: 0, gasLimit: gasLimit,
+            stateRoot: root, number: 0, gasLimit: gasLimit,
             timestamp: timestampMilliseconds / 1_000, extraData: blockExtension.hash.bytes,
             baseFeePerGas: baseFeePerGas, excessBlobGas: rules.blobs?.initialExcess ?? 0,
             parentBeaconBlockRoot: rules.hash)
@@ -229,8 +232,9 @@ public final class Genesis: Sendable {
     private static func canonical(_ accounts: [GenesisAccount], under hardfork: Hardfork) throws(GenesisError)
         -> [GenesisAccount]
     {
-        let given = Set(accounts.map(\.address))
-        let added = Predeploys.accounts(under: hardfork).filter { !given.contains($0.address) }
+        let added = Predeploys.accounts(under: hardfork).filter { predeploy in
+            !accounts.contains { $0.address == predeploy.address }
+        }
         var sorted = (accounts + added).sorted { $0.address < $1.address }
         for index in sorted.indices {
             let account = sorted[index]
