@@ -164,6 +164,14 @@ class Running(unittest.TestCase):
         self.assertEqual((load["success"], load["included"]), (True, load["sent"]))
         self.assertFalse(self.command("recover")["recovered"])
 
+    def test_load_pays_its_recipients_in_turn(self):
+        self.command("load --tps 6 --duration 1s --senders 2 --recipients 3")
+        self.network.wait()
+        node = self.network.clients[0]
+        addresses = ["0x" + node("web3_sha3", f"0x{number:064x}")[-40:] for number in range(4)]
+        self.assertEqual([int(node("eth_getBalance", address, "latest"), 16) for address in addresses], [2, 2, 2, 0])
+        self.assertEqual(self.network.exit_code("load", "--kind", "erc20", "--recipients", 3), USAGE)
+
     def test_a_failed_verdict_has_json_and_its_exit_code(self):
         self.command("inject --wait double-commit --node cn2 --require every-ranger")
         [fault, *_] = self.network.faults()
