@@ -385,6 +385,13 @@ public final class SettingTable: Sendable {
             "prune-history", value: "blocks", implies: "\(HistoryLimit.usual)",
             help: "Keep the state of only this many recent blocks. Off unless given."))
 
+    public let blobRetention: NodeSetting<Int> = .init(
+        "blobRetention", .integer(in: 1...32_768), default: 4_096,
+        "How many of the most recently sealed blobs a node keeps",
+        option: .init(
+            "blob-retention", value: "blobs",
+            help: "Keep this many of the most recently sealed blobs, of 128 KiB each (default: 4096)."))
+
     public let parent: NetworkSetting<ParentTerms?> = .init(
         "parent", .optional(.parentTerms), default: nil,
         "The parent chain of a child chain",
