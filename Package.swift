@@ -57,7 +57,7 @@ let blocks: [Target] = [
 
 // What can be proven to anybody, and the contracts of the chain, which can check such a proof.
 let contracts: [Target] = [
-    pure("FaultProofs", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation"]),
+    pure("FaultProofs", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Blobs", "Validation"]),
     // A machine for WebAssembly, any stretch of whose run can be shown to a judge.
     pure("Wasm", uses: ["Primitives", "Crypto"]),
     // What agents and commands see of a chain, and the sender of their transactions.
@@ -223,7 +223,7 @@ let process: [Target] = [
     shell(
         "IncidentClient",
         uses: [
-            "Primitives", "JSON", "Chain", "FaultProofs", "ChainAccess", "Ranger", "Incidents", "NodeAPI",
+            "Primitives", "Health", "JSON", "Chain", "FaultProofs", "ChainAccess", "Ranger", "Incidents", "NodeAPI",
             "ChainClient",
         ]),
     // A running node: performs the decisions of `Node` on sockets, disk and clock.

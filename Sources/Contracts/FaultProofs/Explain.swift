@@ -32,6 +32,7 @@ public func explain(
     case .execution(let evidence): draft.tell(evidence, on: chain, accessList)
     case .justification(let evidence): draft.tell(evidence)
     case .fork(let evidence): draft.tell(evidence)
+    case .blob(let evidence): draft.tell(evidence)
     }
     return draft.explanation
 }

@@ -1,4 +1,4 @@
-import Chain
+public import Chain
 public import Primitives
 
 extension FaultProof: RLPEncodable, RLPDecodable {
@@ -7,19 +7,28 @@ extension FaultProof: RLPEncodable, RLPDecodable {
     }
 
     public init(from decoder: inout RLPDecoder) throws(RLPError) {
+        try self.init(from: &decoder, knowsBlobs: true)
+    }
+
+    private init(from decoder: inout RLPDecoder, knowsBlobs: Bool) throws(RLPError) {
         let start = decoder
         try decoder.skip()
-        let (evidence, recovery) = try Evidence.read(from: start)
+        let (evidence, recovery) = try Evidence.read(from: start, knowsBlobs: knowsBlobs)
         self.init(evidence, in: recovery, encoded: start.bytes(upTo: decoder))
     }
 
     /// Decodes a whole proof of at most `encodedBytesMax` bytes.
-    public init(checking bytes: Bytes) throws(ProofRejection) {
+    ///
+    /// - Parameter rules: A contract must pass those of the accused chain. Without blobs, the form of a BLOB proof is
+    ///   unknown, which keeps the gas and the revert reason that such chains have always had.
+    public init(checking bytes: Bytes, under rules: ChainRules? = nil) throws(ProofRejection) {
         guard bytes.count <= FaultProof.encodedBytesMax else {
             throw .tooLarge(limit: FaultProof.encodedBytesMax, found: bytes.count)
         }
         do throws(RLPError) {
-            try self.init(rlp: bytes)
+            var decoder: RLPDecoder = .init(bytes)
+            try self.init(from: &decoder, knowsBlobs: rules.map { $0.blobs != nil } ?? true)
+            try decoder.finish()
         } catch {
             throw .malformed(error)
         }
@@ -36,6 +45,7 @@ extension FaultProof.Evidence {
         case justification = 4
         case fork = 5
         case transaction = 6
+        case blob = 7
     }
 
     private var form: Form {
@@ -47,6 +57,7 @@ extension FaultProof.Evidence {
         case .execution: .execution
         case .justification: .justification
         case .fork: .fork
+        case .blob: .blob
         }
     }
 
@@ -66,6 +77,7 @@ extension FaultProof.Evidence {
             case .execution(let evidence): list.append(evidence)
             case .justification(let evidence): list.append(evidence)
             case .fork(let evidence): list.append(evidence)
+            case .blob(let evidence): list.append(evidence)
             }
             if let recovery { list.append(recovery) }
         }
@@ -73,7 +85,9 @@ extension FaultProof.Evidence {
     }
 
     /// Reads what `encodedProof` writes.
-    fileprivate static func read(from start: RLPDecoder) throws(RLPError) -> (Self, in: RecoveryRecord?) {
+    fileprivate static func read(from start: RLPDecoder, knowsBlobs: Bool) throws(RLPError) -> (
+        Self, in: RecoveryRecord?
+    ) {
         var decoder = start
         var list = try decoder.list()
         let version = try list.uint64()
@@ -81,7 +95,7 @@ extension FaultProof.Evidence {
             throw .invalidValue(at: start.position, "fault proof version \(version), expected \(FaultProof.version)")
         }
         let number = try list.uint64()
-        guard let form = Form(rawValue: number) else {
+        guard let form = Form(rawValue: number), form != .blob || knowsBlobs else {
             throw .invalidValue(at: start.position, "fault proof form \(number)")
         }
         let evidence = try Self(form, from: &list)
@@ -99,6 +113,7 @@ extension FaultProof.Evidence {
         case .execution: self = .execution(try ExecutionEvidence(from: &list))
         case .justification: self = .justification(try JustificationEvidence(from: &list))
         case .fork: self = .fork(try ForkEvidence(from: &list))
+        case .blob: self = .blob(try BlobEvidence(from: &list))
         }
     }
 }

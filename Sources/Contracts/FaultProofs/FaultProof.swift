@@ -35,6 +35,8 @@ public struct FaultProof: Sendable {
         case justification(JustificationEvidence)
         /// FORK: two sealed blocks at one height, with the votes that show who lied.
         case fork(ForkEvidence)
+        /// BLOB: a wrong blob whose digest a validator has signed.
+        case blob(BlobEvidence)
     }
 
     public init(_ evidence: Evidence, in recovery: RecoveryRecord? = nil) {
@@ -59,8 +61,12 @@ public struct FaultProof: Sendable {
         case execution = "EXEC"
         case justification = "JUSTIFICATION"
         case fork = "FORK"
+        case blob = "BLOB"
 
         public var name: String { rawValue }
+
+        /// Whether it shows that a block or its proposal is invalid.
+        public var refutesBlock: Bool { self != .pair && self != .fork && self != .blob }
     }
 
     /// The height that was signed for: its council is whom the proof is about.
@@ -73,6 +79,7 @@ public struct FaultProof: Sendable {
         case .execution(let evidence): evidence.accusation.height
         case .justification(let evidence): evidence.proposal.vote.height
         case .fork(let evidence): evidence.first.header.number
+        case .blob(let evidence): evidence.attestation.statement.height
         }
     }
 
@@ -85,6 +92,7 @@ public struct FaultProof: Sendable {
         case .execution: .execution
         case .justification: .justification
         case .fork: .fork
+        case .blob: .blob
         }
     }
 

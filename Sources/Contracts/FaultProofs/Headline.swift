@@ -13,6 +13,7 @@ extension ProvenFault {
             "\(signers) \(Contradiction(rawValue: rule)?.deed ?? "contradicted itself") at height \(height)"
         case .justification:
             "\(signers) proposed block \(height) in round \(round ?? 0) without a valid justification"
+        case .blob: "\(signers) signed a wrong blob for block \(height)"
         case .fork:
             "Two blocks were sealed at height \(height)"
                 + (guilty.isEmpty ? "" : ": \(signers.prefix(1).lowercased() + signers.dropFirst()) caused the fork")

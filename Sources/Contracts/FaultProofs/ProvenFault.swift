@@ -27,11 +27,14 @@ public struct ProvenFault: Hashable, Sendable {
     /// The era of the genesis is 0.
     public var era: UInt64 { recovery?.era ?? 0 }
 
-    /// All that a proof can show to be broken: "E1" to "E6", the names of the rules for blocks, and two more.
+    /// All that a proof can show to be broken: "E1" to "E6", the names of the rules for blocks, and three more.
     public static let rules: [String] =
-        Contradiction.allCases.map(\.rawValue) + BlockRule.allCases.map(\.rawValue) + [justificationRule, forkRule]
+        Contradiction.allCases.map(\.rawValue) + BlockRule.allCases.map(\.rawValue) + [
+            justificationRule, forkRule, wrongBlobRule,
+        ]
     static let justificationRule = "justification"
     static let forkRule = "fork"
+    static let wrongBlobRule: String = "wrongBlob"
 }
 
 extension ProvenFault: CustomStringConvertible {
@@ -47,6 +50,8 @@ extension ProvenFault: CustomStringConvertible {
             return
                 "\(names) proposed block \(block) without a valid justification (\(place)): "
                 + "expected \(expected), found \(found)"
+        case .blob:
+            return "\(names) signed a wrong blob for block \(block) (\(place)): expected \(expected), found \(found)"
         case .fork:
             let guilt = guilty.isEmpty ? "unknown until more votes are found" : names
             return

@@ -25,6 +25,7 @@ extension FaultProof {
         var gas = Gas((byteCount + 31) / 32) * WorkPrice.word
         switch evidence {
         case .pair: gas += 2 * WorkPrice.signature
+        case .blob: gas += WorkPrice.signature + WorkPrice.blob
         case .header(let evidence): gas += evidence.accusation.gas
         case .body(let evidence): gas += evidence.accusation.gas
         case .justification(let evidence):
@@ -63,6 +64,8 @@ private enum WorkPrice {
     static let sender: Gas = 3_000
     /// What a block does by itself: two calls that write a slot each, and the reward with three new accounts.
     static let blockFrame: Gas = 200_000
+    /// The KZG verification of a blob with cell proofs, at the price of 60 point evaluations (EIP-4844).
+    static let blob: Gas = 3_000_000
 }
 
 extension Accusation {

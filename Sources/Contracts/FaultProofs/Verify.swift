@@ -42,6 +42,7 @@ struct Verifier<Scheme: SignatureScheme> {
         case .execution(let evidence): try verify(evidence)
         case .justification(let evidence): try verify(evidence)
         case .fork(let evidence): try verify(evidence)
+        case .blob(let evidence): try verify(evidence)
         }
     }
 

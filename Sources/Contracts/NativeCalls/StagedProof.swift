@@ -25,12 +25,7 @@ package struct StagedProof: Sendable {
     ///   - genesis: Of the accused chain.
     ///   - isOwnChain: Whether that chain is also the judging one.
     package init?(_ proof: FaultProof, of genesis: Genesis, judgedBy council: Council, isOwnChain: Bool) {
-        guard let accusation = proof.accusation, proof.canBeStaged else { return nil }
-        let (guilty, isSealed): ([Address], Bool) =
-            switch accusation {
-            case .sealed(let certificate): (certificate.signers, true)
-            case .proposed(let proposal): ([proposal.validator], false)
-            }
+        guard let (guilty, isSealed) = proof.accused, proof.canBeStaged else { return nil }
         var content = StagedContent(genesis: isOwnChain ? [] : genesis.rlp, isOversizeEvidence: false, evidence: [])
         let (shortened, nested) = proof.withoutStagedProof() ?? (proof, nil)
         if isSealed, case .body(let body) = proof.evidence, let oversize = OversizeEvidence(body, under: genesis.rules)
@@ -160,13 +155,23 @@ private struct NestedProof {
 }
 
 extension FaultProof {
-    fileprivate var accusation: Accusation? {
+    /// Nil for a proof about votes.
+    fileprivate var accused: (validators: [Address], isSealed: Bool)? {
+        if case .blob(let evidence) = evidence { return ([evidence.attestation.validator], false) }
+        return switch accusation {
+        case .sealed(let certificate): (certificate.signers, true)
+        case .proposed(let proposal): ([proposal.validator], false)
+        case nil: nil
+        }
+    }
+
+    private var accusation: Accusation? {
         switch evidence {
         case .header(let evidence): evidence.accusation
         case .body(let evidence): evidence.accusation
         case .transaction(let evidence): evidence.accusation
         case .execution(let evidence): evidence.accusation
-        case .pair, .justification, .fork: nil
+        case .pair, .justification, .fork, .blob: nil
         }
     }
 

@@ -46,7 +46,7 @@ extension SystemCall {
     ) throws(Failure) -> Result<ProvenFault, ProofRejection> {
         let proof: FaultProof
         do throws(ProofRejection) {
-            proof = try FaultProof(checking: encoded)
+            proof = try FaultProof(checking: encoded, under: chain.rules)
         } catch {
             return .failure(error)
         }

@@ -129,7 +129,7 @@ extension FaultProof {
         case .body(let evidence): SealedHeader(evidence.block.header, sealedBy: evidence.accusation)
         case .execution(let evidence): SealedHeader(evidence.block.header, sealedBy: evidence.accusation)
         case .transaction(let evidence): SealedHeader(evidence.header, sealedBy: evidence.accusation)
-        case .pair, .justification, .fork: nil
+        case .pair, .justification, .fork, .blob: nil
         }
     }
 }

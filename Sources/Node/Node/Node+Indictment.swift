@@ -115,7 +115,7 @@ extension FaultProof {
         case .body(let part): FaultProof(.body(changed(part, \.accusation)), in: recovery)
         case .transaction(let part): FaultProof(.transaction(changed(part, \.accusation)), in: recovery)
         case .execution(let part): FaultProof(.execution(changed(part, \.accusation)), in: recovery)
-        case .pair, .justification, .fork: self
+        case .pair, .justification, .fork, .blob: self
         }
     }
 }

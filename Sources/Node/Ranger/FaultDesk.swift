@@ -159,7 +159,7 @@ public struct FaultDesk: Sendable {
 
     private static func offence(_ fault: ProvenFault) -> Offence {
         switch fault.kind {
-        case .pair, .justification:
+        case .pair, .justification, .blob:
             .votes(
                 rule: fault.rule, era: fault.recovery, height: fault.height, round: fault.round,
                 validator: fault.guilty.first)

@@ -26,7 +26,7 @@ struct KnownFaults {
         let newest = try view.newestFaults(countMax: newestMax)
         let identifiers = Set(newest.map(\.id))
         // Oldest first, as people are told: what is not among the newest is older.
-        for kind in FaultProof.Kind.allCases where kind != .pair && kind != .justification {
+        for kind in FaultProof.Kind.allCases where ![.pair, .justification, .blob].contains(kind) {
             let stops = try lowestSealed(view.faults(kind: kind.name, from: kind == .fork ? 0 : head + 1))
             for found in stops where !identifiers.contains(found.record.id) { add(found) }
         }

@@ -141,7 +141,7 @@ extension FaultProof {
         switch evidence {
         case .transaction(let evidence): OriginRecord.count(in: evidence.execution?.witness.preimages ?? [])
         case .execution(let evidence): OriginRecord.count(in: evidence.witness)
-        case .pair, .header, .body, .justification, .fork: 0
+        case .pair, .header, .body, .justification, .fork, .blob: 0
         }
     }
 }

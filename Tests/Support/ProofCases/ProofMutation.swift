@@ -106,6 +106,7 @@ private struct Drawing {
     private mutating func changed(_ proof: FaultProof, _ way: ProofMutation.Way) -> FaultProof {
         switch proof.evidence {
         case .pair(let first, let second): return pair(first, second, way)
+        case .blob: return proof
         case .fork(var evidence):
             change(&evidence, way)
             return FaultProof(.fork(evidence))

@@ -63,7 +63,7 @@ extension FaultProof {
         case .body(let evidence): return evidence.accusation.certificates
         case .transaction(let evidence): return evidence.accusation.certificates
         case .execution(let evidence): return evidence.accusation.certificates
-        case .pair, .justification: return []
+        case .pair, .justification, .blob: return []
         }
     }
 
@@ -75,7 +75,7 @@ extension FaultProof {
         case .transaction(let evidence): [evidence.header]
         case .execution(let evidence): [evidence.block.header]
         case .justification(let evidence): [evidence.header]
-        case .pair: []
+        case .pair, .blob: []
         }
     }
 
@@ -84,7 +84,7 @@ extension FaultProof {
         case .pair(let first, let second): [first, second]
         case .fork(let evidence): evidence.votes
         case .justification(let evidence): [evidence.proposal] + evidence.justification.roundChanges
-        case .header, .body, .transaction, .execution: []
+        case .header, .body, .transaction, .execution, .blob: []
         }
     }
 }

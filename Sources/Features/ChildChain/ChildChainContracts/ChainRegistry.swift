@@ -283,7 +283,7 @@ struct ChainRegistry: SystemContract {
     ) throws(NativeFailure<State.Failure>) -> (ProvenFault, Council, ChildChain.Found) {
         let proof: FaultProof
         do throws(ProofRejection) {
-            proof = try FaultProof(checking: encoded)
+            proof = try FaultProof(checking: encoded, under: genesis.rules)
         } catch {
             throw call.reverted(error.revertText)
         }

@@ -177,6 +177,8 @@ extension FaultProof {
         case .execution(let evidence): [evidence.accusation.block]
         case .justification(let evidence): [evidence.proposal.vote.block]
         case .fork: []
+        // The signer chooses which block it names, so a drill must not excuse it.
+        case .blob: []
         }
     }
 }

@@ -192,7 +192,7 @@ struct Rangers: SystemContract {
     ) throws(NativeFailure<State.Failure>) -> (ProvenFault, FaultProof, Council) {
         let proof: FaultProof
         do throws(ProofRejection) {
-            proof = try FaultProof(checking: encoded)
+            proof = try FaultProof(checking: encoded, under: rules)
         } catch {
             throw call.reverted(error.revertText)
         }
