@@ -47,6 +47,8 @@ public struct ABIEvent: Hashable, Sendable {
 
     public let name: String
     public let fields: [Field]
+    /// keccak(signature): the first topic. Stored, because every block logs its reward.
+    public private(set) var topic: Hash32 = .zero
 
     /// Of four topics the first is the event's own.
     public static let indexedFieldsMax = 3
@@ -59,13 +61,11 @@ public struct ABIEvent: Hashable, Sendable {
         precondition(indexed.allSatisfy { $0.parameter.type.fitsTopic }, "an array or tuple has no topic here")
         self.name = name
         self.fields = fields
+        topic = keccak256(Bytes(signature.utf8))
     }
 
     /// The name and the types of the fields: `Transfer(address,address,uint256)`.
     public var signature: String { "\(name)\(ABIType.tuple(fields.map(\.parameter)))" }
-
-    /// keccak(signature): the first topic.
-    public var topic: Hash32 { keccak256(Bytes(signature.utf8)) }
 
     /// The topics and the data of a log with these values, one a field.
     package func log(of values: [ABIValue]) -> (topics: [Hash32], data: Bytes) {

@@ -31,7 +31,7 @@ extension StoredChain {
     }
 
     /// Nil if the state at `height` is the sealed one.
-    private func overridden(above height: Height) throws(ChainReadError) -> OverriddenState? {
+    func overridden(above height: Height) throws(ChainReadError) -> OverriddenState? {
         guard showsOverrides else { return nil }
         if let pending = board?.pendingOverrides(above: height) {
             guard !pending.overrides.isEmpty else { return nil }

@@ -31,7 +31,7 @@ public final class CallState: StateReader {
     var blockHashOverrides: [Height: Hash32] = [:]
 
     public init(_ chain: any StateHistory, at height: Height, within limit: TimeLimit) {
-        (self.chain, self.height, self.limit) = (chain, height, limit)
+        (self.chain, self.height, self.limit) = (chain.forOneCall(), height, limit)
     }
 
     /// Gas bounds what lies between two reads; this bounds the rest.

@@ -15,6 +15,9 @@ public enum ChainReadError: Error, Equatable, Sendable {
 ///
 /// Blocks are final, so what was read once stays true. "State at a height" is the state after that block.
 public protocol StateHistory: Sendable {
+    /// The same chain for many reads in a row. It may keep a database transaction open until it is released.
+    func forOneCall() -> Self
+
     /// The header of the block at that height, or nil above the head.
     func header(at height: Height) throws(ChainReadError) -> EthereumHeader?
 
@@ -45,6 +48,8 @@ public protocol StateHistory: Sendable {
 }
 
 extension StateHistory {
+    public func forOneCall() -> Self { self }
+
     /// What a reader without tries says.
     public func stateRoot(
         at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
