@@ -223,7 +223,7 @@ let process: [Target] = [
     shell(
         "IncidentClient",
         uses: [
-            "Primitives", "JSON", "Chain", "FaultProofs", "ChainAccess", "Ranger", "Incidents", "NodeAPI",
+            "Primitives", "Health", "JSON", "Chain", "FaultProofs", "ChainAccess", "Ranger", "Incidents", "NodeAPI",
             "ChainClient",
         ]),
     // A running node: performs the decisions of `Node` on sockets, disk and clock.

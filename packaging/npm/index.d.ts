@@ -111,7 +111,7 @@ export interface InjectOptions {
   node?: string;
   /** A block number, or "+N" for the Nth block from now. Default: "+2". */
   height?: number | bigint | `+${number}`;
-  level?: "sealed" | "proposal" | "fork" | "gossip" | "conduct";
+  level?: "sealed" | "proposal" | "fork" | "gossip" | "conduct" | "availability";
   round?: number;
   /** Repeats the fault at every turn until `inject --cancel`. */
   repeat?: boolean;
@@ -132,7 +132,7 @@ export interface FaultReport {
   fault: string;
   height: number;
   round: number;
-  verdict: "armed" | "cancelled" | "missed" | "occurred" | "harmless" | "undetected" | "observed" | "proven" | "provenOtherwise";
+  verdict: "armed" | "cancelled" | "missed" | "occurred" | "harmless" | "undetected" | "observed" | "unavailable" | "proven" | "provenOtherwise";
   /** The names of the nodes that misbehaved, and the blocks that they signed. */
   culprits: string[];
   blocks: Hex[];

@@ -67,4 +67,5 @@ extension HealthFinding.Code {
     package static let rangerCutOff = Self("ranger.cutOff")
     package static let rangerBanned = Self("ranger.banned")
     package static let rangerLagging = Self("ranger.lagging")
+    package static let blobUnavailable: Self = .init("blob.unavailable")
 }

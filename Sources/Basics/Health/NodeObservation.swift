@@ -26,6 +26,8 @@ package struct NodeObservation: Sendable {
     package var headAge: UInt64 = 0
     package var hasLostVotes = false
     package var neighbors: [Neighbor] = []
+    package var unavailableBlobs: [UnavailableBlobs] = []
+    package var isFetchingBlobs: Bool = false
 
     package init(chainID: UInt64) { self.chainID = chainID }
 
@@ -64,9 +66,10 @@ package struct NodeObservation: Sendable {
             let lag = RangerLag(blocks: sync.highest - min(sync.highest, sync.current), seconds: headAge)
             if let finding = lag.finding(for: name) { rangers.append(finding) }
         }
+        let blobs: HealthCheck? = .blobs(unavailableBlobs, isFetching: isFetchingBlobs, at: name)
         return [
             readiness, HealthCheck(HealthCheck.nodes, down + (hasLostVotes ? [.notVoting(name)] : [])),
             HealthCheck(HealthCheck.rangers, rangers),
-        ]
+        ] + (blobs.map { [$0] } ?? [])
     }
 }

@@ -11,6 +11,10 @@ extension HeightExplanation {
             if rounds.count > Self.roundsShownMax + 1 { lines.append("…") }
             lines += self.lines(of: last)
         }
+        if !nodesLackingBlobs.isEmpty {
+            lines.append(
+                "A blob of the block is unavailable to \(nodesLackingBlobs.enumeration). Withholding cannot be proven.")
+        }
         // The conflicting votes of a fork add nothing to its own proof.
         let forks: [ProofSummary] = proofs.filter { $0.rule == "fork" }
         let proofs: [ProofSummary] = forks.isEmpty ? proofs : forks

@@ -60,6 +60,9 @@ public struct HeightExplanation: Sendable {
         rounds = (0...min(last, Self.roundsMax - 1)).map { round($0, of: members) }
     }
 
+    /// The nodes to which a blob of the sealed block is unavailable.
+    public var nodesLackingBlobs: [String] { views.lackingBlobs(of: certificates.map(\.block)) }
+
     /// One for each sealed block.
     var certificates: [HeightView.Certificate] {
         let all: [HeightView.Certificate] = views.compactMap(\.certificate)

@@ -27,6 +27,8 @@ public struct HeightView: Sendable {
     public var rounds: [RoundSummary] = []
     /// Of any height.
     public var proofs: [ProofSummary] = []
+    /// The sealed blocks, of any height, with a blob that no peer has delivered to the node.
+    public var blocksLackingBlobs: [Hash32] = []
 
     public init(name: String, address: Address) { (self.name, self.address) = (name, address) }
 }
@@ -34,6 +36,11 @@ public struct HeightView: Sendable {
 extension [HeightView] {
     /// The height at which nodes have halted, or else the one that is to be sealed next.
     public var currentHeight: Height { (compactMap { $0.halt?.lastGood }.min() ?? map(\.head).max() ?? 0) + 1 }
+
+    /// The nodes to which a blob of one of these blocks is unavailable.
+    func lackingBlobs(of blocks: [Hash32]) -> [String] {
+        filter { $0.blocksLackingBlobs.contains(where: blocks.contains) }.map(\.name)
+    }
 
     package func name(of address: Address) -> String { first { $0.address == address }?.name ?? address.short }
 

@@ -11,6 +11,8 @@ public enum InjectionVerdict: String, Sendable, CaseIterable {
     case undetected
     /// Nodes have detected it without a proof.
     case observed
+    /// Nodes report that a blob of its sealed block is unavailable.
+    case unavailable
     case proven
     /// It is proven, but not by the expected rule or kind of proof.
     case provenOtherwise
@@ -20,7 +22,7 @@ public enum InjectionVerdict: String, Sendable, CaseIterable {
 public struct InjectionOutcome: Sendable, Hashable {
     /// What a caller has seen while it waited for the expected signs.
     public enum Detection: Sendable {
-        case proof, sign, nothing
+        case proof, sign, unavailableBlob, nothing
     }
 
     /// Any record of the turn, for what all of them have in common.
@@ -69,7 +71,7 @@ public struct InjectionOutcome: Sendable, Hashable {
     private static func hasOccurred(in turn: [InjectionRecord]) -> Bool {
         guard let applied = turn.first(where: { $0.status == .applied }) else { return false }
         // Colluders also seal the valid block of a proposer that the injection has reached too late.
-        return applied.level != "S"
+        return !["S", "A"].contains(applied.level)
             || !turn.contains { record in
                 guard case .missed = record.status else { return false }
                 return record.node == applied.culprits?.first && record.blocks.isEmpty
@@ -140,6 +142,7 @@ public struct InjectionOutcome: Sendable, Hashable {
     public func verdict(given proofs: [ProofSummary], after detection: Detection? = nil) -> InjectionVerdict {
         if detection == .proof { return injection.expectedRule == "none" ? .provenOtherwise : .proven }
         if detection == .sign { return .observed }
+        if detection == .unavailableBlob { return .unavailable }
         if let miss { return miss.cause == .cancelled ? .cancelled : .missed }
         guard hasOccurred else { return .armed }
         let own: [ProofSummary] = proofs.filter(covers)

@@ -22,7 +22,7 @@ public struct InjectionRecord: Sendable, Hashable {
     /// The same at every node. Zero if the client has not chosen one.
     public var id: UInt64 = 0
     public var fault: String
-    /// "P", "S", "F", "G" or "C".
+    /// "P", "S", "F", "G", "C" or "A".
     public var level: String = ""
     /// Nil if the node runs a release that does not report it.
     public var era: UInt64?

@@ -9,6 +9,8 @@ package struct InjectionSummary: Sendable {
     package let reason: String?
     package let proofs: [ProofSummary]
     package let holders: [String]
+    /// The nodes to which its blob is unavailable now.
+    package let nodesLackingBlobs: [String]
     /// The turns in which it has occurred, as far as nodes keep them.
     package let occurrences: [InjectionOutcome]
 
@@ -18,8 +20,11 @@ package struct InjectionSummary: Sendable {
             outcome.covers(proof) || occurrences.contains { $0.covers(proof) }
         }
         proofs = views.flatMap(\.proofs).filter(covers)
+        nodesLackingBlobs =
+            outcome.injection.level == "A" && outcome.hasOccurred ? views.lackingBlobs(of: outcome.blocks) : []
+        let isUnavailable: Bool = proofs.isEmpty && !nodesLackingBlobs.isEmpty
         (self.outcome, verdict, culprits) = (
-            outcome, outcome.verdict(given: proofs),
+            outcome, outcome.verdict(given: proofs, after: isUnavailable ? .unavailableBlob : nil),
             (outcome.culprits + occurrences.flatMap(\.culprits)).distinct.map(views.name)
         )
         reason = outcome.miss.map { views.naming("\(views.name(of: $0.node)): \($0.reason)") }
@@ -33,10 +38,12 @@ package struct InjectionSummary: Sendable {
             case .armed: "armed"
             case .cancelled, .missed: "did not occur (\(reason ?? verdict.rawValue))"
             case .occurred, .undetected, .observed: "occurred, without a proof"
+            case .unavailable: "blob unavailable to \(nodesLackingBlobs.enumeration)"
             case .harmless: "harmless: the block is valid"
             case .proven: "proven (\(rules))"
             case .provenOtherwise: "proven (\(rules)), but not as expected"
             }
+        if verdict != .unavailable, !nodesLackingBlobs.isEmpty { return "\(state); blob unavailable" }
         if outcome.needsRecovery { return "\(state); not recovered" }
         if outcome.hasOccurred, outcome.isDiscarded { return "\(state); rolled back" }
         let later: [String] = occurrences.dropFirst().map { "\($0.injection.height)" }

@@ -48,7 +48,7 @@ extension ByzantineNode {
     func blockEdit(in round: UInt64) -> Injection? {
         stage?.parts.first { part in
             let (order, level) = (part.order, part.order.level)
-            let isInBlock = level == .sealed || (level == .proposal && order.fault != .wrongProposer)
+            let isInBlock = level.needsQuorum || (level == .proposal && order.fault != .wrongProposer)
             return isInBlock && order.round == round && part.cast?.liars.first == address
         }?.order
     }
@@ -154,7 +154,7 @@ extension ByzantineNode {
     /// sealed by whom it pays: another block of the height would not come out right with somebody's mint in it.
     private mutating func conduct(for block: Block, _ bound: RoundBound) -> Conduct? {
         guard let stage, block.number == stage.height,
-            let part = stage.parts.first(where: { $0.order.level == .sealed }),
+            let part = stage.parts.first(where: { $0.order.level.needsQuorum }),
             part.cast?.liars.contains(address) == true
         else { return nil }
         let author = stage.committee.proposer(height: stage.height, round: part.order.round)

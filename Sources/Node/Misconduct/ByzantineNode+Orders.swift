@@ -155,7 +155,7 @@ extension ByzantineNode {
     mutating func extendsRound() -> Bool {
         guard let stage, stage.height == node.consensus.height, stage.ignoredTimeouts < Stage.ignoredTimeoutsMax,
             stage.parts.contains(where: {
-                $0.order.level == .sealed && $0.order.round == node.consensus.round && orders.isWaiting($0.order)
+                $0.order.level.needsQuorum && $0.order.round == node.consensus.round && orders.isWaiting($0.order)
                     && $0.cast?.liars.contains(address) == true
             })
         else { return false }
@@ -172,7 +172,7 @@ extension ByzantineNode {
             committee.count - committee.quorum > committee.faultTolerance
         else { return false }
         return orders.orders(at: change.vote.vote.height).contains { order in
-            order.level == .sealed && order.round + 1 == change.vote.vote.round && orders.isWaiting(order)
+            order.level.needsQuorum && order.round + 1 == change.vote.vote.round && orders.isWaiting(order)
                 && orders.report(of: order)?.culprits?.contains(change.vote.validator) != true
         }
     }
@@ -271,7 +271,7 @@ extension ByzantineNode {
             case .silentValidator: true
             // Others were faster than this validator's own votes; what it signs now contradicts itself all the same.
             case .doubleCommit, .amnesia: round >= order.round
-            default: order.level == .sealed && stage?.spoiled.contains(block.hash) == true
+            default: order.level.needsQuorum && stage?.spoiled.contains(block.hash) == true
             }
         guard isDone else {
             let other = round == order.round ? "" : ", not in round \(order.round),"

@@ -72,7 +72,7 @@ extension ByzantineNode {
 extension Injection {
     /// Whether a culprit's vote at its height is part of the fault. An invalid block belongs to one round.
     fileprivate func includes(_ vote: Vote) -> Bool {
-        guard level == .proposal || level == .sealed, custom?.messages.isEmpty != false else { return true }
-        return vote.round == round && (level == .sealed || vote.kind == .proposal)
+        guard level == .proposal || level.needsQuorum, custom?.messages.isEmpty != false else { return true }
+        return vote.round == round && (level.needsQuorum || vote.kind == .proposal)
     }
 }

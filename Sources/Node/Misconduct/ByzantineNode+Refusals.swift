@@ -27,10 +27,17 @@ extension ByzantineNode {
             return
                 "only a validator's fault that leaves the chain live can repeat: use level proposal for an invalid block"
         }
+        if order.repeats, order.level == .availability {
+            return "a fault that needs a colluding quorum cannot repeat: use level proposal"
+        }
         if fault == .custom { return refusalOfFile(order) }
         let rules = node.rules
         if fault == .wrongReward, rules.blockReward.isZero, rules.hasFixedBaseFee, rules.rewardToken == nil {
             return "this chain pays no block rewards or fees, so there is no reward to redirect"
+        }
+        if fault.needsBlobs, rules.blobs == nil { return "blob transactions are not enabled on this chain" }
+        if fault.sendsBlob, sponsor == nil {
+            return "this fault needs a development account to send a blob, but this node has none unlocked"
         }
         guard fault.takesFeePayer else { return nil }
         guard rules.hasKlaytnTransactions else { return "Klaytn transaction types are not enabled on this chain" }

@@ -121,7 +121,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
     }
 
     private var isCollusionNear: Bool {
-        orders.ahead.contains { $0.level == .sealed && $0.height <= node.tail.height + 2 }
+        orders.ahead.contains { $0.level.needsQuorum && $0.height <= node.tail.height + 2 }
     }
 
     private mutating func rewritten(_ event: Event) -> Event? {

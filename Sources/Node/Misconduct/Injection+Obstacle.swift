@@ -44,7 +44,7 @@ extension Injection {
 
     /// A block has room for one fault, and a colluding quorum or a fork takes up a height.
     func clashes(with other: Injection) -> Bool {
-        if level == .fork || other.level == .fork || level == .sealed && other.level == .sealed { return true }
+        if level == .fork || other.level == .fork || level.needsQuorum && other.level.needsQuorum { return true }
         guard round == other.round else { return false }
         return fault.isByProposer && other.fault.isByProposer
             || (fault, seed) == (other.fault, other.seed) && actor == other.actor

@@ -4,7 +4,7 @@ public import Primitives
 // validators honest, they would refuse that block too, and the chain would stall without a sealed fault to recover from.
 extension Injection {
     /// Whether a host must store it before it passes it on.
-    public var isDurable: Bool { level == .sealed || repeats && slack > 0 }
+    public var isDurable: Bool { level.needsQuorum || repeats && slack > 0 }
 
     /// Stands among the settings of a custom fault, where no path is empty. Files of earlier releases lack it.
     fileprivate static let scheduleKey: String = ""

@@ -22,6 +22,14 @@ public struct Injection: Sendable, Hashable {
         case wrongFeePayer = "wrong-fee-payer"
         case forgedFeePayer = "forged-fee-payer"
         case replacedKey = "replaced-key"
+        case wrongBlobGas = "wrong-blob-gas"
+        case wrongExcessBlobGas = "wrong-excess-blob-gas"
+        case tooManyBlobs = "too-many-blobs"
+        case lowBlobFeeCap = "low-blob-fee-cap"
+        case unpaidBlobFee = "unpaid-blob-fee"
+        case wrongBlob = "wrong-blob"
+        case unsignedWrongBlob = "unsigned-wrong-blob"
+        case withheldBlob = "withheld-blob"
         case equivocatingProposer = "equivocating-proposer"
         case doubleCommit = "double-commit"
         case amnesia = "amnesia"
@@ -34,6 +42,8 @@ public struct Injection: Sendable, Hashable {
         case custom
 
         public static let builtIn: [Fault] = allCases.filter { $0 != .custom }
+        /// Seeds draw from this list, so a new fault must stay out of it, or they would select other runs.
+        public static let withoutBlobs: [Fault] = builtIn.filter { !$0.needsBlobs }
     }
 
     /// How far the fault gets (faults.md).
@@ -48,6 +58,11 @@ public struct Injection: Sendable, Hashable {
         case ranger = "G"
         /// The fault is not in a block.
         case conduct = "C"
+        /// A colluding quorum seals a valid block without having its blob.
+        case availability = "A"
+
+        /// Whether a quorum colludes to seal the block.
+        var needsQuorum: Bool { self == .sealed || self == .availability }
     }
 
     public let fault: Fault
@@ -85,7 +100,7 @@ public struct Injection: Sendable, Hashable {
         custom: FaultDefinition? = nil
     ) {
         self.fault = fault
-        self.level = level
+        self.level = fault.level(requestedAs: level)
         self.height = height
         self.round = round ?? custom?.round ?? fault.rounds.first ?? 0
         self.actor = actor

@@ -53,7 +53,7 @@ public struct InjectionCast: Sendable, Hashable {
     /// nil where no number of them will do.
     private static func liarCount(_ injection: Injection, in committee: Committee, present: Int) -> Int? {
         switch injection.level {
-        case .sealed: return committee.quorum
+        case .sealed, .availability: return committee.quorum
         // Message rules name their nodes.
         case .conduct where injection.fault == .custom: return 0
         case .proposal, .ranger, .conduct: return 1

@@ -19,6 +19,14 @@ extension Injection.Fault {
         case .wrongFeePayer: "B31"
         case .forgedFeePayer: "B32"
         case .replacedKey: "B33"
+        case .wrongBlobGas: "B34"
+        case .wrongExcessBlobGas: "B35"
+        case .tooManyBlobs: "B36"
+        case .lowBlobFeeCap: "B37"
+        case .unpaidBlobFee: "B38"
+        case .wrongBlob: "B39"
+        case .unsignedWrongBlob: "B40"
+        case .withheldBlob: "B41"
         case .equivocatingProposer: "C1"
         case .doubleCommit: "C3"
         case .amnesia: "C5"
@@ -35,8 +43,10 @@ extension Injection.Fault {
     public var levels: [Injection.Level] {
         switch self {
         case .wrongStateRoot, .badTransactionSignature, .nonceReplay, .overspend, .wrongReward, .hiddenMint,
-            .wrongStorageWrite, .wrongFeePayer, .forgedFeePayer, .replacedKey:
+            .wrongStorageWrite, .wrongFeePayer, .forgedFeePayer, .replacedKey, .wrongBlobGas, .wrongExcessBlobGas,
+            .tooManyBlobs, .lowBlobFeeCap, .unpaidBlobFee:
             [.sealed, .proposal]
+        case .wrongBlob, .unsignedWrongBlob, .withheldBlob: [.availability, .proposal]
         case .wrongTransactionsRoot, .wrongProposer: [.proposal]
         case .tooFewSeals: [.ranger]
         case .custom: [.sealed, .proposal, .conduct]
@@ -46,6 +56,20 @@ extension Injection.Fault {
             [.conduct]
         }
     }
+
+    /// A block whose blob is withheld is valid, so sealing it is the level `availability`.
+    public func level(requestedAs level: Injection.Level) -> Injection.Level {
+        level == .sealed && withholdsBlob ? .availability : level
+    }
+
+    /// Whether its block is valid, but the proposer does not deliver the block's real blob.
+    public var withholdsBlob: Bool { levels.contains(.availability) }
+
+    /// Whether it needs a chain with blob transactions.
+    public var needsBlobs: Bool { sendsBlob || self == .wrongBlobGas || self == .wrongExcessBlobGas }
+
+    /// Whether the proposer makes up a blob transaction for it.
+    var sendsBlob: Bool { withholdsBlob || [.tooManyBlobs, .lowBlobFeeCap, .unpaidBlobFee].contains(self) }
 
     /// The rounds in which it can be committed, the usual one first.
     public var rounds: ClosedRange<UInt64> {
@@ -112,9 +136,12 @@ extension Injection.Fault {
         case .badTransactionSignature: [ProofSort(.body, "transactionSignature")]
         case .nonceReplay: [ProofSort(.execution, "nonce")]
         case .overspend: [ProofSort(.execution, "balance")]
-        case .wrongReward, .wrongStorageWrite, .wrongFeePayer: [ProofSort(.execution, "accessListRoot")]
+        case .wrongReward, .wrongStorageWrite, .wrongFeePayer, .unpaidBlobFee: [ProofSort(.execution, "accessListRoot")]
         case .forgedFeePayer: [ProofSort(.execution, "feePayerKey")]
         case .replacedKey: [ProofSort(.execution, "senderKey")]
+        case .wrongBlobGas, .lowBlobFeeCap: [ProofSort(.body, "blobs")]
+        case .wrongExcessBlobGas, .tooManyBlobs: [ProofSort(.header, "blobs")]
+        case .wrongBlob: [ProofSort(.blob, "wrongBlob")]
         case .wrongProposer: [ProofSort(.header, "proposer")]
         case .fork: [ProofSort(.fork, "fork"), ProofSort(.pair, "E1", "E2", "E3", "E6")]
         case .crossRoundFork: [ProofSort(.fork, "fork"), ProofSort(.pair, "E3", "E4", "E5")]
@@ -123,7 +150,7 @@ extension Injection.Fault {
         case .doubleCommit: [ProofSort(.pair, "E1", "E3")]
         case .amnesia: [ProofSort(.pair, "E4")]
         case .unjustifiedProposal: [ProofSort(.justification, "justification")]
-        case .tooFewSeals, .silentValidator, .silentProposer, .lyingRanger: []
+        case .tooFewSeals, .silentValidator, .silentProposer, .lyingRanger, .unsignedWrongBlob, .withheldBlob: []
         case .custom: FaultProof.Kind.allCases.map { ProofSort($0, rules: ProvenFault.rules) }
         }
     }
@@ -145,6 +172,14 @@ extension Injection.Fault {
         case .wrongFeePayer: "a fee is charged to an account that did not sign as the fee payer"
         case .forgedFeePayer: "a transaction has a forged fee payer signature"
         case .replacedKey: "a transaction is signed with a key that its sender has just replaced"
+        case .wrongBlobGas: "the header's blob gas does not match the block's transactions"
+        case .wrongExcessBlobGas: "the header's excess blob gas does not follow from its parent"
+        case .tooManyBlobs: "the block has more blobs than the chain allows"
+        case .lowBlobFeeCap: "a transaction's blob fee cap is below the blob base fee"
+        case .unpaidBlobFee: "the sender of a blob is not charged the blob fee"
+        case .wrongBlob: "the proposer signs and serves a blob that does not match its commitment"
+        case .unsignedWrongBlob: "the proposer serves a wrong blob without signing it"
+        case .withheldBlob: "a valid block has a blob that no node serves"
         case .equivocatingProposer: "the proposer signs two different blocks in one round"
         case .doubleCommit: "a validator commits to two blocks in one round"
         case .amnesia: "a validator commits to a block and denies it in the next round"
@@ -165,9 +200,14 @@ extension Injection.Fault {
         case .badTransactionSignature: "BODY, rule transactionSignature"
         case .nonceReplay: "EXEC, rule nonce"
         case .overspend: "EXEC, rule balance"
-        case .wrongReward, .wrongStorageWrite, .wrongFeePayer: "EXEC, rule accessListRoot"
+        case .wrongReward, .wrongStorageWrite, .wrongFeePayer, .unpaidBlobFee: "EXEC, rule accessListRoot"
         case .forgedFeePayer: "EXEC, rule feePayerKey"
         case .replacedKey: "EXEC, rule senderKey"
+        case .wrongBlobGas, .lowBlobFeeCap: "BODY, rule blobs"
+        case .wrongExcessBlobGas, .tooManyBlobs: "HEADER, rule blobs"
+        case .wrongBlob: "BLOB against the proposer; the chain stays live"
+        case .unsignedWrongBlob: "nodes reject the blob and disconnect the sender; no validator is accused"
+        case .withheldBlob: "nodes report the blob as unavailable, or reject the proposal; no validator is accused"
         case .wrongProposer: "HEADER, rule proposer, against the signer; no round change"
         case .tooFewSeals: "each ranger rejects the block and disconnects the sender; no validator is accused"
         case .fork: "FORK with E1 pairs against the colluding validators, and two certificates for one height"

@@ -2,6 +2,7 @@ import Chain
 package import ChainAccess
 package import ChainClient
 import FaultProofs
+import Health
 package import Incidents
 import JSON
 package import NodeAPI
@@ -57,6 +58,7 @@ package struct NetworkInquiry: Sendable {
         let answers: [Answer] = try await ask { client, answer throws(ChainError) in
             try await answer.view.readProofs(client, verify)
             answer.records = try await client.injectionRecords(of: answer.view.address)
+            try await answer.view.readStatus(client)
         }
         return InjectionOutcome.all(in: answers.flatMap(\.records)).map { InjectionSummary($0, answers.map(\.view)) }
     }
@@ -133,6 +135,7 @@ extension HeightView {
         head = try await client.result(of: EthAPI.blockNumber())
         let status: WatchReport = try await client.result(of: CouncilAPI.status())
         peers = status.peers ?? []
+        blocksLackingBlobs = status.unavailableBlobs.map(\.block)
         halt = status.stopped.map { ($0.lastGoodHeight, $0.cause == .fork, $0.reason) }
     }
 
@@ -162,7 +165,7 @@ extension HeightView {
                 guilty: fault.guilty)
             (proof.expected, proof.found) = (fault.expected, fault.found)
             (proof.headline, proof.isDiscarded) = (fault.summary ?? fault.rule, fault.isDiscarded == true)
-            proof.refutesBlock = fault.kind != .pair && fault.kind != .fork
+            proof.refutesBlock = fault.kind.refutesBlock
             proofs.append(proof)
         }
     }

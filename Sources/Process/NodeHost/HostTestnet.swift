@@ -126,6 +126,7 @@ extension Injection.Level {
         case .gossip: self = .ranger
         case .fork: self = .fork
         case .conduct: self = .conduct
+        case .availability: self = .availability
         }
     }
 }
@@ -138,6 +139,7 @@ extension FaultLevel {
         case .ranger: self = .gossip
         case .fork: self = .fork
         case .conduct: self = .conduct
+        case .availability: self = .availability
         }
     }
 }

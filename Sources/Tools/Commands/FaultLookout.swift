@@ -17,6 +17,7 @@ struct FaultLookout {
 
     /// - Throws: Where there are rangers and none of them looks at such faults any more.
     init(for fault: Injection.Fault, at level: String, in network: any NetworkView) async throws(TestnetError) {
+        let level: String = Injection.Level(rawValue: level).map(fault.level(requestedAs:))?.rawValue ?? level
         (self.fault, self.level, self.network) = (fault, level, network)
         let watchmen = try await FaultLab(network).watchmen()
         guard !(watchmen.watching.isEmpty && watchmen.standing.isEmpty) else {
@@ -27,7 +28,7 @@ struct FaultLookout {
             return
         }
         // Whoever has stopped executes no block any more, but still sees who votes twice.
-        let isInBlock = [Injection.Level.sealed, .proposal].map(\.rawValue).contains(level)
+        let isInBlock = [Injection.Level.sealed, .proposal, .availability].map(\.rawValue).contains(level)
         guard let first = watchmen.standing.first, isInBlock || watchmen.isForked else {
             (rangers, caution) = (watchmen.watching + watchmen.standing.map(\.name), nil)
             return
@@ -49,7 +50,9 @@ struct FaultLookout {
     /// - Throws: If no running node can detect it.
     var observers: [FaultTrial.Observers] {
         get throws(TestnetError) {
-            let ofRangers = rangers.isEmpty ? [] : [FaultTrial.Observers(rangers, signs: [sign])]
+            // Rangers fetch only the blobs of sealed blocks.
+            let isHidden: Bool = fault.withholdsBlob && !fault.isProvable && isProposal
+            let ofRangers = rangers.isEmpty || isHidden ? [] : [FaultTrial.Observers(rangers, signs: [sign])]
             guard fault != .tooFewSeals else {
                 guard ofRangers.isEmpty else { return ofRangers }
                 throw .operation(
@@ -68,10 +71,15 @@ struct FaultLookout {
         }
     }
 
+    private var isProposal: Bool { level == Injection.Level.proposal.rawValue }
+
     /// What a node shows when it has detected the fault.
     private var sign: Expectation.What {
         switch fault {
         case .tooFewSeals: .notice(.tooFewSeals, by: .everyRanger, about: .anybody)
+        case .withheldBlob where isProposal: .notice(.proposalRefused, by: .someone, about: .culprits)
+        case .withheldBlob: .notice(.blobUnavailable, by: .everyRanger, about: .anybody)
+        case .unsignedWrongBlob: .notice(.blobRejected, by: isProposal ? .someone : .everyRanger, about: .culprits)
         case .silentValidator: .score(.unheard, of: .culprits, atLeast: 1)
         case .silentProposer: .score(.missedProposals, of: .culprits, atLeast: 1)
         case .lyingRanger: .reportRejected(by: .everyHonestNode)

@@ -63,7 +63,8 @@ struct InjectCommand: AsyncParsableCommand {
     var list = false
     @Flag(
         name: [.customLong("cancel"), .long],
-        help: "Cancel all injected faults that have not started yet, and correct skewed clocks.")
+        help: "Cancel all injected faults that have not started yet, release withheld blobs, and correct skewed clocks."
+    )
     var callOff = false
     @OptionGroup var edits: FaultFileOptions
 
@@ -213,7 +214,9 @@ struct InjectCommand: AsyncParsableCommand {
         throw TestnetError.operation("unknown fault \(name)", reason: "\(hint)`\(list)` lists all faults")
     }
 
-    private static let levelCodes = ["sealed": "S", "proposal": "P", "fork": "F", "gossip": "G", "conduct": "C"]
+    private static let levelCodes = [
+        "sealed": "S", "proposal": "P", "fork": "F", "gossip": "G", "conduct": "C", "availability": "A",
+    ]
 
     /// The code of the level that --level gives by name or by code.
     private var levelCode: String? { level.map { Self.levelCodes[$0.lowercased()] ?? $0.uppercased() } }

@@ -10,6 +10,8 @@ public enum Level: String, Sendable, Hashable, CaseIterable {
     case ranger = "G"
     /// In what somebody says or does not say, not in a block.
     case conduct = "C"
+    /// A valid block is sealed without its blob.
+    case availability = "A"
     /// In the links between nodes.
     case network = "N"
     /// In a process or its disk.
@@ -52,6 +54,14 @@ public enum Catalogue {
         CatalogueFault("wrong-fee-payer", "B31", "SP"),
         CatalogueFault("forged-fee-payer", "B32", "SP"),
         CatalogueFault("replaced-key", "B33", "SP"),
+        CatalogueFault("wrong-blob-gas", "B34", "SP"),
+        CatalogueFault("wrong-excess-blob-gas", "B35", "SP"),
+        CatalogueFault("too-many-blobs", "B36", "SP"),
+        CatalogueFault("low-blob-fee-cap", "B37", "SP"),
+        CatalogueFault("unpaid-blob-fee", "B38", "SP"),
+        CatalogueFault("wrong-blob", "B39", "AP"),
+        CatalogueFault("unsigned-wrong-blob", "B40", "AP"),
+        CatalogueFault("withheld-blob", "B41", "AP"),
         CatalogueFault("equivocating-proposer", "C1", "C"),
         CatalogueFault("double-commit", "C3", "C"),
         CatalogueFault("amnesia", "C5", "C"),

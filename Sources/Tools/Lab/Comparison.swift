@@ -1,3 +1,4 @@
+import Incidents
 import Primitives
 
 // One expectation after the other.
@@ -82,6 +83,8 @@ extension Comparison {
         case .alive(let node, let growthMax): return alive(node, growthMax, act, from: effect, for: span)
         case .notice(let notice, let scope, let subject):
             let subjects = addresses(of: subject, act)
+            // The blob of an earlier injection is no sign of this one.
+            let ownBlocks: [Hash32]? = act.fault == nil ? nil : seen.outcome(of: act)?.blocks ?? []
             return awaited(by: scope, from: effect, within: span) { name in
                 let lifetime = seen.lifetime(of: name, atStep: act.step)
                 // A node that has stopped following reports it once, and stays stopped during later steps.
@@ -89,6 +92,7 @@ extension Comparison {
                 let said = seen.notices.first {
                     $0.node == name && $0.notice == notice && $0.at >= since && lifetime.contains($0.at)
                         && (subject == .anybody || $0.about.map(subjects.contains) ?? false)
+                        && $0.block.flatMap { ownBlocks?.contains($0) } != false
                 }
                 return said.map { .at($0.at) } ?? .notYet("\(name) did not report \(notice.rawValue)")
             }

@@ -97,6 +97,14 @@ public struct Expectation: Sendable, Hashable {
         case tooFewSeals = "too-few-seals"
         /// A block has an override that no client requested.
         case unrequestedOverride = "unrequested-override"
+        /// A peer was disconnected for a wrong blob that nobody had signed.
+        case blobRejected = "blob-rejected"
+        /// No peer delivers a blob of a sealed block.
+        case blobUnavailable = "blob-unavailable"
+        /// The blobs that were unavailable have arrived.
+        case blobArrived = "blob-arrived"
+
+        public var isAboutBlobs: Bool { self == .blobRejected || self == .blobUnavailable || self == .blobArrived }
     }
 
     /// Nodes from whom something is expected.

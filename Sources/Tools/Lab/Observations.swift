@@ -154,9 +154,13 @@ public struct Observations: Sendable, Hashable {
         public let node: String
         public let at: Duration
         public let notice: Expectation.Notice
+        /// Set if it is about the blobs of one block.
+        public let block: Hash32?
         public let about: Address?
 
-        public init(node: String, at: Duration, notice: Expectation.Notice, about: Address? = nil) {
+        public init(node: String, at: Duration, notice: Expectation.Notice, about: Address? = nil, block: Hash32? = nil)
+        {
+            self.block = block
             (self.node, self.at, self.notice, self.about) = (node, at, notice, about)
         }
     }
@@ -339,7 +343,8 @@ extension Observations {
     public mutating func tell(_ notice: Notice) {
         let lifetime = lifetime(of: notice.node)
         let isOld = isKnown(notices) {
-            $0.node == notice.node && $0.notice == notice.notice && $0.about == notice.about && lifetime.contains($0.at)
+            $0.node == notice.node && $0.notice == notice.notice && $0.about == notice.about && $0.block == notice.block
+                && lifetime.contains($0.at)
         }
         guard !isOld else { return }
         add(notice, to: \.notices)

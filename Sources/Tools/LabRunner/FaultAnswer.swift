@@ -93,8 +93,12 @@ public struct FaultAnswer: Sendable {
                 ? nil : "\(culprits.isEmpty ? "the nodes" : culprits.enumeration) did not report it in time"
             absence = act?.isConfirmed == false ? act?.missed ?? unreported : nil
         }
+        let isUnavailable: Bool = signs.contains {
+            if case .notice(.blobUnavailable, _, _) = $0 { true } else { false }
+        }
         let detection: InjectionOutcome.Detection? =
-            !firsts.isEmpty ? (assessment.isProven ? .proof : .sign) : isInterrupted ? nil : .nothing
+            !firsts.isEmpty
+            ? (assessment.isProven ? .proof : isUnavailable ? .unavailableBlob : .sign) : isInterrupted ? nil : .nothing
         verdict = outcome?.verdict(given: ownFlags.map(\.summary), after: detection) ?? .armed
     }
 
@@ -143,6 +147,9 @@ public struct FaultAnswer: Sendable {
             lines.append("Convicted: \(convicted.enumeration). \(show) explains it.")
         } else {
             lines += signs.compactMap { $0.trace(of: culprits.enumeration) }
+        }
+        if hasOccurred, scheduled.level == Level.availability.rawValue {
+            lines.append("The chain stays live. \(network.command("inject --cancel")) releases the real blob.")
         }
         return lines + assessment.wrongAccusations.map { "FALSE ACCUSATION: \(network.record.nodes.naming($0))." }
     }
@@ -208,6 +215,10 @@ extension Expectation.What {
             "There is no fault proof: the validators rejected the proposal."
         case .notice(.unrequestedOverride, _, _):
             "There is no fault proof, because any override is valid on a development chain: the rangers logged it."
+        case .notice(.blobUnavailable, _, _):
+            "The blob is unavailable. Withholding cannot be proven, so nobody is accused."
+        case .notice(.blobRejected, _, _):
+            "There is no fault proof, because nobody signed the wrong blob: the nodes disconnected its sender."
         case .score:
             "There is no fault proof, because silence cannot be proven: it counts against the score of \(culprits)."
         case .reportRejected:

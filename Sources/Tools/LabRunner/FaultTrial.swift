@@ -73,7 +73,7 @@ public struct FaultTrial: Sendable {
                 if isIdle {
                     // A recovery would mine the blocks again that were requested after a sealed fault.
                     group.addTask {
-                        await network.keepMining { notebook.observations.trialOutcome?.needsRecovery != true }
+                        await network.keepMining { notebook.observations.needsMoreBlocks }
                     }
                 }
                 let isStuck = await watch(scenario(scheduled, seenBy: observers[0]), network, notebook)
@@ -176,6 +176,13 @@ extension NetworkView {
 extension Observations {
     /// That of the trial's only step.
     var trialOutcome: InjectionOutcome? { act(of: 0).flatMap(outcome) }
+
+    /// False once a quorum has sealed the fault.
+    fileprivate var needsMoreBlocks: Bool {
+        guard let outcome = trialOutcome else { return true }
+        return !outcome.needsRecovery
+            && !(outcome.injection.level == Level.availability.rawValue && outcome.hasOccurred)
+    }
 
     fileprivate var missedAttemptCount: Int { trialOutcome?.missedAttempts.count ?? 0 }
 

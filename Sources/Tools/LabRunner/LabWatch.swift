@@ -278,7 +278,9 @@ struct LabWatch: Sendable {
             for logged in notices {
                 let about = seen.nodes.first { other in logged.subjects.contains { $0.hasPrefix(other.address.short) } }
                 seen.tell(
-                    Observations.Notice(node: node.name, at: seen.now, notice: logged.notice, about: about?.address))
+                    Observations.Notice(
+                        node: node.name, at: seen.now, notice: logged.notice, about: about?.address, block: logged.block
+                    ))
             }
             seen.tellReading(of: .notices, at: node.name)
         }

@@ -2,6 +2,7 @@ package import JSON
 internal import Lab
 internal import Launcher
 internal import NodeAPI
+internal import Primitives
 internal import Synchronization
 
 /// A line of a node's log that shows that the node has noticed a fault which has no proof.
@@ -28,7 +29,12 @@ package struct LoggedNotice: JSONDocument {
         (.keyClash, "same key"), (.voteLogRepaired, "vote log tail repaired"),
         (.stoppedFollowing, "STOPPED at block"), (.proposalRefused, "refused the proposal"),
         (.tooFewSeals, " seals"), (.unrequestedOverride, "that no client requested"),
+        (.blobRejected, "rejected a wrong blob"), (.blobUnavailable, "blobs unavailable:"),
+        (.blobArrived, "blobs arrived:"),
     ]
+
+    /// A line about blobs has one whole hash, which is that of their block.
+    var block: Hash32? { notice.isAboutBlobs ? subjects.compactMap { try? Hash32(hex: $0) }.first : nil }
 
     static func all(in line: String) -> [LoggedNotice] {
         // Contracts choose the text of console.log lines.

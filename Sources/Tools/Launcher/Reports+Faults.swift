@@ -74,7 +74,7 @@ extension Reports {
 
     private static let proofKinds: [String: String] = [
         "PAIR": "conflicting votes", "HEADER": "invalid header", "BODY": "invalid body", "EXEC": "wrong execution",
-        "JUSTIFICATION": "unjustified proposal", "FORK": "two sealed blocks",
+        "JUSTIFICATION": "unjustified proposal", "FORK": "two sealed blocks", "BLOB": "wrong blob",
     ]
 
     /// Words before codes: "wrong execution (EXEC stateRoot)". A rule that only repeats the kind is left out.
@@ -90,6 +90,7 @@ extension Reports {
         "F  fork: two blocks are sealed at the same height",
         "G  gossip: the block is sent to rangers without enough seals",
         "C  conduct: the fault is in a node's messages or silence, not in a block",
+        "A  availability: a quorum seals a valid block without its blob; the chain stays live",
     ]
 }
 

@@ -37,7 +37,7 @@ extension LabRun {
                     guilty: fault.guilty)
                 (proof.headline, proof.expected, proof.found) = (fault.headline, fault.expected, fault.found)
                 proof.isDiscarded = fault.recovery != node.eras.recovery(at: fault.height)
-                proof.refutesBlock = fault.kind != .pair && fault.kind != .fork
+                proof.refutesBlock = fault.kind.refutesBlock
                 return proof
             }
             return view

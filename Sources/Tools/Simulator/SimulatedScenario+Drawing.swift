@@ -76,7 +76,7 @@ extension SimulatedScenario {
 
     /// A council that is lax as a whole, at one height.
     private static func drawSealedFault(_ generator: inout SeededGenerator) -> Injection {
-        let faults = Injection.Fault.builtIn.filter { $0.levels.contains(.sealed) }
+        let faults = Injection.Fault.withoutBlobs.filter { $0.levels.contains(.sealed) }
         return Injection(
             fault: generator.oneOf(faults), level: .sealed, height: generator.pick(2...8), seed: generator.next())
     }

@@ -26,7 +26,7 @@ struct `A refutation with a staged proof` {
             "\(load): \(proof.rlp.count) bytes, \(tree.parent.head.number - height) blocks, \(tree.gasUsed - gas) gas")
     }
 
-    @Test(arguments: Injection.Fault.builtIn.filter { $0.levels.contains(.sealed) })
+    @Test(arguments: Injection.Fault.withoutBlobs.filter { $0.levels.contains(.sealed) })
     func `covers every sealed fault`(fault: Injection.Fault) throws {
         var tree = try StagingTree()
         let proof = try tree.forgery(try sabotage(fault, on: tree.child), among: .oneCostlyTransaction)

@@ -140,7 +140,7 @@ import Testing
         throws
     {
         let (validator, ranger) = (try node(), try node(isRanger: true))
-        for fault in Injection.Fault.builtIn where fault != .nonceReplay {
+        for fault in Injection.Fault.withoutBlobs where fault != .nonceReplay {
             for level in fault.levels {
                 for round in fault.rounds {
                     let injection = Injection(fault: fault, level: level, height: 5, round: round)
@@ -232,7 +232,7 @@ import Testing
     func `with one validator absent, every fault moves to a height at which the others can cause it`(count: Int) throws
     {
         let (node, committee) = (try node(council: count), try Self.council(of: count).whole)
-        for fault in Injection.Fault.builtIn where ![.nonceReplay, .lyingRanger].contains(fault) {
+        for fault in Injection.Fault.withoutBlobs where ![.nonceReplay, .lyingRanger].contains(fault) {
             for absent in committee.members.map(\.address) {
                 var order = Injection(fault: fault, level: fault.levels[0], height: 5)
                 (order.id, order.absent) = (1, [absent])

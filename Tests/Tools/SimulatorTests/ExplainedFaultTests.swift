@@ -17,7 +17,7 @@ import Testing
         var testDescription: String { "\(fault.rawValue) \(level.rawValue)" }
     }
 
-    static let examples = Injection.Fault.builtIn.flatMap { fault in
+    static let examples = Injection.Fault.withoutBlobs.flatMap { fault in
         fault.levels.compactMap { level in
             words(for: fault, level).map { Example(fault: fault, level: level, words: $0) }
         }
@@ -46,6 +46,10 @@ import Testing
         case .amnesia: "committed to a block and omitted it from a later round change"
         case .unjustifiedProposal: "without a valid justification"
         case .tooFewSeals, .silentValidator, .silentProposer, .lyingRanger, .custom: nil
+        // These need another chain, so `BlobFaultTests` has them.
+        case .wrongBlobGas, .wrongExcessBlobGas, .tooManyBlobs, .lowBlobFeeCap, .unpaidBlobFee, .wrongBlob,
+            .unsignedWrongBlob, .withheldBlob:
+            nil
         }
     }
 

@@ -41,7 +41,7 @@ import Testing
         #expect(accidents.contains { if case .oneWayLoss = $0 { true } else { false } })
         let faults = Set(scenarios.flatMap(\.injections).map(\.fault))
         // Forks need more liars: `ForkTests`.
-        #expect(faults.union([.fork, .crossRoundFork]) == Set(Injection.Fault.builtIn))
+        #expect(faults.union([.fork, .crossRoundFork]) == Set(Injection.Fault.withoutBlobs))
     }
 }
 

@@ -100,7 +100,7 @@ struct ForgeAction: ScenarioAction {
     private static let timeout = Duration.seconds(120)
 
     static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
-        let known: [Injection.Fault] = Injection.Fault.builtIn.filter { $0.levels.contains(.sealed) }
+        let known: [Injection.Fault] = Injection.Fault.withoutBlobs.filter { $0.levels.contains(.sealed) }
         let fault: ScenarioKeys<Injection.Fault> = .defaulted(
             "fault", .keyword(among: known) { $0.rawValue }, .hiddenMint)
         return .init(.required("child", ScenarioChild.format(in: outline)), fault) {

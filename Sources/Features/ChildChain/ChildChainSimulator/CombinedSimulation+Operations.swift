@@ -227,7 +227,7 @@ extension CombinedSimulation {
             return false
         }
         let rules = worlds[level].genesis.rules
-        let sealable = Injection.Fault.builtIn.filter {
+        let sealable = Injection.Fault.withoutBlobs.filter {
             $0.levels.contains(.sealed) && ($0 != .wrongReward || level == 0 || rules.rewardToken != nil)
                 && (!$0.takesFeePayer || rules.hasKlaytnTransactions)
         }

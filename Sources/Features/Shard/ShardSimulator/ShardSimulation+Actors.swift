@@ -131,7 +131,7 @@ extension ShardSimulation {
             }
             return
         }
-        let faults = Injection.Fault.builtIn.filter {
+        let faults = Injection.Fault.withoutBlobs.filter {
             $0.levels.contains(.sealed) && $0 != .wrongReward && !$0.takesFeePayer
         }
         let injection = Injection(

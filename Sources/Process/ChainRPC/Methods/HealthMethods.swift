@@ -41,7 +41,7 @@ extension RPCContext {
         }
         // Without a roster, the absence of findings says nothing about the other nodes.
         let own: [HealthCheck] = observation.checks.filter {
-            network != nil || $0.name == HealthCheck.chain || !$0.findings.isEmpty
+            network != nil || $0.name == HealthCheck.chain || !$0.findings.isEmpty || $0.inconclusive != nil
         }
         return await own + features
     }
@@ -51,6 +51,7 @@ extension RPCContext {
         var observation = NodeObservation(chainID: profile.chainID)
         observation.fault = watch.stopped.map { ($0.lastGoodHeight, $0.reason) }
         (observation.halt, observation.hasLostVotes) = (watch.haltedBecause, watch.silentThrough != nil)
+        (observation.unavailableBlobs, observation.isFetchingBlobs) = (watch.unavailableBlobs, watch.isFetchingBlobs)
         observation.sync = await node.syncing().map { ($0.currentHeight, $0.highestHeight) }
         guard let rhythm else { return observation }
         let head = chain.headHeight

@@ -1,4 +1,5 @@
 package import Chain
+package import Health
 package import JSON
 package import Primitives
 package import Ranger
@@ -13,6 +14,9 @@ public struct WatchReport: Sendable {
     package var peers: [Address]?
     package var banned: [Address] = []
     package var clock: ClockReport = .init()
+    package var unavailableBlobs: [UnavailableBlobs] = []
+    /// For the node's own health check; it is not in the document.
+    package var isFetchingBlobs: Bool = false
     /// The chain's recovery records, if it can have any. Only the node itself has them; they are not in the document.
     package var eras: Eras?
 
@@ -31,6 +35,17 @@ public struct WatchReport: Sendable {
         fields.optional("peers", \.peers, .array(.address))
         fields.defaulted("banned", \.banned, .array(.address))
         fields.defaulted("clock", \.clock, ClockReport.format)
+        fields.defaulted(
+            "unavailableBlobs", \.unavailableBlobs, .array(unavailableFormat),
+            "The sealed blocks with blobs that no peer has delivered, oldest first.")
+    }
+
+    private static let unavailableFormat: JSONFormat<UnavailableBlobs> = .object(
+        "UnavailableBlobs", blank: .init(height: 0, block: .zero, versionedHashes: [])
+    ) { fields in
+        fields.required("height", \.height, .quantity)
+        fields.required("block", \.block, .hash)
+        fields.required("versionedHashes", \.versionedHashes, .array(.hash))
     }
 }
 

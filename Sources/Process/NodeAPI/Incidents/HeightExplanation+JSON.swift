@@ -11,6 +11,7 @@ extension HeightExplanation: JSONDocument {
         fields.derived("unavailable", .array(unavailableNode)) { $0.unavailable }
         fields.derived("rounds", .array(Round.format)) { $0.rounds }
         fields.derived("proofs", .array(.hash)) { $0.proofs.map(\.id) }
+        fields.derived("blobsUnavailableTo", .array(.string)) { $0.nodesLackingBlobs }
         fields.derived("text", .array(.string)) { $0.lines }
     }
 

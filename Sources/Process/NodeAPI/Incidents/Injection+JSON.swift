@@ -75,6 +75,7 @@ extension InjectionSummary: JSONDocument {
         fields.derived("occurrences", .array(.integer)) { $0.occurrences.map(\.injection.height) }
         fields.derived("proofs", .array(.hash)) { $0.proofs.map(\.id).distinct }
         fields.derived("knownTo", .array(.string), "The nodes that have a proof.") { $0.holders }
+        fields.derived("unavailableTo", .array(.string), "The nodes that cannot get its blob.") { $0.nodesLackingBlobs }
         fields.derived("reason", .nullable(.string)) { $0.reason }
         fields.derived("text", .string) { $0.text }
     }

@@ -13,6 +13,8 @@ public enum FaultLevel: String, Sendable, CaseIterable {
     case gossip = "G"
     /// In what somebody says or does not say, not in a block.
     case conduct = "C"
+    /// A valid block is sealed without its blob.
+    case availability = "A"
 
     /// By name or by code.
     package init?(named text: String) {

@@ -91,6 +91,7 @@ function title(fault) {
   const [guilty, height] = [list(fault.guilty.map(nodeName)), grouped(number(fault.height))];
   if (fault.drill) return `Drill: ${guilty} tested the rangers with an invalid block ${height}`;
   if (fault.kind === "FORK") return `${guilty} forked the chain by signing two versions of block ${height}`;
+  if (fault.kind === "BLOB") return `${guilty} signed a wrong blob for block ${height}`;
   if (isInvalidBlock(fault)) {
     return `${guilty} ${isSealed(fault) ? "sealed" : "proposed"} invalid block ${height}, which ${defect(fault)}`;
   }

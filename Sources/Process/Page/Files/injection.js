@@ -28,6 +28,14 @@ const titles = {
   "wrong-fee-payer": "Charge the wrong fee payer",
   "forged-fee-payer": "Forge a fee payer's signature",
   "replaced-key": "Sign with a replaced key",
+  "wrong-blob-gas": "Misreport blob gas",
+  "wrong-excess-blob-gas": "Misreport excess blob gas",
+  "too-many-blobs": "Include too many blobs",
+  "low-blob-fee-cap": "Include an underpriced blob",
+  "unpaid-blob-fee": "Waive a blob fee",
+  "wrong-blob": "Sign a wrong blob",
+  "unsigned-wrong-blob": "Serve a wrong blob",
+  "withheld-blob": "Withhold a blob",
   "wrong-state-root": "Sign a wrong state root",
   "wrong-transactions-root": "Propose a wrong transactions root",
   "wrong-proposer": "Propose out of turn",
@@ -53,6 +61,7 @@ const levels = {
   F: ["Fork", "Two blocks are sealed at one height. Honest nodes halt until you recover."],
   G: ["Gossiped to rangers", "Rangers reject the block and disconnect the sender. There is no fault proof."],
   C: ["Misconduct", "The chain stays live. Conflicting signatures can be proven, but silence cannot."],
+  A: ["Sealed without its blob", "The chain stays live. The blob is unavailable until you cancel the injection."],
 };
 
 /**
