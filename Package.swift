@@ -177,8 +177,9 @@ let process: [Target] = [
     shell(
         "EthRPC",
         uses: [
-            "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
-            "FaultProofs", "Governance", "Coordination", "Consensus", "Ranger", "RPCServer", "NodeAPI", "ToolProfiles",
+            "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Blobs", "Validation", "EthereumChain",
+            "Calls", "FaultProofs", "Governance", "Coordination", "Consensus", "Ranger", "RPCServer", "NodeAPI",
+            "ToolProfiles",
         ]),
     // Methods for developers' tools: debug_, trace_, txpool_, ots_, anvil_, eth_simulateV1.
     shell(
@@ -292,7 +293,7 @@ let featureServices: [Target] = [
     shell(
         "GatewayService",
         uses: [
-            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "GatewayAgents",
+            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "Blobs", "ChainAccess", "GatewayAgents",
             "Coordination", "RPCServer", "NodeAPI", "EthRPC", "Providers", "Configuration", "ChainClient", "NodeHost",
             "ServiceHost", .nio, .nioPosix, .nioHTTP1,
         ]),

@@ -144,14 +144,14 @@ public struct ChainProfile: Sendable {
         if case .own(let chain) = rules { chain.rules.hasKlaytnTransactions } else { false }
     }
 
-    /// Decodes a transaction that is sent to the pool.
+    /// Decodes a transaction that is sent to the pool. A sidecar is dropped, and its proofs are not verified.
     public func pooledTransaction(_ envelope: Bytes) throws(TransactionError) -> Transaction {
-        switch rules {
+        guard case .own(let chain) = rules else { return try Transaction(pooled: envelope) }
         // Klaytn's libraries put this byte before Ethereum's typed transactions. It is in no hash.
-        case .own where hasKlaytnTransactions && envelope.first == 0x78:
-            try Transaction(envelope: Bytes(envelope[1...]))
-        case .own: try Transaction(envelope: envelope)
-        case .ethereum: try Transaction(pooled: envelope)
+        let plain: Bytes = hasKlaytnTransactions && envelope.first == 0x78 ? Bytes(envelope[1...]) : envelope
+        do { return try Transaction(envelope: plain) } catch {
+            guard error == .blobSidecar, chain.rules.blobs != nil else { throw error }
+            return try Transaction(pooled: plain)
         }
     }
 
