@@ -17,6 +17,7 @@ package enum OpenMethods {
     private static let byNamespace: [String: [String]] = [
         "anvil": [
             "getAutomine", "getGenesisTime", "getIntervalMining", "getLastBlockWallTime", "metadata", "nodeInfo",
+            "getBlobByHash", "getBlobsByTransactionHash",
         ],
         "channel": ["nodes"],
         "council": [
@@ -53,6 +54,7 @@ package enum OpenMethods {
             "pendingTransactions", "protocolVersion", "requestAccounts", "sendRawTransaction",
             "sendRawTransactionConditional", "sendRawTransactionSync", "simulateV1", "subscribe", "syncing",
             "uninstallFilter", "unsubscribe", "etherbase", "getHashrate", "lowerBoundGasPrice", "upperBoundGasPrice",
+            "getBlobSidecarByTxHash", "getBlobSidecars",
         ],
         "fork": ["status"],
         "gateway": ["log", "position", "status"],

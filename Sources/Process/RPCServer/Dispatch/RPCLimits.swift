@@ -147,8 +147,8 @@ public struct RPCLimits: Sendable {
     public var webSocketsMax = 128
     /// Requests of one WebSocket that workers have; the next is not read before one is answered.
     public var webSocketCallsMax = 16
-    /// Frames of one WebSocket message.
-    public var webSocketFramesMax = 1_024
+    /// Frames of one WebSocket message. A client that sends frames of a kilobyte, as geth does, can reach `bodyBytesMax`.
+    public var webSocketFramesMax = 8_192
     /// Bytes of notifications that wait for a WebSocket client to read them: one more and it is dropped. And of all
     /// that waits: one more request is not read.
     public var webSocketBacklogBytesMax = 4 << 20

@@ -3,14 +3,16 @@ import NIOCore
 import NIOHTTP1
 
 /// What the server says of the node to people and machines that look after it: not JSON-RPC.
-enum Report: String, Sendable {
+enum Report: Equatable, Sendable {
     /// Whoever asks there for HTML gets the page instead: `pageFile`.
-    case page = "/"
-    case methods = "/methods"
-    case health = "/health"
-    case ready = "/ready"
-    case serving = "/serving"
-    case metrics = "/metrics"
+    case page
+    case methods, health, ready, serving, metrics
+    case beacon(HTTPRequestHead)
+
+    static let byPath: [String: Report] = [
+        "/": .page, "/methods": .methods, "/health": .health, "/ready": .ready, "/serving": .serving,
+        "/metrics": .metrics,
+    ]
 }
 
 /// The part of the reports that describes the served node.
@@ -30,10 +32,16 @@ package protocol ServerStatus: Sendable {
     func serving() async -> (head: UInt64, reasons: [String])
 
     func writeMetrics(to text: inout MetricsText) async
+
+    func beacon(_ request: BeaconRequest) async throws(BeaconError) -> HTTPAnswer
 }
 
 extension ServerStatus {
     package func serving() async -> (head: UInt64, reasons: [String]) { await readiness() }
+
+    package func beacon(_ request: BeaconRequest) async throws(BeaconError) -> HTTPAnswer {
+        throw BeaconError(501, "This server has no beacon API")
+    }
 }
 
 /// Writes the reports. Asks the node, so on a worker.
@@ -53,7 +61,12 @@ struct Reporter: Sendable {
         case .ready: ready(await status.readiness())
         case .serving: ready(await status.serving())
         case .metrics: await metrics()
+        case .beacon(let head): await beacon(head)
         }
+    }
+
+    private func beacon(_ head: HTTPRequestHead) async -> HTTPAnswer {
+        do { return try await status.beacon(BeaconRequest(head)) } catch { return error.answer }
     }
 
     private func page(host: String?) -> HTTPAnswer {

@@ -22,14 +22,23 @@ extension HTTPService {
         }
         if isHandshake { return webSocketRefusal(head).map(Demand.answered) ?? .webSocket }
         if head.method == .OPTIONS, target.path == "*" { return .answered(options(.page)) }
+        if !isREST, head.method != .POST, target.path.contains(BeaconRequest.root) {
+            if handler != nil, head.method == .GET || head.method == .HEAD { return .call }
+            return demand(head, for: .beacon(head), bodyLength: bodyLength)
+        }
         if handler == nil, let file = pageFile(head, at: target.path) { return .answered(file) }
-        guard let report = Report(rawValue: target.path) ?? (handler != nil || dispatcher.servesAnyPath ? .page : nil)
+        guard let report = Report.byPath[target.path] ?? (handler != nil || dispatcher.servesAnyPath ? .page : nil)
         else {
             return .answered(
                 .text(
                     .notFound, "not found: the available paths are /, /methods, /health, /ready, /serving and /metrics")
             )
         }
+        return demand(head, for: report, bodyLength: bodyLength)
+    }
+
+    private func demand(_ head: HTTPRequestHead, for report: Report, bodyLength: Int) -> Demand {
+        let isREST: Bool = handler?.isREST == true
         switch head.method {
         case let method where report == .page && (method == .POST || (isREST && method != .OPTIONS)):
             return callRefusal(head, bodyLength: bodyLength).map(Demand.answered) ?? .call
