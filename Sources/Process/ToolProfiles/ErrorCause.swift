@@ -22,6 +22,10 @@ public enum ErrorCause: Error, Equatable, Sendable {
     case typeTooNew(eip: Int, hardfork: String)
     /// An unsigned request names another chain id.
     case requestForOtherChain
+    case blobFeeCapTooLow
+    case blobCount(limit: Int, found: Int)
+    /// A sidecar is missing or wrong, for this reason.
+    case invalidSidecar(String)
 
     // Its execution fails.
     case reverted(Bytes)

@@ -51,6 +51,11 @@ extension ErrorWording {
                 -32602,
                 "EIP-\(eip) transactions are not supported by the current hardfork; use --hardfork \(hardfork) or later"
             )
+        case .blobFeeCapTooLow: (-32003, "Block `blob_gas_price` is greater than tx-specified `max_fee_per_blob_gas`")
+        case .blobCount(_, 0): (-32003, "`blob_hashes` are required for EIP-4844 transactions")
+        case .blobCount(let limit, let found):
+            (-32003, "too many blobs in one transaction, have: \(found), max: \(limit)")
+        case .invalidSidecar(let reason): (-32003, reason)
         case .stackOverflow: (-32003, "EVM error StackOverflow")
         case .precompileFailure: (-32003, "EVM error PrecompileError")
         case .blockOutOfRange(let head, let found):
