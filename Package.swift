@@ -177,9 +177,8 @@ let process: [Target] = [
     shell(
         "EthRPC",
         uses: [
-            "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Blobs", "Validation", "EthereumChain",
-            "Calls", "FaultProofs", "Governance", "Coordination", "Consensus", "Ranger", "RPCServer", "NodeAPI",
-            "ToolProfiles",
+            "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
+            "FaultProofs", "Governance", "Coordination", "Consensus", "Ranger", "RPCServer", "NodeAPI", "ToolProfiles",
         ]),
     // Methods for developers' tools: debug_, trace_, txpool_, ots_, anvil_, eth_simulateV1.
     shell(
@@ -203,7 +202,7 @@ let process: [Target] = [
         "Configuration",
         uses: [
             "Platform", "EmbeddedFiles", "Primitives", "Crypto", "JSON", "Chain", "EthereumChain", "NativeCalls",
-            "ToolProfiles",
+            "EthJSON", "ToolProfiles",
         ]),
     // Asks nodes by JSON-RPC: one call, or thousands a second.
     shell(
@@ -293,7 +292,7 @@ let featureServices: [Target] = [
     shell(
         "GatewayService",
         uses: [
-            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "Blobs", "ChainAccess", "GatewayAgents",
+            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "GatewayAgents",
             "Coordination", "RPCServer", "NodeAPI", "EthRPC", "Providers", "Configuration", "ChainClient", "NodeHost",
             "ServiceHost", .nio, .nioPosix, .nioHTTP1,
         ]),
@@ -728,8 +727,8 @@ let toolsTests: [Target] = [
         "LauncherTests",
         uses: [
             "COpenSSL", "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "FaultProofs",
-            "ChainAccess", "NativeCalls", "Node", "Incidents", "Network", "RPCServer", "NodeAPI", "Configuration",
-            "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio, .nioPosix, .nioHTTP1,
+            "ChainAccess", "NativeCalls", "Node", "Incidents", "Network", "RPCServer", "NodeAPI", "EthJSON",
+            "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio, .nioPosix, .nioHTTP1,
         ]),
     tests(
         "ProcessTests",

@@ -131,7 +131,7 @@ class RunningNetworks(WithFile):
         rpc("evm_setAutomine", False)
         load, answer = pool.submit(rpc, "anvil_loadState", rpc("anvil_dumpState")), {}
         # The node that loads stops after its last check, and before the others.
-        while not load.done() and "result" in rpc.answer("eth_blockNumber"):
+        while not load.done() and "result" in rpc.answer("rpc_modules"):
             pass
         with suppress(OSError, HTTPException):
             answer = other.answer("eth_sendTransaction", {"from": DEV0, "to": STRANGER, "value": "0x1", "gas": "0x5208", "nonce": "0x0"})

@@ -234,7 +234,7 @@ class DuringALoad(WithFile):
 
     def test_a_signal_still_saves_the_state(self):
         rpc, sent, load = self.begin_load()
-        while not load.done() and "result" in rpc.answer("eth_blockNumber"):
+        while not load.done() and "result" in rpc.answer("rpc_modules"):
             pass
         self.assertEqual([entry["info"]["transaction_hash"] for entry in self.stop()["transactions"]], [sent])
 

@@ -40,6 +40,8 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
     private var state = State.idle
     private var context: ChannelHandlerContext?
     private var deadline: NIODeadline
+    /// Of the last request that a worker has taken.
+    private var timer: RequestTimer?
     private var reserved = 0
     private var requestCount = 0
     /// The head of the last call that was let in.
@@ -219,13 +221,15 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
     private func work(_ head: HTTPRequestHead, _ job: @escaping @Sendable () async -> HTTPAnswer) {
         guard let context, connections.enterWorkers() else { return finish(head, service.busy) }
         deadline = .now() + service.limits.answerTimeout
+        let timer: RequestTimer = .init(service.limits.answerTimeout)
+        self.timer = timer
         let number = requestCount
         let loop = context.eventLoop
         let bound = NIOLoopBound(self, eventLoop: loop)
         let connections = NIOLoopBound(connections, eventLoop: loop)
         let compresses = service.acceptsGzip(head)
         let task = Task(executorPreference: service.workers) { [service] in
-            var answer = await job()
+            var answer = await RequestTimer.current.withValue(timer) { await job() }
             if compresses { answer = service.compressed(answer) }
             loop.execute { [answer] in
                 connections.value.leaveWorkers()
@@ -293,6 +297,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         guard now >= deadline else { return }
         switch state {
         case .working(let head, _, let task):
+            guard timer?.isOver(at: now) != false else { return }
             task.cancel()
             finish(head, head.method == .POST ? service.timedOut : service.silent)
         case .idle, .receiving, .asking, .shakingHands, .discarding, .closed: close()

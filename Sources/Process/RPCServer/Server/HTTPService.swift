@@ -3,6 +3,7 @@ package import NIOCore
 package import NIOHTTP1
 import Primitives
 import Synchronization
+import Waiting
 
 /// What goes back over HTTP: status, body, and whether the connection ends with it.
 package struct HTTPAnswer: Sendable {
@@ -51,6 +52,12 @@ final class HTTPService: Sendable {
     let handler: RequestHandler?
     /// Replaced when the chain behind the server is.
     let current: Mutex<Reporter>
+    /// Signals the end of a suspension.
+    let resumptions: ChangeSignal = .init()
+    /// The requests that wait for it. They count towards `requestsWaitingMax`.
+    let heldCount: Atomic<Int> = .init(0)
+
+    private static let heldNamespaces: [String] = ["eth_", "net_", "web3_", "klay_", "kaia_"]
 
     var reporter: Reporter { current.withLock { $0 } }
     var dispatcher: Dispatcher { current.withLock { $0.dispatcher } }
@@ -68,9 +75,10 @@ final class HTTPService: Sendable {
 
     /// Answers a small request on the spot where that needs no waiting.
     func begin(_ body: Bytes, from caller: Caller) -> Beginning {
-        let dispatcher: Dispatcher = dispatcher
+        let (dispatcher, isSuspended): (Dispatcher, Bool) = current.withLock { ($0.dispatcher, $0.suspension != nil) }
         do {
             let request = try dispatcher.parse(body)
+            guard !isSuspended else { return .parsed(request) }
             return dispatcher.answerAtOnce(request, from: caller).map(Beginning.answered) ?? .parsed(request)
         } catch {
             return .answered(dispatcher.answer(error))
@@ -79,12 +87,32 @@ final class HTTPService: Sendable {
 
     /// Answers any request, blocking a worker where it must.
     func answer(_ body: Bytes, parsed: JSONValue?, from caller: Caller) async -> Answer {
-        if let parsed { return await dispatcher.answer(parsed, from: caller) }
+        if let parsed { return await answer(parsed, from: caller) }
         do {
-            return await dispatcher.answer(try dispatcher.parse(body), from: caller)
+            return await answer(try dispatcher.parse(body), from: caller)
         } catch {
             return Answer(dispatcher.answer(error))
         }
+    }
+
+    /// While the chain is being replaced, queries wait for the next one, so that polling clients see no error.
+    private func answer(_ request: JSONValue, from caller: Caller) async -> Answer {
+        var (dispatcher, isSuspended): (Dispatcher, Bool) = current.withLock { ($0.dispatcher, $0.suspension != nil) }
+        if isSuspended, (request.array ?? [request]).allSatisfy(Self.isQuery) {
+            heldCount.add(1, ordering: .relaxed)
+            // The request's timeout cancels the wait.
+            _ = await resumptions.wait {
+                (dispatcher, isSuspended) = current.withLock { ($0.dispatcher, $0.suspension != nil) }
+                return !isSuspended
+            }
+            heldCount.subtract(1, ordering: .relaxed)
+        }
+        return await dispatcher.answer(request, from: caller)
+    }
+
+    private static func isQuery(_ call: JSONValue) -> Bool {
+        guard let method = call["method"]?.string else { return false }
+        return heldNamespaces.contains { method.hasPrefix($0) && !method.hasPrefix($0 + "send") }
     }
 
     var tooLarge: HTTPAnswer {

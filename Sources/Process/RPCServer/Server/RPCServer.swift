@@ -123,8 +123,8 @@ public final class RPCServer: Sendable {
     /// Requests that are being answered hold up the end for so long at most.
     private static let answersDeadline = Duration.seconds(2)
 
-    /// Keeps its ports and connections, but refuses all further requests until `resume`. It is called for a request,
-    /// and waits for the others that are being answered.
+    /// Keeps its ports and connections, but holds queries and refuses other requests until `resume`. It is called for a
+    /// request, and waits for the others that are being answered.
     package func suspend(because reason: String) async {
         let refusing: [RPCMethod] = service.dispatcher.table.map { method in
             RPCMethod(method.description, .immediate { _, _ throws(RPCError) in throw .server(reason) })
@@ -132,7 +132,9 @@ public final class RPCServer: Sendable {
         let dispatcher: Dispatcher = Dispatcher(refusing, limits: service.limits)
         service.current.withLock { ($0.dispatcher, $0.suspension) = (dispatcher, reason) }
         await feed.withLock { $0 }?.stop()
-        _ = await Poll(every: .milliseconds(5), atMost: Self.answersDeadline).until { await load.waiting <= 1 }
+        _ = await Poll(every: .milliseconds(5), atMost: Self.answersDeadline).until {
+            await load.waiting <= 1 + service.heldCount.load(ordering: .relaxed)
+        }
     }
 
     /// Serves another chain to the same connections and subscriptions.
@@ -145,6 +147,7 @@ public final class RPCServer: Sendable {
         let started: any NotificationSource = startFeed(sink, feed.withLock { $0 })
         feed.withLock { $0 = started }
         service.current.withLock { ($0.dispatcher, $0.status, $0.suspension) = (dispatcher, status, nil) }
+        service.resumptions.notify()
     }
 
     /// Stops listening, closes every connection and ends the threads.

@@ -19,8 +19,8 @@ final class WebSocketHandler: ChannelDuplexHandler {
         let request: JSONValue?
         let caller: Caller
         let byteCount: Int
-        let deadline: NIODeadline
-        /// Nil if the server's handler has the request.
+        /// Both are nil if the server's handler has the request.
+        let timer: RequestTimer?
         let task: Task<Void, Never>?
     }
 
@@ -196,15 +196,18 @@ final class WebSocketHandler: ChannelDuplexHandler {
         let loop = context.eventLoop
         let bound = NIOLoopBound(self, eventLoop: loop)
         let connections = NIOLoopBound(connections, eventLoop: loop)
+        let timer: RequestTimer = .init(limits.answerTimeout)
         let task = Task(executorPreference: service.workers) { [service, request] in
-            let answer = await service.answer(bytes, parsed: request, from: caller)
+            let answer = await RequestTimer.current.withValue(timer) {
+                await service.answer(bytes, parsed: request, from: caller)
+            }
             loop.execute {
                 connections.value.leaveWorkers()
                 bound.value.answered(call, answer)
             }
         }
         calls[call] = Call(
-            request: request, caller: caller, byteCount: bytes.count, deadline: .now() + limits.answerTimeout,
+            request: request, caller: caller, byteCount: bytes.count, timer: timer,
             task: task)
     }
 
@@ -213,7 +216,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
         release(request.body.count)
         callCount += 1
         let call: UInt64 = callCount
-        calls[call] = Call(request: nil, caller: request.caller, byteCount: 0, deadline: .distantFuture, task: nil)
+        calls[call] = Call(request: nil, caller: request.caller, byteCount: 0, timer: nil, task: nil)
         // Later, because the handler may respond while `beginWaiting` runs.
         let finish: (HTTPAnswer) -> Void = { answer in
             channel.eventLoop.assumeIsolated().execute { self.answered(call, Answer(answer.body, place: answer.place)) }
@@ -299,7 +302,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
             if now >= closesBy { context?.close(promise: nil) }
             return
         }
-        for (number, call) in calls where now >= call.deadline {
+        for (number, call) in calls where call.timer?.isOver(at: now) == true {
             calls[number] = nil
             call.task?.cancel()
             finish(Answer(service.dispatcher.timeoutAnswer(to: call.request)), call.caller, call.byteCount)
