@@ -21,7 +21,7 @@ public final class ChainStore {
     /// The same for transactions, which limits the time of re-execution after a crash.
     public static let pendingTransactionsMax: Int = 32_768
     /// Trie nodes kept in memory because they were read or written lately, in bytes.
-    public static let cachedTrieBytesMax = 6 << 20
+    public static let cachedTrieBytesMax = 16 << 20
     /// Accounts kept in memory because they were read or written lately.
     public static let cachedAccountsMax = 16_384
     /// Words of storage kept in memory because they were read or written lately.

@@ -1,7 +1,7 @@
 internal import Chain
 internal import Primitives
 
-// The parts of the step to version 5 that rewrite rows. Blocks keep their uncompressed rows, which stay readable.
+// The parts of the steps to versions 5 and 6 that rewrite rows. Blocks keep their uncompressed rows, which stay readable.
 extension Migration {
     /// Rows between two progress reports.
     static let reportedRows = 4_096
@@ -17,6 +17,25 @@ extension Migration {
             DROP TABLE trie_history; DROP INDEX IF EXISTS votes_by_validator; DROP INDEX block_hashes;
             \(Schema.blockHashes)
             """)
+    }
+
+    /// It moves a portion at a time, so that the new table reuses the pages of the old one.
+    static func moveAccountTrie(_ database: Database, _ context: Context) throws(StorageError) {
+        let state = StateTables(database)
+        let rows: String = "FROM trie_rows WHERE owner = x'' AND length(path) <= \(TrieColumns.shortPathBytesMax)"
+        let read: Statement = database.prepare("SELECT path, node \(rows) ORDER BY path LIMIT \(reportedRows)")
+        let delete: Statement = database.prepare("DELETE \(rows) AND path <= ?1")
+        let total: Int64 = try database.prepare("SELECT count(*) \(rows)").first { $0.int64(0) } ?? 0
+        for count in stride(from: 0, to: total, by: reportedRows) {
+            context.report("moving the account trie, row \(count) of \(total)")
+            var last: Bytes = []
+            try read.rows { (row) throws(StorageError) in
+                last = row.bytes(0)
+                try state.write(row.bytes(1), at: TrieColumns(owner: [], path: last))
+                return true
+            }
+            try delete.bind(1, last).run()
+        }
     }
 
     /// All earlier rows form one segment.

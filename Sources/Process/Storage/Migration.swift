@@ -80,12 +80,15 @@ struct Migration {
             version: 4, change: "indexes logs, and stores blocks and trie history more compactly",
             statements: { (_) throws(StorageError) in [Schema.trieDeltas, Schema.logHeights] },
             rewrite: { (database, context) throws(StorageError) in try convertToVersion5(database, context) }),
-        Migration(version: 5, change: "lets the state be written between blocks") { (_) throws(StorageError) in
-            [
-                "ALTER TABLE accounts RENAME TO account_rows", "ALTER TABLE storage RENAME TO storage_rows",
-                Schema.stateViews,
-            ]
-        },
+        Migration(
+            version: 5, change: "lets the state be written between blocks, and gives the account trie its own table",
+            statements: { (_) throws(StorageError) in
+                [
+                    "ALTER TABLE accounts RENAME TO account_rows", "ALTER TABLE storage RENAME TO storage_rows",
+                    "ALTER TABLE trie_nodes RENAME TO trie_rows", Schema.stateViews, Schema.accountTrie,
+                ]
+            },
+            rewrite: { (database, context) throws(StorageError) in try moveAccountTrie(database, context) }),
     ]
 
     static let oldestVersion = all.map(\.version).min() ?? Schema.version

@@ -96,13 +96,15 @@ enum Schema {
 
         \(stateViews)
 
-        CREATE TABLE trie_nodes( -- The latest Merkle Patricia tries; nodes under 32 bytes are inlined.
+        CREATE TABLE "trie_rows"( -- The rows of trie_nodes that are not in account_trie_rows.
             owner BLOB NOT NULL, -- empty: the account trie; 0: the storage of block hashes (EIP-2935); else
                 -- keccak256 of the address whose storage it is
             path BLOB NOT NULL, -- nibbles packed in bytes, then a byte with their number
             node BLOB NOT NULL, -- RLP
             PRIMARY KEY (owner, path)
         ) STRICT, WITHOUT ROWID;
+
+        \(accountTrie)
 
         \(trieDeltas)
 
@@ -153,6 +155,18 @@ enum Schema {
         ) STRICT;
         """
 
+    /// Since version 6. With integer keys, SQLite reads and writes these rows a third faster.
+    static let accountTrie: String = """
+        CREATE TABLE account_trie_rows( -- The nodes of the account trie, down to a depth of ten nibbles.
+            id INTEGER PRIMARY KEY, -- path, padded with zeros to six bytes
+            path BLOB NOT NULL,
+            node BLOB NOT NULL
+        ) STRICT;
+
+        CREATE VIEW trie_nodes AS -- The latest Merkle Patricia tries; nodes under 32 bytes are inlined.
+            SELECT x'' AS owner, path, node FROM account_trie_rows UNION ALL SELECT owner, path, node FROM trie_rows;
+        """
+
     /// Since version 6. They are for users, and hide a flush that is under way: for a key that it has reached, the first
     /// history row above `state_height` has the value.
     static let stateViews: String = """
@@ -176,9 +190,10 @@ enum Schema {
                     AND height > \(stateHeight));
         """
 
-    /// Lets a connection that cannot migrate read the state of a file from before version 6.
+    /// Today's names for the tables of versions 2 to 5.
     static let earlierStateTables: String = """
         CREATE TEMP VIEW account_rows AS SELECT * FROM accounts; CREATE TEMP VIEW storage_rows AS SELECT * FROM storage;
+        CREATE TEMP VIEW trie_rows AS SELECT * FROM trie_nodes;
         """
 
     private static let stateHeight: String = "(SELECT value FROM meta WHERE key = 'state_height')"

@@ -152,7 +152,7 @@ struct `A chain's file that is not what it should be` {
             _ = try view.storage(TestChain.contract, 3, at: 4)
         },
         Wound(sql: "UPDATE code SET code = x'77'") { view, _ in _ = try view.code(keccak256([0x60, 0x00])) },
-        Wound(sql: "UPDATE trie_nodes SET node = CAST(node || x'77' AS BLOB)") { view, chain in
+        Wound(sql: "UPDATE account_trie_rows SET node = CAST(node || x'77' AS BLOB)") { view, chain in
             _ = try view.proof(of: chain.addresses[0], slots: [], at: 4)
         },
         Wound(sql: "UPDATE trie_deltas SET node = CAST(node || x'77' AS BLOB)") { view, chain in
@@ -161,7 +161,7 @@ struct `A chain's file that is not what it should be` {
         Wound(sql: "UPDATE trie_checkpoints SET root = zeroblob(32)") { view, chain in
             _ = try view.proof(of: chain.addresses[0], slots: [], at: 2)
         },
-        Wound(sql: "DELETE FROM trie_nodes WHERE length(path) = 2") { view, chain in
+        Wound(sql: "DELETE FROM account_trie_rows WHERE length(path) = 2") { view, chain in
             _ = try view.proof(of: chain.addresses[0], slots: [], at: 4)
         },
     ]
@@ -181,7 +181,7 @@ struct `A chain's file that is not what it should be` {
 
     @Test(arguments: [
         "DELETE FROM meta WHERE key = 'state_height'", "UPDATE meta SET value = 9 WHERE key = 'state_height'",
-        "UPDATE blocks SET header = x'c0' WHERE height = 4", "DELETE FROM trie_nodes",
+        "UPDATE blocks SET header = x'c0' WHERE height = 4", "DELETE FROM account_trie_rows",
         "DELETE FROM meta WHERE key = 'block_dictionary'",
         "UPDATE blocks SET hash = zeroblob(32) WHERE height = 3", "DELETE FROM blocks WHERE height > 0",
     ])

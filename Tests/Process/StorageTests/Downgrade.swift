@@ -6,13 +6,15 @@ extension Database {
     static let toVersion5 = """
         DROP VIEW accounts; ALTER TABLE account_rows RENAME TO accounts;
         DROP VIEW storage; ALTER TABLE storage_rows RENAME TO storage;
+        INSERT INTO trie_rows SELECT x'', path, node FROM account_trie_rows;
+        DROP VIEW trie_nodes; DROP TABLE account_trie_rows; ALTER TABLE trie_rows RENAME TO trie_nodes;
         UPDATE meta SET value = 5 WHERE key = 'schema_version';
         """
 
     /// Rewrites a store the way version 4 wrote it.
     func downgradeToVersion4() throws {
         let tables = Tables(self)
-        try execute("BEGIN; \(Migration.trieHistory)")
+        try execute("BEGIN; \(Self.toVersion5) \(Migration.trieHistory)")
         try writeTrieHistoryOfVersion4(tables)
         let update = prepare("UPDATE blocks SET header = ?2, extension = ?3, certificate = ?4 WHERE height = ?1")
         for height in 0...(try tables.blocks.headHeight() ?? 0) {
@@ -25,7 +27,6 @@ extension Database {
             """
             UPDATE trie_nodes SET owner = \(owner) WHERE owner = x'00';
             UPDATE trie_history SET owner = \(owner) WHERE owner = x'00';
-            \(Self.toVersion5)
             DROP TABLE trie_deltas; DROP TABLE trie_segments; DROP TABLE log_heights;
             DROP INDEX block_hashes; CREATE UNIQUE INDEX block_hashes ON blocks(hash);
             CREATE INDEX votes_by_validator ON votes(validator, round);

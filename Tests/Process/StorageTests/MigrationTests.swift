@@ -34,7 +34,9 @@ struct `A store of an earlier version` {
     }
 
     /// The name of a file with the first blocks of `grown`, whose state is written up to one of them only.
-    func store(_ aging: String, blocks: Int = 9, flushed: Int = 6) throws -> (name: String, chain: TestChain) {
+    func store(_ aging: String, blocks: Int = 9, flushed: Int = 6, isVersion5: Bool = false) throws -> (
+        name: String, chain: TestChain
+    ) {
         let chain = try Self.grown.get()
         let name = scratch.fresh("chain.sqlite")
         let store = try ChainStore.open(path: scratch[name], genesis: chain.genesis)
@@ -43,7 +45,7 @@ struct `A store of an earlier version` {
             try store.append(block)
             if block.number == Height(flushed) { try store.flush() }
         }
-        try store.database.downgradeToVersion4()
+        try isVersion5 ? store.database.execute(Database.toVersion5) : store.database.downgradeToVersion4()
         try store.database.execute(aging)
         let copy = scratch.fresh("copy.sqlite")
         try scratch.copyDatabase(name, to: copy)
@@ -108,12 +110,13 @@ struct `A store of an earlier version` {
                 copies.append(Result { try scratch.copyDatabase(name, to: copy) }.map { copy })
             })
         _ = try Migration.run(on: database, context)
-        #expect(copies.count == 4)
+        #expect(copies.count == 5)
         for copy in copies { try expectConversion(of: copy.get(), chain, from: version) }
     }
 
-    @Test func `is as before wherever the disk filled up during its conversion`() throws {
-        let (name, chain) = try store("VACUUM")
+    @Test(arguments: [4, 5])
+    func `is as before wherever the disk filled up during its conversion`(version: Int) throws {
+        let (name, chain) = try store("VACUUM", isVersion5: version == 5)
         let database = try Database(path: scratch[name], mode: .owner)
         let context = Migration.Context(compression: { BlockCompression(chain.genesis) }, report: { _ in })
         let pages = try #require(Int(database.text("PRAGMA page_count") ?? ""))
@@ -127,10 +130,10 @@ struct `A store of an earlier version` {
             }
             let copy = scratch.fresh("full.sqlite")
             try scratch.copyDatabase(name, to: copy)
-            try expectConversion(of: copy, chain, from: 4)
+            try expectConversion(of: copy, chain, from: version)
             return true
         }
-        #expect(failures.count >= 3)
+        #expect(failures.count >= (version == 4 ? 3 : 1))
         #expect(try MetaTable(database).version() == Schema.version)
     }
 

@@ -2,6 +2,7 @@ import Chain
 import EVM
 import Primitives
 import Testing
+import Trie
 import Validation
 
 @testable import Storage
@@ -157,6 +158,18 @@ struct StateFlushTests {
         let store = try flushingStore(&chain)
         try store.flush()
         try store.database.execute(Database.toVersion5)
-        try expectStates(StoreReader(path: store.path), chain, through: 7)
+        let (reader, address) = (try StoreReader(path: store.path), chain.addresses[0])
+        try expectStates(reader, chain, through: 7)
+        let leaf = try reader.read { (view) throws(StorageError) in try view.proof(of: address, slots: [], at: 5).leaf }
+        #expect(try leaf?.account == chain.ledgers[5].account(address))
+    }
+
+    @Test func `nodes of any depth have rows of their own`() throws {
+        let state = try tries.open(TestChain(seed: 7)).tables.state
+        let paths = (1...64).flatMap { depth in
+            [0, 1, 15].map { TriePath(nibbles: Bytes(repeating: $0, count: depth)) }
+        }
+        for path in paths + [.root] { try state.write(path.bytes, at: TrieKey(nil, path).columns) }
+        for path in paths + [.root] { #expect(try state.node(TrieKey(nil, path)) == path.bytes) }
     }
 }

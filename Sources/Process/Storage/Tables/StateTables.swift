@@ -12,7 +12,10 @@ final class StateTables {
     private let readSlot, writeSlot, deleteSlot, readSlots: Statement
     private let readCode, writeCode: Statement
     private let readNode, writeNode, deleteNode: Statement
+    private let readAccountNode, writeAccountNode, deleteAccountNode: Statement
     private let readTransaction, writeTransaction, deleteTransaction: Statement
+    /// False for a file from before version 6.
+    private var hasAccountTrieTable: Bool = true
 
     init(_ database: Database) {
         path = database.path
@@ -28,15 +31,25 @@ final class StateTables {
         readSlots = database.prepare("SELECT slot FROM storage_rows WHERE address = ?1 LIMIT ?2")
         readCode = database.prepare("SELECT code FROM code WHERE hash = ?1")
         writeCode = database.prepare("INSERT OR IGNORE INTO code(hash, code) VALUES (?1, ?2)")
-        readNode = database.prepare("SELECT node FROM trie_nodes WHERE owner = ?1 AND path = ?2")
-        writeNode = database.prepare("INSERT OR REPLACE INTO trie_nodes(owner, path, node) VALUES (?1, ?2, ?3)")
-        deleteNode = database.prepare("DELETE FROM trie_nodes WHERE owner = ?1 AND path = ?2")
+        readNode = database.prepare("SELECT node FROM trie_rows WHERE owner = ?1 AND path = ?2")
+        writeNode = database.prepare("INSERT OR REPLACE INTO trie_rows(owner, path, node) VALUES (?1, ?2, ?3)")
+        deleteNode = database.prepare("DELETE FROM trie_rows WHERE owner = ?1 AND path = ?2")
+        readAccountNode = database.prepare("SELECT node FROM account_trie_rows WHERE id = ?1")
+        writeAccountNode = database.prepare(
+            "INSERT OR REPLACE INTO account_trie_rows(id, path, node) VALUES (?1, ?2, ?3)")
+        deleteAccountNode = database.prepare("DELETE FROM account_trie_rows WHERE id = ?1")
         readTransaction = database.prepare(
             "SELECT height, position FROM transactions WHERE hash_prefix = ?1 ORDER BY height, position")
         writeTransaction = database.prepare(
             "INSERT OR IGNORE INTO transactions(hash_prefix, height, position) VALUES (?1, ?2, ?3)")
         deleteTransaction = database.prepare(
             "DELETE FROM transactions WHERE hash_prefix = ?1 AND height = ?2 AND position = ?3")
+    }
+
+    /// Lets a connection that cannot migrate read the state of a file from before version 6.
+    func useEarlierTables(of database: Database) throws(StorageError) {
+        try database.execute("PRAGMA query_only = OFF; \(Schema.earlierStateTables) PRAGMA query_only = ON")
+        hasAccountTrieTable = false
     }
 
     // MARK: Accounts
@@ -114,12 +127,18 @@ final class StateTables {
     }
 
     func node(at columns: TrieColumns) throws(StorageError) -> Bytes? {
+        if hasAccountTrieTable, let id = columns.accountTrieID {
+            return try readAccountNode.bind(1, id).first { $0.bytes(0) }
+        }
         readNode.bind(1, columns.owner).bind(2, columns.path)
         return try readNode.first { (row) throws(StorageError) in row.bytes(0) }
     }
 
     func write(_ node: Bytes?, at columns: TrieColumns) throws(StorageError) {
-        if let node {
+        if let id = columns.accountTrieID {
+            guard let node else { return try deleteAccountNode.bind(1, id).run() }
+            try writeAccountNode.bind(1, id).bind(2, columns.path).bind(3, node).run()
+        } else if let node {
             try writeNode.bind(1, columns.owner).bind(2, columns.path).bind(3, node).run()
         } else {
             try deleteNode.bind(1, columns.owner).bind(2, columns.path).run()
@@ -185,13 +204,27 @@ struct TrieColumns: Comparable {
     static let blockHashOwner = keccak256(SystemAddress.history)
     static let abbreviatedOwner: Bytes = [0]
 
+    /// The longest `path` of a node in `account_trie_rows`: ten nibbles and their number. Few nodes lie deeper.
+    static let shortPathBytesMax: Int = 6
+
     init(_ key: TrieKey) {
-        owner = key.owner == Self.blockHashOwner ? Self.abbreviatedOwner : key.owner?.bytes ?? []
         var bytes = key.path.bytes
         let count = bytes.removeFirst()
         bytes.append(count)
-        path = bytes
-        pathPrefix = bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) } << (8 * max(0, 8 - bytes.count))
+        self.init(owner: key.owner == Self.blockHashOwner ? Self.abbreviatedOwner : key.owner?.bytes ?? [], path: bytes)
+    }
+
+    init(owner: Bytes, path: Bytes) {
+        (self.owner, self.path) = (owner, path)
+        var prefix: UInt64 = 0
+        for index in 0..<min(8, path.count) { prefix |= UInt64(path[index]) << (56 - 8 * index) }
+        pathPrefix = prefix
+    }
+
+    /// Its key in `account_trie_rows`, or nil if it belongs in `trie_rows`. It is `path`, padded with zeros. That is unique,
+    /// because only the root's path ends with a zero.
+    var accountTrieID: UInt64? {
+        owner.isEmpty && path.count <= Self.shortPathBytesMax ? pathPrefix >> (64 - 8 * Self.shortPathBytesMax) : nil
     }
 
     static func < (left: TrieColumns, right: TrieColumns) -> Bool {
