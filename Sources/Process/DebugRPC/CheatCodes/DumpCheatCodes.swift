@@ -97,6 +97,8 @@ extension RPCContext {
     }
 
     fileprivate func compressed(_ text: Bytes) throws(RPCError) -> Bytes {
+        RequestTimer.suspend()
+        defer { RequestTimer.resume() }
         guard let packed = gzipped(text) else { throw .internalError("the state could not be compressed") }
         return packed
     }

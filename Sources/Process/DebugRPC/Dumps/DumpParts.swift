@@ -4,17 +4,21 @@ import EVM
 package import EthRPC
 import EthereumChain
 import JSON
+import NIOCore
 import NodeAPI
 package import Primitives
 package import RPCServer
+import Synchronization
 import ToolProfiles
 import Validation
 
 /// Writes a node's chain in anvil's format.
-package struct StateDumper: Sendable {
+package final class StateDumper: Sendable {
     fileprivate let context: RPCContext
     /// By block. A periodic dump executes only the new blocks.
-    fileprivate let executed: ExecutedBlocks<DumpedTransactions> = .init(bytesMax: Self.executedBytesMax)
+    fileprivate let executed: ExecutedBlocks<DumpedTransactions> = .init(bytesMax: StateDumper.executedBytesMax)
+    /// Of the dump that was continued last. Any other dump finds its place again by its cursor.
+    private let paused: Mutex<(cursor: JSONValue, required: [Address], work: DumpWork)?> = .init(nil)
 
     private static let executedBytesMax: Int = 256 << 20
 
@@ -26,10 +30,16 @@ package struct StateDumper: Sendable {
     func part(from start: DumpCursor?, including required: [Address] = [], withStates: Bool) throws(RPCError) -> (
         text: Bytes, next: DumpCursor?
     ) {
+        RequestTimer.suspend()
+        defer { RequestTimer.resume() }
         let height: Height = start?.height ?? context.chain.headHeight
         return try RequestHold.holding(from: min(height, context.chain.oldestState)) { () throws(RPCError) in
-            var writer: DumpPartWriter = try .init(self, at: height, from: start, withStates: withStates)
+            let work: DumpWork? = paused.withLock {
+                $0?.cursor == start?.json && $0?.required == required ? $0.take()?.work : nil
+            }
+            var writer: DumpPartWriter = try .init(self, at: height, from: start, work, withStates: withStates)
             let isComplete: Bool = try writer.write(including: required, isFirst: start == nil)
+            if !isComplete { paused.withLock { $0 = (writer.cursor.json, required, writer.work) } }
             return (writer.text, isComplete ? nil : writer.cursor)
         }
     }
@@ -40,11 +50,28 @@ package struct StateDumper: Sendable {
             let part: (text: Bytes, next: DumpCursor?) = try part(from: cursor, withStates: withStates)
             text += part.text
             cursor = part.next
+            guard !Task.isCancelled else { throw .timeout }
             guard text.count <= bytesMax else {
                 throw .server("the state exceeds \(bytesMax.grouped) bytes: use `anvil --dump-state`")
             }
         } while cursor != nil
         return text
+    }
+}
+
+/// What a part of a dump would otherwise have to read or sort again.
+private struct DumpWork: Sendable {
+    let outline: JSONValue
+    /// What the loaded file has about its accounts, besides their state.
+    var unknown: [Address: JSONValue] = [:]
+    /// It is at the account of the cursor.
+    var accounts: (walk: AccountWalk, current: Account?)?
+
+    init(_ archive: StateArchive?) throws(RPCError) {
+        outline = try reading { () throws(ChainReadError) in try archive?.outline() } ?? [:]
+        for entry in outline["accounts"]?.object?.members ?? [] {
+            if let address = Address(hexText: entry.name) { unknown[address] = entry.value }
+        }
     }
 }
 
@@ -55,19 +82,18 @@ private struct DumpPartWriter {
     private let dumper: StateDumper
     private let genesis: Genesis
     private let archive: StateArchive?
-    private let outline: JSONValue
+    private(set) var work: DumpWork
     private let withStates: Bool
     private let deadline: TimeLimit = .after(Self.partTime)
 
-    /// A part ends after the first item or slot beyond this size, or after the first block beyond this time.
+    /// A part ends after the first account, slot or block beyond this size or time.
     private static let (partBytes, partTime): (Int, Duration) = (6 << 20, .seconds(1))
-    /// Accounts of a chain, and slots of an account.
-    private static let entriesMax: Int = 1 << 24
     /// The latest heights whose states are added to `historical_states`.
     private static let statesMax: Height = 500
 
     private var context: RPCContext { dumper.context }
     private var chain: any ChainReader { context.chain }
+    private var outline: JSONValue { work.outline }
     private var isFork: Bool { genesis.origin != nil }
 
     private var version: String {
@@ -75,10 +101,12 @@ private struct DumpPartWriter {
             + (cursor.list == 0 ? "\(chain.overrideVersion)" : "")
     }
 
-    init(_ dumper: StateDumper, at height: Height, from start: DumpCursor?, withStates: Bool) throws(RPCError) {
+    init(_ dumper: StateDumper, at height: Height, from start: DumpCursor?, _ work: DumpWork?, withStates: Bool)
+        throws(RPCError)
+    {
         guard case .own(let spec) = dumper.context.profile.rules else { throw .server("this chain cannot be dumped") }
         let archive: StateArchive? = (dumper.context.chain as? ArchivedChain)?.archive
-        outline = try reading { () throws(ChainReadError) in try archive?.outline() } ?? [:]
+        if let work { self.work = work } else { self.work = try DumpWork(archive) }
         (self.dumper, genesis, self.archive, self.withStates) = (dumper, spec.genesis, archive, withStates)
         cursor = start ?? DumpCursor(height: height, version: "")
         if start == nil { cursor.version = version }
@@ -158,12 +186,12 @@ private struct DumpPartWriter {
 
     // MARK: Accounts
 
-    /// The accounts and slots that are written even if the chain does not store them. As in anvil, a fork adds what its
-    /// transactions have read, so that they can be repeated without the origin.
-    private func listed() throws(RPCError) -> [Address: Set<UInt256>] {
+    /// The accounts that are written even if they no longer exist.
+    private var initialAddresses: [Address] { genesis.accounts.map(\.address) + work.unknown.keys }
+
+    /// As in anvil, a fork adds what its transactions have read, so that they can be repeated without the origin.
+    private func touched() throws(RPCError) -> [Address: Set<UInt256>] {
         var found: [Address: Set<UInt256>] = [:]
-        let loaded: [Address] = outline["accounts"]?.object?.members.compactMap { try? Address(hex: $0.name) } ?? []
-        for address in loaded + genesis.accounts.map(\.address) { found[address] = [] }
         guard isFork else { return found }
         var height: Height = genesis.height + 1
         while let block = try block(from: height) {
@@ -175,57 +203,77 @@ private struct DumpPartWriter {
         return found
     }
 
-    private func addresses(at height: Height, and others: some Sequence<Address>) throws(RPCError) -> [Address] {
-        Set(try reading { () throws(ChainReadError) in try chain.addresses(at: height, countMax: Self.entriesMax) })
-            .union(others).sorted()
-    }
-
-    private func slots(of address: Address, at height: Height, and others: Set<UInt256>?) throws(RPCError) -> [UInt256]
-    {
-        let own: [UInt256] = try reading { () throws(ChainReadError) in
-            try chain.slots(of: address, at: height, countMax: Self.entriesMax)
-        }
-        return (others ?? []).union(own).sorted()
-    }
-
     private mutating func addAccounts(including required: [Address]) throws(RPCError) -> Bool {
-        let listed: [Address: Set<UInt256>] = try listed().merging(required.map { ($0, []) }) { slots, _ in slots }
-        let unknown: [String: JSONValue] = outline["accounts"]?.object?.dictionary ?? [:]
-        for address in try addresses(at: cursor.height, and: listed.keys) where address >= cursor.address {
-            cursor.address = address
-            guard text.count < Self.partBytes else { return false }
-            guard !AnvilDump.isChains(address) else {
-                if let kept = unknown[address.hex] { append(Bytes(#""\#(address.hex)":"#.utf8) + kept.dumpText) }
-                continue
-            }
-            // On a fork, what a dump leaves out would be the origin's again.
-            guard
-                let account = try context.account(address, at: cursor.height)
-                    ?? (listed[address] != nil || isFork ? Account() : nil)
-            else { continue }
-            if cursor.slot == nil {
-                append(#""\#(address.hex)":{"nonce":\#(account.nonce),"balance":"\#(account.balance.quantity)","#.utf8)
-                text += #""code":"\#(try context.code(of: account).hex)","storage":{"#.utf8
-            }
-            // An account without code or nonce has no storage.
-            if account.hasCode || account.nonce > 0, try !addSlots(and: listed[address]) { return false }
-            text += "}".utf8
-            close(with: unknown[address.hex])
-            cursor.slot = nil
+        var walk: AccountWalk
+        var entry: (address: Address, account: Account?)?
+        if let paused = work.accounts.take() {
+            (walk, entry) = (paused.walk, (cursor.address, paused.current))
+        } else {
+            walk = try AccountWalk(
+                context, at: cursor.height, from: cursor.address, onForkListing: isFork ? cursor.height : nil,
+                including: initialAddresses + required, touched())
+            entry = try walk.nextAccount()
+            if let slot = cursor.slot { try walk.beginStorage(after: slot) }
         }
-        return true
+        var writer: JSONWriter = .init()
+        while let (address, account) = entry {
+            cursor.address = address
+            guard !isFull(writer.count), try add(account ?? Account(), &walk, to: &writer) else { break }
+            entry = try walk.nextAccount()
+        }
+        work.accounts = entry.map { (walk, $0.account) }
+        var written: ByteBuffer = writer.finish()
+        let added: Bytes = written.readBytes(length: written.readableBytes) ?? []
+        // The previous part may have ended after the last slot of an account.
+        if cursor.needsComma, added.first == UInt8(ascii: "\"") { text += ",".utf8 }
+        text += added
+        cursor.needsComma = cursor.needsComma || !added.isEmpty
+        return entry == nil
     }
 
-    /// - Returns: Whether the account has no more slots.
-    private mutating func addSlots(and others: Set<UInt256>?) throws(RPCError) -> Bool {
-        for slot in try slots(of: cursor.address, at: cursor.height, and: others)
-        where cursor.slot.map({ slot > $0 }) ?? true {
-            let value: UInt256 = try context.word(slot, of: cursor.address, at: cursor.height)
-            guard !value.isZero || isFork else { continue }
-            text += #"\#(cursor.slot == nil ? "" : ",")"\#(slot.hash.hex)":"\#(value.hash.hex)""#.utf8
-            cursor.slot = slot
-            if text.count >= Self.partBytes { return false }
+    /// Only a fork reads slowly enough to need the clock.
+    private func isFull(_ bytes: Int) -> Bool { bytes >= Self.partBytes || (isFork && bytes > 0 && deadline.isOver) }
+
+    /// Writes the account of the cursor, or the rest of it.
+    ///
+    /// - Returns: Whether it has no more slots.
+    private mutating func add(_ account: Account, _ walk: inout AccountWalk, to writer: inout JSONWriter)
+        throws(RPCError) -> Bool
+    {
+        let unknown: JSONValue? = work.unknown[cursor.address]
+        guard !AnvilDump.isChains(cursor.address) else {
+            guard let unknown else { return true }
+            writer.name(hex: cursor.address)
+            writer.value(unknown)
+            return true
         }
+        let mayHaveStorage: Bool = account.hasCode || account.nonce > 0
+        if cursor.slot == nil {
+            writer.name(hex: cursor.address)
+            writer.beginObject()
+            writer.name("nonce")
+            writer.number(account.nonce)
+            writer.name("balance")
+            writer.quantity(account.balance)
+            writer.name("code")
+            writer.hex(account.hasCode ? try context.code(of: account) : [])
+            writer.name("storage")
+            writer.beginObject()
+            if mayHaveStorage { try walk.beginStorage() }
+        }
+        while mayHaveStorage, let (slot, value) = try walk.nextWord() {
+            writer.name(hex: slot.hash)
+            writer.hex(value.hash)
+            cursor.slot = slot
+            if isFull(writer.count) { return false }
+        }
+        writer.endObject()
+        for field in unknown?.object?.members ?? [] {
+            writer.name(text: field.name)
+            writer.value(field.value)
+        }
+        writer.endObject()
+        cursor.slot = nil
         return true
     }
 
@@ -264,7 +312,7 @@ private struct DumpPartWriter {
             ? max(chain.oldestState, cursor.height - min(cursor.height, Self.statesMax))
             : genesis.pin.map { $0.number + 1 } ?? 0
         let tagsTypes: Bool = try archived(StateArchive.Key.typeTags) != nil
-        let listed: [Address: Set<UInt256>] = list == .states && isFork ? try listed() : [:]
+        let listed: [Address: Set<UInt256>] = list == .states ? try touched() : [:]
         while let block = try block(from: max(first, cursor.block)) {
             let height: Height = block.header.number
             switch list {
@@ -282,15 +330,15 @@ private struct DumpPartWriter {
     /// On a fork it has all that the latest state has, because loading that hides the origin's earlier values.
     private func state(at height: Height, _ listed: [Address: Set<UInt256>]) throws(RPCError) -> DumpedState {
         var state: DumpedState = .init()
-        let listing: Height = isFork ? cursor.height : height
-        for address in try addresses(at: listing, and: listed.keys) where !AnvilDump.isChains(address) {
-            guard let account = try context.account(address, at: height) ?? (isFork ? Account() : nil) else { continue }
+        var walk: AccountWalk = try .init(
+            context, at: height, onForkListing: isFork ? cursor.height : nil,
+            including: isFork ? initialAddresses : [], listed)
+        while let (address, found) = try walk.nextAccount() {
+            guard !AnvilDump.isChains(address), let account = found ?? (isFork ? Account() : nil) else { continue }
             state.accounts[address] = account
             if account.hasCode { state.codes[account.codeHash] = try context.code(of: account) }
-            for slot in try slots(of: address, at: listing, and: listed[address]) {
-                let value: UInt256 = try context.word(slot, of: address, at: height)
-                if !value.isZero || isFork { state.storage[address, default: [:]][slot] = value }
-            }
+            try walk.beginStorage()
+            while let (slot, value) = try walk.nextWord() { state.storage[address, default: [:]][slot] = value }
         }
         return state
     }
