@@ -202,7 +202,7 @@ let process: [Target] = [
         "Configuration",
         uses: [
             "Platform", "EmbeddedFiles", "Primitives", "Crypto", "JSON", "Chain", "EthereumChain", "NativeCalls",
-            "EthJSON", "ToolProfiles",
+            "ToolProfiles",
         ]),
     // Asks nodes by JSON-RPC: one call, or thousands a second.
     shell(
@@ -583,6 +583,7 @@ let basicsTests: [Target] = [
 
 let blocksTests: [Target] = [
     tests("EVMTests", uses: ["Primitives", "Crypto", "EVM", "FuzzCases"]),
+    tests("BlobTests", uses: ["Primitives", "Crypto", "Curves", "KZG", "Chain", "Blobs"]),
     tests("ChainTests", uses: ["Primitives", "Crypto", "Trie", "Chain", "Validation"]),
     tests(
         "ValidationTests",
@@ -727,8 +728,8 @@ let toolsTests: [Target] = [
         "LauncherTests",
         uses: [
             "COpenSSL", "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "FaultProofs",
-            "ChainAccess", "NativeCalls", "Node", "Incidents", "Network", "RPCServer", "NodeAPI", "EthJSON",
-            "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio, .nioPosix, .nioHTTP1,
+            "ChainAccess", "NativeCalls", "Node", "Incidents", "Network", "RPCServer", "NodeAPI", "Configuration",
+            "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio, .nioPosix, .nioHTTP1,
         ]),
     tests(
         "ProcessTests",
