@@ -202,7 +202,7 @@ let process: [Target] = [
         "Configuration",
         uses: [
             "Platform", "EmbeddedFiles", "Primitives", "Crypto", "JSON", "Chain", "EthereumChain", "NativeCalls",
-            "ToolProfiles",
+            "EthJSON", "ToolProfiles",
         ]),
     // Asks nodes by JSON-RPC: one call, or thousands a second.
     shell(
@@ -728,8 +728,8 @@ let toolsTests: [Target] = [
         "LauncherTests",
         uses: [
             "COpenSSL", "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "FaultProofs",
-            "ChainAccess", "NativeCalls", "Node", "Incidents", "Network", "RPCServer", "NodeAPI", "Configuration",
-            "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio, .nioPosix, .nioHTTP1,
+            "ChainAccess", "NativeCalls", "Node", "Incidents", "Network", "RPCServer", "NodeAPI", "EthJSON",
+            "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio, .nioPosix, .nioHTTP1,
         ]),
     tests(
         "ProcessTests",

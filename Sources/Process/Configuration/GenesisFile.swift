@@ -1,7 +1,9 @@
 public import Chain
 internal import Crypto
+internal import EthJSON
 public import JSON
 internal import Primitives
+internal import Synchronization
 
 /// A genesis as a JSON document.
 ///
@@ -22,6 +24,11 @@ public struct GenesisFile: Sendable {
 
     /// A genesis can hold all accounts of a state file.
     private static let bytesMax: Int = 4 << 30
+    /// From this size on, a file takes so long to read and hash that a process does it once, and reports its progress.
+    package static let largeBytes: Int = 1 << 20
+    /// How that report starts.
+    package static let progressPrefix: String = "loading a genesis"
+    private static let lastLarge: Mutex<(version: FileVersion, genesis: Genesis)?> = .init(nil)
 
     public init(_ genesis: Genesis) {
         self.genesis = genesis
@@ -29,13 +36,36 @@ public struct GenesisFile: Sendable {
 
     /// Reads the genesis in `file`.
     public init(file: String) throws(ConfigurationError) {
-        self = try JSONValue.reading(file, bytesMax: Self.bytesMax) { (document) throws(ConfigurationError) in
-            try Self(document: document, file: file)
+        if let known = Self.lastLarge.withLock({ $0 }), known.version == FileVersion(of: file) {
+            self.init(known.genesis)
+            return
         }
+        let version: FileVersion? = FileVersion(of: file)
+        let text: Bytes = try SettingsFile.read(file, bytesMax: Self.bytesMax)
+        // After an error the file is read as a whole, so that the message has the right line.
+        if let (accounts, rest) = AllocationLines.read(text),
+            let found = try? Self(document: JSONValue(settings: rest, file: file), adding: accounts, file: file)
+        {
+            self = found
+        } else {
+            let document: JSONValue = try .init(settings: text, file: file)
+            do { self = try Self(document: document, file: file) } catch {
+                throw error.placed { JSONParser.place(of: $0, in: text) }
+            }
+        }
+        remember(as: version)
+    }
+
+    private func remember(as version: FileVersion?) {
+        Self.lastLarge.withLock { $0 = version.flatMap { $0.size >= Self.largeBytes ? ($0, genesis) : nil } }
     }
 
     /// Reads a parsed document; `file` names it in errors.
     public init(document: JSONValue, file: String) throws(ConfigurationError) {
+        try self.init(document: document, adding: [], file: file)
+    }
+
+    private init(document: JSONValue, adding accounts: [GenesisAccount], file: String) throws(ConfigurationError) {
         let fields: UncheckedGenesis = try UncheckedGenesis.format.load(document, file: file)
         let council: Council
         do throws(CouncilError) {
@@ -46,22 +76,30 @@ public struct GenesisFile: Sendable {
         do throws(GenesisError) {
             genesis = try Genesis(
                 rules: fields.rules, council: council, timestampMilliseconds: fields.timestampMilliseconds,
-                gasLimit: fields.gasLimit, baseFeePerGas: fields.baseFeePerGas, accounts: fields.alloc)
+                gasLimit: fields.gasLimit, baseFeePerGas: fields.baseFeePerGas, accounts: accounts + fields.alloc)
         } catch {
             throw .wrong(file: file, keyPath: "", expected: "a valid genesis", found: "\(error)")
         }
     }
 
     public func write(to file: String) throws(ConfigurationError) {
-        try SettingsFile.write(json.json(pretty: true), to: file)
+        guard genesis.start.stateFile != nil, var others = json(with: []).object else {
+            return try SettingsFile.write(json.json(pretty: true), to: file)
+        }
+        others["alloc"] = nil
+        let rest: Bytes = JSONValue.object(others).json(pretty: true)
+        try SettingsFile.write(AllocationLines.text(of: genesis.writtenAccounts, followedBy: rest), to: file)
+        remember(as: FileVersion(of: file))
     }
 
     /// The document that `init(document:file:)` reads.
-    public var json: JSONValue {
+    public var json: JSONValue { json(with: genesis.writtenAccounts) }
+
+    private func json(with accounts: [GenesisAccount]) -> JSONValue {
         UncheckedGenesis(
             chainID: genesis.rules.chainID, timestampMilliseconds: genesis.timestampMilliseconds,
             gasLimit: genesis.gasLimit, baseFeePerGas: genesis.baseFeePerGas, rules: genesis.rules,
-            council: genesis.council.members, alloc: genesis.writtenAccounts
+            council: genesis.council.members, alloc: accounts
         ).json
     }
 }

@@ -69,8 +69,8 @@ extension NetworkRecord {
     /// Takes over what `genesis` says of the chain: its name, and what the accounts begin with.
     mutating func adopt(_ genesis: Genesis) {
         (chainID, genesisHash) = (genesis.rules.chainID, genesis.hash)
-        let balances = [Address: UInt256](
-            uniqueKeysWithValues: genesis.accounts.map { ($0.address, $0.balance) })
+        var balances: [Address: UInt256] = Dictionary(accounts.map { ($0.address, 0) }) { $1 }
+        for account in genesis.accounts { balances[account.address]? = account.balance }
         for index in accounts.indices { accounts[index].balance = balances[accounts[index].address] ?? 0 }
     }
 

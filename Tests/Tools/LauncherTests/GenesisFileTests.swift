@@ -1,6 +1,7 @@
 import Chain
 import Configuration
 import Crypto
+import EthJSON
 import Fixtures
 import JSON
 import Primitives
@@ -24,6 +25,23 @@ struct `A genesis file` {
                     address: Address(Bytes(repeating: 4, count: 20)), nonce: 1, balance: UInt256.max, code: [0x60, 0],
                     storage: [GenesisAccount.StorageSlot(slot: 1, value: 2)]),
             ])
+    }
+
+    @Test
+    func `with one account per line is the same chain after any edit of its layout`() throws {
+        let (genesis, folder): (Genesis, TemporaryFolder) = (try Self.genesis(), try TemporaryFolder())
+        var others: JSONObject = try #require(GenesisFile(genesis).json.object)
+        others["alloc"] = nil
+        let bytes: Bytes = AllocationLines.text(of: genesis.accounts, followedBy: JSONValue.object(others).json())
+        #expect(AllocationLines.read(bytes)?.accounts == genesis.accounts)
+        let text: String = String(decoding: bytes, as: UTF8.self)
+        for edited in [text, "\u{feff}" + text, text.split(separator: "\n").joined(separator: "\r\n")] {
+            #expect(try GenesisFile(file: folder.write(edited, to: "g.json")).genesis.hash == genesis.hash)
+        }
+        for length in stride(from: 0, to: bytes.count, by: 97) {
+            let file: String = try folder.write(String(text.prefix(length)), to: "g.json")
+            #expect(throws: ConfigurationError.self) { try GenesisFile(file: file) }
+        }
     }
 
     @Test

@@ -44,7 +44,7 @@ package struct AnvilDump: Sendable {
     static func isChains(_ address: Address) -> Bool {
         guard address != SystemAddress.accountKeys else { return false }
         return SystemAddress.nativeRange.contains(address) || Operators.addresses.contains(address)
-            || [SystemAddress.history, SystemAddress.beaconRoots].contains(address)
+            || address == SystemAddress.history || address == SystemAddress.beaconRoots
     }
 
     package init(argument: JSONValue) throws(JSONMismatch) {
@@ -63,16 +63,45 @@ package struct AnvilDump: Sendable {
         let number: Height? = try block?.optional("number", .looseNumber)
         height = try root.optional("best_block_number", .looseNumber) ?? number
         environment = try block.map(Environment.init)
-        var found: [Address: GenesisAccount] = [:]
+        var found: [GenesisAccount] = []
         for entry in try root.required("accounts", with: Self.entries) {
             do throws(JSONMismatch) {
-                let address: Address = try addressArgument(.string(entry.name))
-                if !Self.isChains(address) { found[address] = try Self.account(entry.value, at: address) }
+                let address: Address = try Self.address(entry.name)
+                if !Self.isChains(address) { found.append(try Self.account(entry.value, at: address)) }
             } catch {
                 throw JSONMismatch("account \(entry.name.prefix(RPCError.echoedTextMax)): \(error.description)")
             }
         }
-        accounts = found.values.sorted { $0.address < $1.address }
+        accounts = Self.sorted(found) { $0.address }
+    }
+
+    /// Of several items with one key, the last counts. Only the keys are moved while they are sorted.
+    private static func sorted<Item, Key: Comparable>(_ items: [Item], by key: (Item) -> Key) -> [Item] {
+        guard items.count > 1 else { return items }
+        var order: [(key: Key, index: Int)] = items.indices.map { (key(items[$0]), $0) }
+        order.sort { $0.key < $1.key }
+        return order.indices.filter { $0 + 1 == order.count || order[$0].key != order[$0 + 1].key }
+            .map { items[order[$0].index] }
+    }
+
+    static func address(_ key: String) throws(JSONMismatch) -> Address {
+        if let address = Address(hexText: key) { address } else { try addressArgument(.string(key)) }
+    }
+
+    /// Reads the form that anvil writes directly, and any other form with `read`.
+    private static func word(_ value: JSONValue, else read: (JSONValue) throws(JSONMismatch) -> UInt256)
+        throws(JSONMismatch) -> UInt256
+    {
+        if let text = value.string, (3...66).contains(text.utf8.count), let word = UInt256(hexText: text) {
+            return word
+        }
+        return try read(value)
+    }
+
+    private static func slots(_ value: JSONValue) throws(JSONMismatch) -> [GenesisAccount.StorageSlot] {
+        try entries(value).map { entry throws(JSONMismatch) in
+            try .init(slot: word(.string(entry.name), else: looseWord), value: word(entry.value, else: looseWord))
+        }
     }
 
     static func entries(_ value: JSONValue) throws(JSONMismatch) -> [JSONObject.Member] {
@@ -80,19 +109,23 @@ package struct AnvilDump: Sendable {
     }
 
     static func words(_ value: JSONValue) throws(JSONMismatch) -> [UInt256: UInt256] {
-        var words: [UInt256: UInt256] = [:]
-        for slot in try entries(value) { words[try looseWord(.string(slot.name))] = try looseWord(slot.value) }
-        return words
+        Dictionary(try slots(value).map { ($0.slot, $0.value) }) { $1 }
     }
 
     private static func account(_ value: JSONValue, at address: Address) throws(JSONMismatch) -> GenesisAccount {
         let reader: JSONReader = try .init(value)
-        var account: GenesisAccount = .init(address: address, balance: try reader.required("balance", .looseNumber))
-        (account.nonce, account.code) = (
-            try reader.required("nonce", .looseNumber), try reader.required("code", .dataArgument)
-        )
-        account.storage = try reader.required("storage", with: words).sorted { $0.key < $1.key }.map {
-            .init(slot: $0.key, value: $0.value)
+        var account: GenesisAccount = .init(address: address)
+        account.balance = try word(value["balance"] ?? .null) { _ throws(JSONMismatch) in
+            try reader.required("balance", .looseNumber)
+        }
+        if case .number(let digits) = value["nonce"], let nonce = UInt64(digits) {
+            account.nonce = nonce
+        } else {
+            account.nonce = try reader.required("nonce", .looseNumber)
+        }
+        if value["code"]?.string != "0x" { account.code = try reader.required("code", .dataArgument) }
+        if value["storage"]?.object?.isEmpty != true {
+            account.storage = sorted(try reader.required("storage", with: slots)) { $0.slot }
         }
         // As with anvil_setStorageAt: EIP-161 could otherwise delete the account and leave its storage behind.
         if account.nonce == 0, account.code.isEmpty, account.storage.contains(where: { !$0.value.isZero }) {

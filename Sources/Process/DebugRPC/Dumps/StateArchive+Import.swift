@@ -20,7 +20,7 @@ extension StateArchive {
             let items: [JSONValue] = list == .blocks ? chain.items : try list.items(in: dump.document)
             try add(items.enumerated().map { (Key.item(UInt64($0), of: list), $1.dumpText) })
         }
-        var records: [SharedRecords.Record] = [(Key.outline, try Self.outline(of: dump.document).dumpText)]
+        var records: [SharedRecords.Record] = [(Key.outline, try Self.outline(of: dump, onFork: onFork).dumpText)]
         for account in onFork ? dump.accounts : [] {
             let leaf: AccountLeaf = .init(
                 nonce: account.nonce, balance: account.balance, storageRoot: Header.emptyTrieRoot,
@@ -45,12 +45,20 @@ extension StateArchive {
         return encoder.bytes
     }
 
-    private static func outline(of document: JSONValue) throws(JSONMismatch) -> JSONValue {
+    /// It leaves out the accounts about which the genesis has everything.
+    private static func outline(of dump: AnvilDump, onFork: Bool) throws(JSONMismatch) -> JSONValue {
+        let (document, known): (JSONValue, [String]) = (dump.document, ["nonce", "balance", "code", "storage"])
         var accounts: [String: JSONValue] = [:]
+        for account in dump.accounts where onFork || account.isEmpty || account.address == SystemAddress.accountKeys {
+            accounts[account.address.hex] = [:]
+        }
         for entry in try AnvilDump.entries(document["accounts"] ?? .null) {
-            let address: Address = try addressArgument(.string(entry.name))
-            accounts[address.hex] = entry.value.removing(
-                fields: AnvilDump.isChains(address) ? [] : ["nonce", "balance", "code", "storage"])
+            let address: Address = try AnvilDump.address(entry.name)
+            if AnvilDump.isChains(address) {
+                accounts[address.hex] = entry.value
+            } else if entry.value.object?.members.count != known.count {
+                accounts[address.hex] = entry.value.removing(fields: known)
+            }
         }
         let states: JSONValue = document[DumpList.states.rawValue] ?? .null
         return document.removing(fields: DumpList.allCases.map(\.rawValue)).setting([

@@ -6,19 +6,6 @@ import Platform
 import Primitives
 import Waiting
 
-/// Tells the versions of a file apart without reading it.
-struct FileVersion: Equatable, Sendable {
-    private let numbers: [UInt64?]
-    let modified: Date?
-
-    /// Nil if there is no such file.
-    init?(of path: String) {
-        guard let found = try? FileManager.default.attributesOfItem(atPath: path) else { return nil }
-        numbers = [found[.systemFileNumber] as? UInt64, found[.size] as? UInt64]
-        modified = found[.modificationDate] as? Date
-    }
-}
-
 /// A state file that other processes may write too.
 actor SharedStateFile {
     let path: String

@@ -36,8 +36,11 @@ extension TestnetManifest {
         guard baseline.accounts != nil else { return (genesis, baseline) }
         var accounts: [Address: GenesisAccount] = Dictionary(
             uniqueKeysWithValues: genesis.accounts.map { ($0.address, $0) })
+        // These stay in ascending order, which saves sorting them again.
+        var added: [GenesisAccount] = []
+        added.reserveCapacity(continuation.accounts.count + accounts.count)
         for var account in continuation.accounts {
-            let own: GenesisAccount? = accounts[account.address]
+            let own: GenesisAccount? = accounts.removeValue(forKey: account.address)
             if account.address == SystemAddress.accountKeys, own == nil {
                 guard !account.storage.isEmpty else { continue }
                 throw .operation(
@@ -49,31 +52,23 @@ extension TestnetManifest {
             let isArchived: Bool =
                 genesis.origin != nil
                 && (own.map { $0.code.isEmpty && !(account.code.isEmpty && account.storage.isEmpty) } ?? true)
-            accounts[account.address] = account.isEmpty || isArchived ? nil : account
+            if !account.isEmpty, !isArchived { added.append(account) }
         }
         accounts[SystemAddress.history]?.storage = continuation.recentHashes.map {
             .init(slot: Predeploys.historySlot(of: $0.number), value: UInt256($0.hash))
         }
+        added += accounts.values
         do {
             let loaded: Genesis = try .init(
                 rules: genesis.rules, council: genesis.council, timestampMilliseconds: genesis.timestampMilliseconds,
-                gasLimit: genesis.gasLimit, baseFeePerGas: genesis.baseFeePerGas, accounts: Array(accounts.values))
+                gasLimit: genesis.gasLimit, baseFeePerGas: genesis.baseFeePerGas, accounts: added)
             return (loaded, baseline)
         } catch { throw .operation("cannot load the state", reason: error.description) }
     }
 }
 
 extension NetworkFolder {
-    /// By the file's content. A command reads the genesis many times, and one with a large state takes seconds to hash.
-    private static let geneses: Memo<Bytes, Genesis> = Memo(generationMax: 1)
-
-    func genesis() throws(ConfigurationError) -> Genesis {
-        guard System.exists(archivePath) else { return try GenesisFile(file: genesisPath).genesis }
-        let text: Bytes = try SettingsFile.read(genesisPath, bytesMax: 2 * AnvilDump.fileBytesMax)
-        return try Self.geneses.value(for: text) { () throws(ConfigurationError) in
-            try GenesisFile(document: JSONValue(settings: text, file: genesisPath), file: genesisPath).genesis
-        }
-    }
+    func genesis() throws(ConfigurationError) -> Genesis { try GenesisFile(file: genesisPath).genesis }
 
     package var archivePath: String { "\(path)/\(StateArchive.fileName)" }
     var baselinePath: String { "\(path)/\(ChainBaseline.fileName)" }
