@@ -6,6 +6,7 @@
 
 import shutil
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import anvil
 from anvil import CONTRACT, DEADLINE, DEV0, DEV1, STRANGER, Client, free_port
@@ -62,6 +63,41 @@ class Listeners(WithFile):
             expect((1, True), (5, True))
             rpc("anvil_loadState", packed)
             expect((1, False), (5, False))
+
+    def test_clients_of_the_other_nodes_stay_connected_and_see_no_error(self):
+        network, nodes = self.up("--like", "anvil", "--rangers", "1")
+        rpc = nodes["cn1"]
+        self.assertIsNotNone(nodes["cn2"].error_code("testnet_suspendForReplacement"))
+        rpc("anvil_setCode", CONTRACT, STORE)
+        snapshot = rpc("evm_snapshot")
+        store(rpc, 1, 1)
+        packed = rpc("anvil_dumpState")
+        rpc("evm_revert", snapshot)
+        snapshot = rpc("evm_snapshot")
+        sockets = [self.enterContext(subscriber(nodes[name].url)) for name in ("cn2", "cn4", "rn1")]
+        listeners = [(socket, socket("eth_newFilter", {}), socket("eth_subscribe", "logs", {})) for socket in sockets]
+
+        def expect(*expected):
+            for socket, logs, stream in listeners:
+                self.assertEqual(changes(socket.take(stream, len(expected))), list(expected))
+                self.assertEqual(changes(socket("eth_getFilterChanges", logs)), list(expected))
+
+        pending = nodes["rn1"]("eth_newPendingTransactionFilter")
+        for value, name in [(2, "cn1"), (3, "cn3")]:
+            if name == "cn3":
+                run("pause", "cn4", "--dir", network)
+            with ThreadPoolExecutor(1) as pool:
+                load = pool.submit(nodes[name], "anvil_loadState", packed)
+                while not load.done():
+                    nodes["rn1"]("eth_getFilterChanges", pending)
+                    sockets[0]("eth_blockNumber")
+                self.assertIs(load.result(), True)
+            expect((1, False))
+            store(rpc, 1, value)
+            expect((value, False))
+            self.assertIs(rpc("evm_revert", snapshot), True)
+            expect((1, True), (value, True))
+        self.assertEqual(notes(network), "")
 
 
 class Notes(WithFile):

@@ -6,6 +6,7 @@ import DebugRPC
 import ForkService
 import JSON
 import Launcher
+import NodeHost
 import Primitives
 
 struct ForkCommand: ParsableCommand {
@@ -46,17 +47,28 @@ struct ForkCommand: ParsableCommand {
         var check: Bool = false
         @Flag(help: "Only write the next chain's files, from the node's requests.")
         var prepare: Bool = false
+        @Flag(help: "Only wait until the nodes of the new chain are connected.")
+        var wait: Bool = false
         @Option(help: ArgumentHelp("Return to this chain, which a loaded state has replaced.", valueName: "number"))
         var earlier: Int?
         @OptionGroup var options: FolderOptions
 
         func run() async throws {
             let network: LocalNetwork = try options.network()
+            guard !wait else {
+                try await network.barrier()
+                return
+            }
             let replacement: GenesisReplacement = .init(of: network, for: besides)
             try replacement.check()
             guard !check else { return }
             guard prepare else {
-                return try await replacement.apply(returningTo: earlier, executable: ThisProgram.path())
+                // A node whose directory cannot be locked is killed and started again instead.
+                let locks: [AdvisoryLock] = try network.runningNodes
+                    .map { try AdvisoryLock(on: network.folder.directory(of: $0.name)) }.filter { $0.take() }
+                return try await replacement.apply(returningTo: earlier, executable: ThisProgram.path()) {
+                    for lock in locks { lock.release() }
+                }
             }
             let request: ReplacementRequest = .init(in: network.folder.directory(of: besides))
             defer { for path in [request.origin, request.state, request.baseFeePath] { System.removeFile(path) } }

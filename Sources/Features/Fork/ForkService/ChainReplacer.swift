@@ -21,7 +21,7 @@ package struct ReplacementRequest: Sendable {
     }
 }
 
-/// Has a command replace the chain of all nodes. This node keeps its process, so that its clients stay connected.
+/// Has a command replace the chain of all nodes. They keep their processes, so that their clients stay connected.
 final class ChainReplacer: Sendable {
     let node: NodeContext
     let context: RPCContext
@@ -66,6 +66,7 @@ final class ChainReplacer: Sendable {
             }
             try fork?.write(to: request.origin)
             if let state { try SettingsFile.write(state, to: request.state) }
+            node.log.notice("preparing the next genesis")
             let warnings: String = try await run(command + ["--prepare"])
             try await restart(with: command, after: confirm)
             note(warnings.split(separator: "\n").map { "loaded state: \($0)" })
@@ -94,6 +95,9 @@ final class ChainReplacer: Sendable {
     private func exclusively(_ work: () async throws -> Void) async throws {
         guard !isBusy.exchange(true, ordering: .acquiring) else { throw RPCError.server("the network is being reset") }
         defer { isBusy.store(false, ordering: .releasing) }
+        // The commands fail if they stop making progress.
+        RequestTimer.suspend()
+        defer { RequestTimer.resume() }
         try await work()
     }
 
@@ -107,7 +111,8 @@ final class ChainReplacer: Sendable {
         do { outcome = try await network.run(words).get() } catch { throw .server(error.readableDescription) }
         guard outcome.exitCode != 0 else { return outcome.text }
         let reason: String = outcome.text.split(separator: "\n").joined(separator: " ")
-        throw .server(outcome.exitCode == nil ? "the reset is late" : String(reason.trimmingPrefix("Error: ")))
+        throw .server(
+            outcome.exitCode == nil ? "the reset makes no progress" : String(reason.trimmingPrefix("Error: ")))
     }
 
     private func restart(with words: [String], after confirm: () async throws -> Void = {}) async throws {
@@ -116,7 +121,7 @@ final class ChainReplacer: Sendable {
             try await runWhileStopped(words)
             try node.loadNotes.clear()
         }
-        try await run(["wait"])
+        try await run(command + ["--wait"])
     }
 
     private func runWhileStopped(_ words: [String]) async throws {

@@ -30,15 +30,16 @@ package func forkExtension(in node: NodeContext) throws -> NodeExtension {
         guard let origin else { return checks }
         return checks + [HealthCheck("fork", origin.healthFinding(of: node.settings.name).map { [$0] } ?? [])]
     }
+    let common: [RPCMethod] = node.chain.rules.isForDevelopment ? [suspensionMethod(node)] : []
     guard let origin else {
         result.methods = { _ in
-            (node.chain.genesis.pin == nil ? [] : [statusMethod(nil, node.chain.genesis)])
+            common + (node.chain.genesis.pin == nil ? [] : [statusMethod(nil, node.chain.genesis)])
                 + (node.settings.emulation.profile.forksOnAnyResetOptions ? [urlMethod(nil, node)] : [])
         }
         return result
     }
     result.methods = { context in
-        [statusMethod(origin, node.chain.genesis)]
+        common + [statusMethod(origin, node.chain.genesis)]
             + (node.chain.rules.isForDevelopment ? [urlMethod(origin, node), fixedBlockMethod(context)] : [])
     }
     return result

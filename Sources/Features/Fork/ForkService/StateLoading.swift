@@ -71,6 +71,9 @@ struct StateLoading: Sendable {
         guard dump.environment != nil, dump.height != nil else { return "the dump does not name its latest block" }
         if let obstacle = await replacer.obstacle() { return obstacle }
         let (genesis, pending): (Genesis, PendingWork?) = (node.chain.genesis, try await pendingWork())
+        RequestTimer.suspend()
+        defer { RequestTimer.resume() }
+        node.log.notice("loading a state of \(dump.accounts.count.counted("account"))")
         let current: AnvilDump = try .init(StateDumper(context).whole(bytesMax: AnvilDump.fileBytesMax))
         if !context.cheatCodes.tool.rewindsOnLoad, let conflict = try dump.conflict(with: current) {
             return "\(conflict) (call anvil_reset first, or start with --exact)"

@@ -12,6 +12,11 @@ package enum ForkAPI {
         "anvil_setRpcUrl", "Makes all nodes of a fork use another URL. It must have the pinned block.",
         .required("url", .textArgument.documented(as: Parameter.Kind("string"))), result: "null", .null)
 
+    package static let suspend: MethodDeclaration<Void, Void> = .init(
+        "testnet_suspendForReplacement",
+        "Closes this node's files, but not its connections, while anvil_loadState or anvil_reset on another node "
+            + "replaces the chain. It fails at any other time.", result: "null", .null)
+
     package static let fixNextBlock: MethodDeclaration<[Bytes], Void> = .init(
         "fork_fixNextBlock",
         "Makes this node build its next block from exactly these transactions. --fork-transaction-hash calls it on every validator.",

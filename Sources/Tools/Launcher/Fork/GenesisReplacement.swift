@@ -1,6 +1,9 @@
 internal import Chain
+internal import ChainClient
 package import Configuration
 package import DebugRPC
+internal import JSON
+internal import NodeAPI
 internal import Platform
 package import Primitives
 internal import ToolProfiles
@@ -18,6 +21,8 @@ package struct GenesisReplacement: Sendable {
         "genesis.json", ChainBaseline.fileName, StateArchive.fileName, ForkSettings.keyName,
         EarlierChains.snapshotsName,
     ]
+
+    private static let suspensionTimeout: Duration = .seconds(30)
 
     package init(of network: LocalNetwork, for name: String) { (self.network, self.name) = (network, name) }
 
@@ -138,7 +143,7 @@ package struct GenesisReplacement: Sendable {
         for node in network.record.nodes {
             let data: String = try network.dataDirectory(of: node)
             try System.makeDirectories("\(target)/\(node.name)")
-            // The node that asks may still hold locks on these files, but not on copies.
+            // The nodes may still hold locks on these files, but not on copies.
             for file in System.names(in: data) {
                 try FileManager.default.copyItem(atPath: "\(data)/\(file)", toPath: "\(target)/\(node.name)/\(file)")
             }
@@ -170,17 +175,27 @@ package struct GenesisReplacement: Sendable {
         try Self.remove(source.path)
     }
 
+    /// Has a node close its files while its clients stay connected. One that cannot, because it hangs or runs an earlier
+    /// release, is killed: its data is either deleted, or opened again as after a crash.
+    private func suspend(_ node: NodeRecord) async throws(TestnetError) {
+        let process: NodeProcess = network.process(node)
+        if process.state == .paused { try await process.setPaused(false) }
+        let client: RPCClient = network.client(node, timeout: Self.suspensionTimeout)
+        defer { client.close() }
+        do throws(RPCClientError) { try await client.call(ForkAPI.suspend()) } catch { _ = try await process.kill() }
+    }
+
     /// Stops the nodes, replaces their chain and starts them again.
     ///
     /// - Parameter chain: One of the `EarlierChains`. Nil for the chain that was prepared.
-    package func apply(returningTo chain: Int?, executable: String) async throws {
+    /// - Parameter resume: Lets the suspended nodes start.
+    package func apply(returningTo chain: Int?, executable: String, resume: () -> Void) async throws {
         let lock: FolderLock = try FolderLock(folder)
         defer { _ = lock }
         let source: NetworkFolder = chain.map { NetworkFolder(earlier.directory(of: $0)) } ?? draft
         let genesis: Genesis = try GenesisFile(file: source.genesisPath).genesis
-        let others: [NodeProcess] = network.runningNodes.filter { $0.name != name }.map(network.process)
-        // Their data is either deleted, or opened again as after a crash.
-        _ = try await together(others) { node throws(TestnetError) in try await node.kill() }
+        let others: [NodeRecord] = network.runningNodes.filter { $0.name != name }
+        _ = try await together(others) { node throws(TestnetError) in try await suspend(node) }
         try await folder.endStrays { _ in }
         let isLoad: Bool = chain == nil && genesis.start.stateFile != nil
         if isLoad { try setAside() }
@@ -191,9 +206,9 @@ package struct GenesisReplacement: Sendable {
         var record: NetworkRecord = network.record
         record.adopt(genesis)
         try record.write(to: folder)
+        resume()
         let readiness: Readiness = Readiness(network: LocalNetwork(folder: folder, record: record)) { _ in }
-        _ = try await together(record.nodes.filter { node in others.contains { $0.name == node.name } }) {
-            node throws(TestnetError) in
+        _ = try await together(others) { node throws(TestnetError) in
             let identity: ProcessIdentity = try network.process(node).start(executable: executable)
             try await readiness.wait(for: node, identity, height: 0, within: Readiness.deadline)
         }
