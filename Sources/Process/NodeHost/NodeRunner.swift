@@ -36,7 +36,16 @@ package actor NodeRunner {
 
     private func start(serving server: RPCServer?) async throws {
         let setup: RunningNode.Setup = RunningNode.Setup(program: program, runner: self, server: server)
-        node = try await RunningNode.start(readSettings(), setup, neighbours: neighbours, log: log)
+        let settings: NodeConfiguration = try readSettings()
+        let progress: ProgressFile = .init(directory: settings.dataDirectory, log: log)
+        // Opening the disk removes the line again.
+        if let size = FileVersion(of: settings.genesisPath)?.size, size >= GenesisFile.largeBytes {
+            try FileManager.default.createDirectory(atPath: settings.dataDirectory, withIntermediateDirectories: true)
+            let line: String = "\(GenesisFile.progressPrefix) of \(size.counted("byte"))"
+            log.notice("\(line)")
+            progress.write(line)
+        }
+        node = try await RunningNode.start(settings, setup, neighbours: neighbours, log: log)
     }
 
     package func stop() async {

@@ -12,11 +12,13 @@ package struct WorkGate: Sendable {
     /// A node that looks at the gate holds the lock for an instant.
     private static let closingTimeout: Duration = .seconds(1)
 
-    package init(_ settings: NodeConfiguration) {
-        path = SettingsPath.resolve("replacement.lock", besides: settings.genesisPath)
+    package init(_ settings: NodeConfiguration) { self.init(genesisPath: settings.genesisPath) }
+
+    package init(genesisPath: String) {
+        path = SettingsPath.resolve("replacement.lock", besides: genesisPath)
     }
 
-    var isClosed: Bool { AdvisoryLock.isTaken(on: path) }
+    package var isClosed: Bool { AdvisoryLock.isTaken(on: path) }
 
     package func whileClosed(_ work: () async throws -> Void) async throws {
         if SettingsFile.mode(path) == nil { try SettingsFile.write([], to: path) }

@@ -122,14 +122,15 @@ final class HostNeighbours: LaunchedNetwork {
 
     /// Clients wait for their answers no longer than 30 s.
     private static let deadline = Duration.seconds(20)
-    /// A node must not start again before its chain is replaced, and a large state takes long.
+    /// A node must not start again before its chain is replaced. The command may be idle while it asks an origin.
     private static let replacementDeadline: Duration = .seconds(600)
 
     func run(_ words: [String]) async -> Result<NetworkOutcome, FaultRefusal> {
         guard hasOwnProcesses, let commands else { return await hosted.run(words, timeout: Self.deadline) }
         do throws(TestnetError) {
+            let isReplacing: Bool = words.first == "fork"
             let outcome = try await commands.run(
-                words, within: words.first == "fork" ? Self.replacementDeadline : Self.deadline)
+                words, within: isReplacing ? Self.replacementDeadline : Self.deadline, whileWorking: isReplacing)
             return .success(NetworkOutcome(exitCode: outcome.exitCode, text: outcome.text))
         } catch {
             return .failure(FaultRefusal("\(error.readableDescription)"))

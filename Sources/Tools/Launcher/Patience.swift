@@ -1,4 +1,6 @@
 internal import Configuration
+internal import Platform
+internal import Primitives
 
 /// How long something is awaited: so long from the last change of what it says, or from the beginning.
 package struct Patience {
@@ -40,5 +42,14 @@ struct ProgressLine {
             reported = now
         }
         return line
+    }
+}
+
+extension Patience {
+    /// A sign of progress for a step that only computes, and so has nothing to count. It changes with each 50 ms of CPU
+    /// time, or if the system does not report that, for as long as the process is not paused.
+    static func work(of process: Int32) -> String {
+        if let time = ThisMachine.processorTime(of: process) { return "\(time.wholeMilliseconds / 50)" }
+        return ProcessIdentity(running: process)?.state == .running ? "\(System.wallMilliseconds())" : ""
     }
 }

@@ -39,7 +39,11 @@ public struct Readiness: Sendable {
         var head: Height?
         var lastError: RPCClientError?
         while true {
-            do throws(RPCClientError) {
+            let line: String? = progress.read(at: clock.now, report)
+            let isComputing: Bool = line?.hasPrefix(GenesisFile.progressPrefix) == true
+            asking: do throws(RPCClientError) {
+                // Refusing requests would count as work.
+                guard !isComputing else { break asking }
                 if !knownChain {
                     try await checkChain(node, client)
                     knownChain = true
@@ -58,7 +62,7 @@ public struct Readiness: Sendable {
             // Somebody else's failure ended the wait; that one is reported.
             guard !Task.isCancelled else { return }
             // Blocks that it executes again, or fetches, bring it nearer.
-            let sign = progress.read(at: clock.now, report) ?? head.map { "block \($0)" }
+            let sign: String? = isComputing ? Patience.work(of: identity.id) : line ?? head.map { "block \($0)" }
             guard !patience.isOver(sign, at: clock.now) else {
                 if let problem = await forkProblem() { throw .operation("the fork cannot continue", reason: problem) }
                 let awaited =

@@ -57,13 +57,15 @@ package struct TemporaryNetwork: Sendable {
     }
 
     /// Starts the nodes. All ports are free ones, except for the manifest's `firstRPCPort`.
-    package func start(_ manifest: TestnetManifest, executable: String) async throws(TestnetError) -> LocalNetwork {
+    package func start(
+        _ manifest: TestnetManifest, executable: String, report: @escaping @Sendable (String) -> Void = { _ in }
+    ) async throws(TestnetError) -> LocalNetwork {
         if let port = manifest.firstRPCPort {
             try await Self.requireFree(Endpoint(host: manifest.rpcHost, port: port))
         }
         var wishes = Up.Wishes()
         (wishes.manifest, wishes.basePort) = (manifest, 0)
-        return try await Up(folder, executable: executable).run(wishes) { _ in }.network
+        return try await Up(folder, executable: executable).run(wishes, report: report).network
     }
 
     package static func requireFree(_ endpoint: Endpoint) async throws(TestnetError) {

@@ -52,6 +52,24 @@ struct `Waiting for nodes` {
         #expect(lines.all.contains { $0.hasPrefix("cn1: executing block ") && $0.hasSuffix(" of 60 again") })
     }
 
+    @Test(arguments: [true, false])
+    func `waits for a genesis only while the node computes`(isComputing: Bool) async throws {
+        let folder = try TemporaryFolder()
+        let work: String = isComputing ? "while [ $SECONDS -lt 6 ]; do :; done" : "kill -STOP $$"
+        let program: String = try folder.write(
+            """
+            #!/bin/bash
+            echo "\(GenesisFile.progressPrefix)" >"$(dirname "$3")/data/progress"; \(work)
+            """, to: "program", mode: 0o755)
+        let up: Up = .init(NetworkFolder("\(folder.path)/net"), executable: program, deadline: .seconds(3))
+        let error = try await #require(throws: TestnetError.self) { try await up.run(wishes()) { _ in } }
+        switch error {
+        case .died: #expect(isComputing)
+        case .late: #expect(!isComputing)
+        default: Issue.record("\(error)")
+        }
+    }
+
     @Test
     func `ends when the user interrupts it, and so do the nodes`() async throws {
         let folder = try TemporaryFolder()

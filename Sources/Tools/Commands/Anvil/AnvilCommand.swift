@@ -2,6 +2,7 @@ import ArgumentParser
 import Chain
 import ChainClient
 import Configuration
+import DebugRPC
 import JSON
 import Launcher
 import NodeAPI
@@ -37,7 +38,9 @@ struct AnvilCommand: AsyncParsableCommand {
         plan.hasOriginChainID =
             try options.fork.chainID != nil && options.chain ?? options.genesis.values()[given: \.chainID] == nil
         let (writer, executable): (AnvilStateWriter?, String) = (try options.state.writer(), try ThisProgram.path())
+        let loading: StateFileProgress? = quiet ? nil : options.state.loadingProgress()
         plan.state = try options.state.read()
+        loading?.report("building a genesis of \((plan.state?.dump.accounts.count ?? 0).counted("account"))")
         options.genesis.warnOfHardfork()
         let signals = StopSignals()
         if writer != nil { StopSignals.includeHangUp() }
@@ -45,7 +48,7 @@ struct AnvilCommand: AsyncParsableCommand {
         var failure: (any Error)?
         do {
             let (network, initial): (LocalNetwork, ChainProgress) = try await interruptible { [plan] in
-                try await start(plan, in: temporary, executable: executable)
+                try await start(plan, in: temporary, executable: executable) { loading?.report($0) }
             }
             plan = AnvilPlan()
             let periodic: Task<Void, Never> = Task { await writer?.writePeriodically(from: network, since: initial) }
@@ -58,7 +61,7 @@ struct AnvilCommand: AsyncParsableCommand {
             progress?.cancel()
             periodic.cancel()
             await periodic.value
-            try await writer?.write(from: LocalNetwork(network.folder), since: initial)
+            try await writer?.write(from: LocalNetwork(network.folder), since: initial, showsProgress: !quiet)
         } catch {
             failure = error
         }
@@ -74,7 +77,10 @@ struct AnvilCommand: AsyncParsableCommand {
         options.state.isSaved ? try await Task { try await step() }.value : try await step()
     }
 
-    private func start(_ plan: AnvilPlan, in temporary: TemporaryNetwork, executable: String) async throws
+    private func start(
+        _ plan: AnvilPlan, in temporary: TemporaryNetwork, executable: String,
+        report: @escaping @Sendable (String) -> Void
+    ) async throws
         -> (LocalNetwork, ChainProgress)
     {
         var (manifest, late): (TestnetManifest, [String]) = (
@@ -88,8 +94,10 @@ struct AnvilCommand: AsyncParsableCommand {
         for host in late { try await TemporaryNetwork.requireFree(Endpoint(host: host, port: options.port)) }
         let network: LocalNetwork =
             plan.hasSetup
-            ? try await temporary.start(manifest, executable: executable)
-            : try await openingPort { [manifest] in try await temporary.start(manifest, executable: executable) }
+            ? try await temporary.start(manifest, executable: executable, report: report)
+            : try await openingPort { [manifest] in
+                try await temporary.start(manifest, executable: executable, report: report)
+            }
         try await manifest.pinned?.prefix?.replay(on: network)
         try await plan.apply(to: network)
         let initial: ChainProgress =

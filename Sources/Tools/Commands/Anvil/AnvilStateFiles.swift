@@ -8,6 +8,7 @@ import DebugRPC
 import JSON
 import Launcher
 import NodeAPI
+import NodeHost
 import Platform
 import Primitives
 import RPCServer
@@ -38,6 +39,16 @@ struct AnvilStateOptions: ParsableArguments {
     /// A directory stands for the state.json in it. A link stands for its target, which a dump must not replace.
     private static func file(_ path: String) -> String {
         System.absolute(System.exists(path + "/.") ? path + "/state.json" : path)
+    }
+
+    /// Nil unless there is a large file to load.
+    func loadingProgress() -> StateFileProgress? {
+        guard let path = (loadState ?? state).map(Self.file), let size = FileVersion(of: path)?.size,
+            size >= StateFileProgress.bytesMin
+        else { return nil }
+        let progress: StateFileProgress = .init("Loading \(path)")
+        progress.report("reading \(size.counted("byte"))")
+        return progress
     }
 
     /// Nil if there is nothing to load.
@@ -109,8 +120,12 @@ struct AnvilStateWriter: Sendable {
 
     /// A cheat code, a rollback or a failover between two parts spoils a dump.
     private static let attemptsMax: Int = 3
-    /// How long each attempt waits for a node. All of them are down for a moment during a reset or a load.
+    /// How long each attempt waits for a node, not counting the time of a reset or a load.
     private static let restartTimeout: Duration = .seconds(5)
+    /// A dump has no deadline as long as its parts keep coming.
+    private static let partTimeout: Duration = .seconds(60)
+    /// A test framework may never read the pipe, so each report needs a quarter more than the last.
+    private static let reportGrowthDivisor: Int = 4
 
     private var path: String { file.path }
 
@@ -123,12 +138,13 @@ struct AnvilStateWriter: Sendable {
         }
     }
 
-    func write(from network: LocalNetwork, since initial: ChainProgress) async throws {
+    func write(from network: LocalNetwork, since initial: ChainProgress, showsProgress: Bool = false) async throws {
+        let shown: StateFileProgress? = showsProgress ? .init("Saving \(path)") : nil
         for attempt in 1...Self.attemptsMax {
             var isDumped: Bool = false
             do {
                 let node: NodeRecord = try await source(in: network)
-                let text: Bytes = try await dump(of: network.chainClient(of: node))
+                let text: Bytes = try await dump(of: network.chainClient(of: node, timeout: Self.partTimeout), shown)
                 let progress: ChainProgress = try await .init(of: node, in: network)
                 isDumped = true
                 return try await file.save(text, isAsStarted: progress == initial)
@@ -143,9 +159,15 @@ struct AnvilStateWriter: Sendable {
     private func source(in network: LocalNetwork) async throws -> NodeRecord {
         let reader: StatusReader = StatusReader(network)
         defer { reader.close() }
-        let poll: Poll = .init(every: .milliseconds(100), atMost: Self.restartTimeout)
-        var all: [NodeStatus] = await reader.read()
-        while all.allSatisfy({ $0.height == nil }), await poll.next() { all = await reader.read() }
+        let gate: WorkGate = .init(genesisPath: network.folder.genesisPath)
+        var (all, end): ([NodeStatus], ContinuousClock.Instant) = (await reader.read(), .now + Self.restartTimeout)
+        while all.allSatisfy({ $0.height == nil }), .now < end, await Poll(every: .milliseconds(100)).next() {
+            // A load ends by itself if it makes no progress, unless its node is paused.
+            if gate.isClosed, !network.record.nodes.contains(where: { network.process($0).state == .paused }) {
+                end = .now + Self.restartTimeout
+            }
+            all = await reader.read()
+        }
         var nodes: [NodeStatus] = all.filter { $0.height != nil }
         let stop: StopReport? = nodes.compactMap(\.stopped).min { $0.lastGoodHeight < $1.lastGoodHeight }
         if let stop { nodes.removeAll { $0.stopped == nil || $0.height != stop.lastGoodHeight } }
@@ -160,12 +182,16 @@ struct AnvilStateWriter: Sendable {
         return best.node
     }
 
-    private func dump(of chain: ChainClient) async throws -> Bytes {
+    private func dump(of chain: ChainClient, _ progress: StateFileProgress?) async throws -> Bytes {
         var (text, cursor): (Bytes, DumpCursor?) = ([], nil)
+        var reportAt: Int = StateFileProgress.bytesMin
         repeat {
             let part: DumpPart = try await chain.request(CheatCodeAPI.dumpState(cursor, nil, withStates))
             text += try gunzipped(part.text, limit: AnvilDump.fileBytesMax)
             cursor = part.next
+            guard text.count >= reportAt else { continue }
+            progress?.report("received \(text.count.counted("byte"))")
+            reportAt = text.count + text.count / Self.reportGrowthDivisor
         } while cursor != nil
         return text
     }
