@@ -130,7 +130,8 @@ let node: [Target] = [
     pure(
         "Node",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "Coordination", "Consensus", "Ranger",
+            "Primitives", "Crypto", "EVM", "Chain", "Blobs", "Validation", "FaultProofs", "Coordination", "Consensus",
+            "Ranger",
         ]),
     // The records and verdicts of injections, and the explanation of a height.
     pure("Incidents", uses: ["Primitives", "Consensus"]),
@@ -177,8 +178,9 @@ let process: [Target] = [
     shell(
         "EthRPC",
         uses: [
-            "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
-            "FaultProofs", "Governance", "Coordination", "Consensus", "Ranger", "RPCServer", "NodeAPI", "ToolProfiles",
+            "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Blobs", "Validation", "EthereumChain",
+            "Calls", "FaultProofs", "Governance", "Coordination", "Consensus", "Ranger", "RPCServer", "NodeAPI",
+            "ToolProfiles",
         ]),
     // Methods for developers' tools: debug_, trace_, txpool_, ots_, anvil_, eth_simulateV1.
     shell(
@@ -231,7 +233,7 @@ let process: [Target] = [
         "NodeHost",
         uses: [
             "CMachine", "Platform", "Waiting", "Primitives", "Health", "Journals", "Crypto", "Trie", "JSON", "EVM",
-            "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs", "NativeCalls", "EconomyAgents",
+            "Chain", "Blobs", "Validation", "EthereumChain", "Calls", "FaultProofs", "NativeCalls", "EconomyAgents",
             "SystemContracts", "Coordination", "Consensus", "Ranger", "Node", "Incidents", "Misconduct", "Network",
             "Storage", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "DebugRPC", "ChainRPC",
             "Configuration", "ChainClient", "IncidentClient", .nio, .nioPosix, .logging,
@@ -312,7 +314,7 @@ let tools: [Target] = [
     pure(
         "Simulator",
         uses: [
-            "Primitives", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs",
+            "Primitives", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Blobs", "Validation", "FaultProofs",
             "ChainAccess", "OffChain", "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents",
             "ChildChainContracts", "ShardContracts", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node",
             "Incidents", "Misconduct", "Lab",

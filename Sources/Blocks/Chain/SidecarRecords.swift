@@ -45,6 +45,8 @@ public struct SidecarChange: Sendable, Hashable {
     public var included: [BlobInclusion] = []
     /// The transactions whose inclusions have expired or were rolled back.
     public var excluded: [Hash32] = []
+    /// Of those, the expired ones that had or needed a sidecar.
+    public var expired: [BlobInclusion] = []
     public var deletedRows: [UInt64] = []
     /// Nil if it stays.
     public var expiredThrough: Height?

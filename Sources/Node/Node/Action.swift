@@ -58,6 +58,7 @@ public enum Action: Sendable {
     /// Go back on disk to the last block that the chain shares with these decisions, and begin the vote log anew; answer
     /// with `.rolledBack`. Whatever was asked before needs no answer.
     case rollBack(by: Eras)
+    indirect case sidecar(SidecarAction)
     /// Replace the timer of this kind.
     case setTimer(NodeTimer, after: Duration)
     case cancelTimer(NodeTimer)

@@ -37,6 +37,7 @@ public enum Event: Sendable {
     ///
     /// - Parameter endpoint: Where it came from, or where it listens.
     case keyClash(NodePublicKey, endpoint: String)
+    indirect case sidecar(SidecarEvent)
     case timer(NodeTimer)
     /// The disk refuses to take blocks or votes: say nothing more that others would rely on.
     case storageFailed(String)

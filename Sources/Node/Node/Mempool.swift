@@ -63,6 +63,8 @@ struct Mempool: Sendable {
     /// Returns whether the pool had the transaction.
     mutating func drop(_ hash: Hash32) -> Bool { pool.remove(hash: hash) }
 
+    mutating func setBlobBaseFee(_ fee: UInt256) { pool.blobBaseFee = fee }
+
     mutating func expireIfDue(at now: Duration) {
         guard now >= expiryDue else { return }
         expiryDue = now + Self.expiryPeriod

@@ -40,6 +40,8 @@ public indirect enum Message: Sendable, Hashable {
     /// Confirms the batch with this serial. The height is that of the latest block that was sealed or under way then.
     case overridesReceived(serial: UInt64, height: Height)
     case evidence(EvidenceMessage)
+    /// Only on chains with blobs.
+    case sidecars(SidecarMessage)
 
     public static let transactionsMax = 4_096
     public static let blocksMax = 64
@@ -109,7 +111,7 @@ extension Message {
         case .peers: 10
         case .votes: 11
         case .getAccessList: 12
-        case .accessList, .evidence, .announced, .getCertificate: 13
+        case .accessList, .evidence, .announced, .getCertificate, .sidecars: 13
         case .decisions: 14
         case .getDecisions: 15
         case .overrides: 16
@@ -155,6 +157,9 @@ extension Message {
             list.append(areAll)
         case .evidence(let message):
             list.append(MessageTag.evidence)
+            list.append(message.rlp)
+        case .sidecars(let message):
+            list.append(MessageTag.sidecars)
             list.append(message.rlp)
         case .announced(let announcement):
             list.append(MessageTag.announcement)
@@ -234,6 +239,7 @@ extension Message {
         case MessageTag.evidence: try .evidence(EvidenceMessage(rlp: list.bytes(max: FaultBundle.encodedBytesMax)))
         case MessageTag.announcement: try .announced(BlockAnnouncement(rlp: list.bytes(max: accessListBytesMax)))
         case MessageTag.certificateRequest: try .getCertificate(list.uint64())
+        case MessageTag.sidecars: try .sidecars(SidecarMessage(rlp: list.bytes(max: accessListBytesMax)))
         case let block: try .accessList(block: block, list: list.bytes(max: accessListBytesMax))
         }
     }

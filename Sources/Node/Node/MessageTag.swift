@@ -10,4 +10,5 @@ package enum MessageTag {
     static let certificateRequest: Hash32 = .init(0, 0, 0, 4)
     package static let injectionRetry: Hash32 = .init(0, 0, 0, 5)
     package static let snapshotHold: Hash32 = .init(0, 0, 0, 6)
+    static let sidecars: Hash32 = .init(0, 0, 0, 7)
 }

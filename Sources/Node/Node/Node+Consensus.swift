@@ -28,7 +28,7 @@ extension Node {
     }
 
     mutating func roundTimedOut() {
-        guard takesPart else { return }
+        guard takesPart, !extendRoundForSidecars() else { return }
         let summary = consensus.summary
         let actions = consensus.timeout(round: consensus.round, height: consensus.height)
         if consensus.round > summary.round {
@@ -90,7 +90,7 @@ extension Node {
         case .valid(let validated):
             guard validated.block.header.parentHash == tail.hash else { return }
             buffer.add(validated, as: block)
-            perform(consensus.validated(block, isValid: true))
+            acceptOnceAvailable(validated.block, hash: block)
             if let decided = buffer.decided, decided.value.block == block { seal(validated, decided) }
         case .invalid(let fault):
             guard let proposal = buffer.proposal(of: block) else {
@@ -145,6 +145,7 @@ extension Node {
         if let batch = nextReplay {
             // They have fitted into a block before, and leaving one out would change the order.
             (request.candidates, request.requiredCode, request.timeMax) = (batch.transactions, replay.contracts, nil)
+            request.candidates.removeAll { lacksSidecar($0.transaction) }
             return request
         }
         let baseFee = cheats.settings.baseFee ?? chain.baseFee(after: tail.header)
@@ -164,6 +165,7 @@ extension Node {
             note(.remark("dropped transaction \(hash): it reads more state than a block may"))
         }
         buffer.add(block, as: block.hash)
+        reserveSidecars(of: block.block)
         time.sawProposal(of: block.hash)
         perform(consensus.built(block.block, round: round))
     }
@@ -218,7 +220,9 @@ extension Node {
         let certificate = seals.value
         guard validated.block.header.parentHash == tail.hash, !isFrozen else { return }
         do {
-            emit(.append(try SealedBlock(validated, seals: seals)))
+            let sealed: SealedBlock = try .init(validated, seals: seals)
+            includeSidecars(of: validated.block, sealedBy: certificate)
+            emit(.append(sealed))
         } catch {
             return halt(because: "a commit certificate does not match its block: \(error)")
         }
@@ -239,6 +243,8 @@ extension Node {
         )
         for remark in validated.remarks { note(.contractSaid(remark, height: height)) }
         announce(mempool.update(after: validated.changes, overridden: overrides.state))
+        if pool.blobCount > 0 { updateBlobBaseFee() }
+        if validated.block.header.blobGasUsed > 0 { advanceSidecars() }
         noteUnreadablePool(after: validated.block)
         endPrecedence()
         let wasFull = sync.isFull

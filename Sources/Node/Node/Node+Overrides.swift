@@ -98,6 +98,7 @@ extension Node {
         if added.contains(where: \.isMining) {
             endPrecedence()
             overrideGossip.miningRequested()
+            holdMiningForParkedBatches()
         }
         announce(mempool.update(after: OverriddenState(added)))
         if clock.rhythm != mode || OverriddenSettings(added).timestamp != nil { restartBlockPeriod() }

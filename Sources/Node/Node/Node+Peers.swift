@@ -51,6 +51,8 @@ extension Node {
         forks.cancelSearch(at: number)
         peerLeftIndictment(number)
         requestBlocks()
+        expireSidecarRequests()
+        advanceSidecars()
     }
 
     /// Decodes and routes one frame. What cannot be decoded costs its sender the connection.
@@ -94,7 +96,7 @@ extension Node {
             if sharesPoolWithRangers, mempool.hasGossip, isOfOurEra(peer), !runState.isRollingBack { flushGossip() }
             send(.peers(endpointsToShare(except: peer)), to: [number])
         case .peers(let endpoints):
-            table.countAnswer(from: number)
+            countAnswer(from: number)
             for endpoint in endpoints where endpoint != settings.listen { table.learn(endpoint) }
             if isOfOurEra(peer) { wasReminded(by: number) }
         case .votes(let votes): hear(votes, from: number)
@@ -103,6 +105,7 @@ extension Node {
         case .decisions(let decisions, let areAll): heard(decisions, areAll: areAll, from: number)
         case .getDecisions: tellDecisions(to: peer)
         case .evidence(let evidence): receive(evidence, from: peer)
+        case .sidecars(let message): receive(message, from: peer)
         case .overrides(let batch): receive(batch, from: number)
         case .overridesReceived(let serial, let height): confirmed(overridesThrough: serial, height: height, by: number)
         }
@@ -187,5 +190,6 @@ extension Node {
         askForVotes()
         maintainOverrides()
         maintainPool()
+        maintainSidecars()
     }
 }

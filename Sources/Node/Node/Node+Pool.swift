@@ -72,6 +72,11 @@ extension Node {
         _ ready: inout [PooledTransaction]
     ) -> Result<Hash32, PoolRefusal> {
         let transaction = entry.sent.transaction
+        if transaction.kind == .blob {
+            guard !lacksSidecar(transaction) else { return .failure(.missingSidecar) }
+            sidecars.index.touch(transaction.hash, at: now)
+            updateBlobBaseFee()
+        }
         let wasCopy = sharesPoolWithRangers && mempool.pool.isCopy(transaction.hash)
         do {
             ready += try mempool.add(entry, in: conditions, overridden: overrides.state)

@@ -19,11 +19,11 @@ extension Node {
     mutating func endPrecedence() {
         guard let waiting = mempool.endPostponing() else { return }
         emit(.cancelTimer(.precedence))
-        for (envelopes, number) in waiting.batches { emit(.admit(envelopes, from: number)) }
+        for (envelopes, number) in waiting.batches { admit(envelopes, from: number) }
     }
 
     mutating func receive(transactions envelopes: [Bytes], from number: PeerNumber) {
-        guard mempool.isPostponing else { return emit(.admit(envelopes, from: number)) }
+        guard mempool.isPostponing else { return admit(envelopes, from: number) }
         if mempool.postpone(envelopes, from: number) { endPrecedence() }
     }
 }

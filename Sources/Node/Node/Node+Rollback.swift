@@ -30,7 +30,7 @@ extension Node {
     /// Whether this message means something here, whatever era its sender is in.
     func isHeard(_ message: Message, from peer: Peer) -> Bool {
         switch message {
-        case .hello, .decisions, .getDecisions, .getPeers, .peers: true
+        case .hello, .decisions, .getDecisions, .getPeers, .peers, .sidecars: true
         default: !runState.isRollingBack && isOfOurEra(peer)
         }
     }
@@ -133,6 +133,7 @@ extension Node {
         runState.beginRollback(to: eras)
 
         mempool.dropPostponed()
+        dropParkedBatches()
         for timer in NodeTimer.allCases where timer != .maintenance { emit(.cancelTimer(timer)) }
         emit(.rollBack(by: eras))
     }
@@ -185,7 +186,11 @@ extension Node {
     }
 
     /// What the next block repeats. One request to mine includes as much as it can.
-    var nextReplay: ReplayQueue.Batch? { replay.next(gasLimit: nextGasLimit, merging: clock.rhythm == .byHand) }
+    var nextReplay: ReplayQueue.Batch? {
+        guard !replay.isEmpty else { return nil }
+        return replay.next(
+            gasLimit: nextGasLimit, blobGasLimit: rules.blobs?.gasMax ?? .max, merging: clock.rhythm == .byHand)
+    }
 }
 
 extension Event {
@@ -193,7 +198,8 @@ extension Event {
     var outlivesEra: Bool {
         switch self {
         case .peerUp, .peerDown, .connectFailed, .reached, .received, .heard, .keyClash, .clockSet, .storageFailed,
-            .rolledBack, .admitted, .verified, .examined, .proved, .survey, .dropped, .coalescing, .timer(.maintenance):
+            .rolledBack, .admitted, .verified, .examined, .proved, .survey, .dropped, .coalescing, .sidecar,
+            .timer(.maintenance):
             true
         case .started, .validated, .built, .durable, .signed, .timer, .decided, .found, .overridden, .replay,
             .foundBehind, .rootClockOffset:

@@ -30,6 +30,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     var overrideGossip = OverrideGossip()
     public internal(set) var replay: ReplayQueue = ReplayQueue()
     var table: PeerTable
+    var sidecars: SidecarState
     var sync = SyncState()
     var voteQueue = VoteQueue()
     var proofQueue = ProofQueue()
@@ -67,6 +68,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         ranger = RangerState(
             desk: FaultDesk(known: memory.faults, proofs: memory.proofs.map(\.proof)), seals: RecentSeals(memory.seals))
         table = PeerTable(bootstrap: settings.bootstrap)
+        sidecars = SidecarState(index: SidecarIndex(memory.sidecars))
         if let followed = memory.followed { ranger.follow(followed) }
         for (earlier, later) in zip(memory.seals, memory.seals.dropFirst().map(\.height) + [next]) {
             ranger.archive.skip(after: earlier.height, before: later)
@@ -110,6 +112,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .verified(let proof, let peer, let outcome): verified(proof, from: peer, outcome)
         case .examined(let proposal, let finding): examined(proposal, finding)
         case .proved(let block, let proof): proved(block, proof)
+        case .sidecar(let event): handle(event)
         case .keyClash(let key, let endpoint): keyClashed(key, at: endpoint)
         case .timer(let timer): fired(timer)
         case .storageFailed(let reason): halt(because: reason)
@@ -131,10 +134,11 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         return actions
     }
 
-    /// Starts over from `memory` after a rollback. Only the clocks, the peers, the evidence and a halt carry over.
+    /// Starts over from `memory` after a rollback. Only the clocks, the peers, the evidence, the sidecars and a halt carry over.
     mutating func reset(to memory: NodeMemory, in eras: Eras) {
         var next = Node(settings: settings.rolledBack(by: eras), scheme: scheme, memory: memory)
         (next.time, next.proofQueue, next.table, next.actions) = (time, proofQueue, table, actions)
+        next.sidecars = sidecarState(keptThrough: memory.tail.height)
         // The disk may have failed during the rollback.
         if let reason = runState.haltReason { _ = next.runState.halt(because: reason) }
         voteQueue.dropUnstored(above: memory.tail.height)
@@ -168,6 +172,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
 
     /// Maintenance keeps its period: right after a rollback, it would remind peers that are still rolling back.
     mutating func beginEra() {
+        resumeSidecars()
         haltIfRulesAreUnknown()
         stopIfFrozen()
         beginHeight()

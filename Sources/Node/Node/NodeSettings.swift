@@ -24,6 +24,8 @@ public struct NodeSettings: Sendable {
     public var sharesTimestamps: Bool = false
     /// Milliseconds by which the chain's clock is ahead of the wall clock at block 0. Only for a chain with overrides.
     public var initialClockOffset: Int64 = 0
+    /// How many of the most recently sealed blobs the node keeps.
+    public var blobRetention: Int = 4_096
     public let timeouts: TimeoutPolicy
     /// Milliseconds of the Unix epoch when `now` was zero.
     public let wallClockStart: UInt64
@@ -87,6 +89,7 @@ public struct NodeMemory: Sendable {
     public var seals: [SealedHeader] = []
     /// The forensic archive as it was stored; its signatures are checked again.
     public var archive: [SignedVote] = []
+    public var sidecars: SidecarInventory = .init()
 
     public init(
         tail: ChainHead, votes: [VoteRecord] = [], lacksVotes: Bool = false, silentThrough: Height? = nil,

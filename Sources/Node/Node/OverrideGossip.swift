@@ -28,6 +28,8 @@ struct OverrideGossip: Sendable {
     private var admissionsOpen = 0
     /// How many of those came before the latest request to mine. Its block must include their transactions.
     private var admissionsBeforeMining = 0
+    /// Whether transactions that came before that request still wait for their sidecars.
+    var awaitsSidecars: Bool = false
 
     subscript(peer: PeerNumber) -> Link {
         get { links[peer] ?? Link() }
@@ -36,7 +38,7 @@ struct OverrideGossip: Sendable {
 
     mutating func keep(only peers: [PeerNumber]) { links = links.filter { peers.contains($0.key) } }
 
-    var mayMine: Bool { admissionsBeforeMining == 0 }
+    var mayMine: Bool { admissionsBeforeMining == 0 && !awaitsSidecars }
 
     mutating func admissionBegan() { admissionsOpen += 1 }
 

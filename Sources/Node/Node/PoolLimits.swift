@@ -24,6 +24,10 @@ public struct PoolLimits: Sendable, Hashable {
     public static let freeReplacementsMax: Int = 16
     /// A replacement pays at least this much more, in percent of both fees.
     public var replacementPercent: UInt64 = 10
+    /// The same for a blob transaction, and for its blob fee cap too. Every node has to fetch and verify the new blobs.
+    public var blobReplacementPercent: UInt64 = 100
+    /// Blobs of all transactions that wait. They are on disk, and take no slots.
+    public var blobsMax: Int = 512
     /// Authorizations of one transaction (EIP-7702): each costs everybody the recovery of a signature.
     public var authorizationsMax = 64
     /// Whether what is signed for no chain in particular (before EIP-155) is taken, from clients and peers: anybody

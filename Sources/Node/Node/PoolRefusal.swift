@@ -1,3 +1,4 @@
+import Blobs
 public import Chain
 public import Primitives
 public import Validation
@@ -36,6 +37,9 @@ public enum PoolRefusal: Error, Sendable, Equatable, CustomStringConvertible {
     /// As `overdraft`; `waiting` is all that the fee payer has promised, and what its own transactions cost.
     case feePayerOverdraft(Address, balance: UInt256, waiting: UInt256, cost: UInt256)
     case tooManyUpdates(limit: Int)
+    case missingSidecar
+    /// The pool has as many blobs as it may, and too few of them pay less.
+    case blobsFull(limit: Int)
     case syncing
     /// The chain itself is at fault, so this node takes nothing in; the reason says where and why.
     case stopped(String)
@@ -74,6 +78,8 @@ public enum PoolRefusal: Error, Sendable, Equatable, CustomStringConvertible {
             "insufficient funds of the fee payer for gas * price: address \(payer), balance \(balance), "
                 + "queued cost \(waiting), tx cost \(cost), overshot \(Self.overshot(Self.sum(waiting, cost), balance))"
         case .tooManyUpdates(let limit): "account limit exceeded: pooled \(limit) account updates"
+        case .missingSidecar: SidecarError.missing.description
+        case .blobsFull(let limit): "txpool is full: at most \(limit) blobs can be pending"
         case .stopped(let reason): "node has stopped: \(reason)"
         case .syncing: "node is catching up with the chain; try again soon"
         }

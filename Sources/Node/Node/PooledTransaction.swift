@@ -18,6 +18,7 @@ public final class PooledTransaction: Sendable {
     /// What the sender must own for it, in peb.
     let cost: UInt256
     let slots: Int
+    let blobCount: Int
     let authorities: [Address]
     /// The contract that it creates.
     let created: Address?
@@ -37,6 +38,7 @@ public final class PooledTransaction: Sendable {
         (self.order, self.cost, self.slots) = (order, cost, slots)
         authorities = entry.authorities
         let transaction = sent.transaction
+        blobCount = transaction.blobVersionedHashes.count
         created = transaction.isCreation ? createAddress(sender: sent.sender, nonce: transaction.nonce) : nil
         replacedForFree =
             old.map { transaction.maxFeePerGas.isZero ? $0.replacedForFree + [$0.transaction.hash] : [] } ?? []
@@ -51,7 +53,7 @@ public final class PooledTransaction: Sendable {
         (sent, arrival, isRecalled, order) = (known.sent, known.arrival, known.isRecalled, known.order)
         (cost, slots, authorities) = (known.cost, known.slots, known.authorities)
         (created, bid, nonce) = (known.created, known.bid, known.nonce)
-        replacedForFree = known.replacedForFree
+        (replacedForFree, blobCount) = (known.replacedForFree, known.blobCount)
     }
 
     public var transaction: Transaction { sent.transaction }

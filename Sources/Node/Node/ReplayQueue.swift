@@ -19,6 +19,7 @@ public struct ReplayQueue: Sendable {
         }
 
         fileprivate var gas: Gas { transactions.reduce(0) { $0 + min($1.transaction.gasLimit, .max >> 32) } }
+        fileprivate var blobGas: Gas { transactions.reduce(0) { $0 + $1.transaction.blobGas } }
     }
 
     /// Later transactions are dropped.
@@ -42,6 +43,10 @@ public struct ReplayQueue: Sendable {
     }
 
     public var isEmpty: Bool { batches.isEmpty }
+
+    var blobTransactions: [Hash32] {
+        batches.flatMap(\.transactions).filter { $0.transaction.kind == .blob }.map(\.transaction.hash)
+    }
 
     /// - Parameter sender: Nil for a transaction with an invalid signature.
     public init(_ discarded: [Block], contracts: Set<Address>, sender: (Transaction) -> Address?) {
@@ -68,12 +73,12 @@ public struct ReplayQueue: Sendable {
         return queue
     }
 
-    func next(gasLimit: Gas, merging: Bool) -> Batch? {
+    func next(gasLimit: Gas, blobGasLimit: Gas = .max, merging: Bool) -> Batch? {
         guard var batch = batches.first else { return nil }
-        var (count, gas): (Int, Gas) = (1, batch.gas)
+        var (count, gas, blobGas): (Int, Gas, Gas) = (1, batch.gas, batch.blobGas)
         for later in merging || batches.count > Self.separateBlocksMax ? batches.dropFirst() : [] {
-            gas += later.gas
-            guard later.lastOverride == batch.lastOverride, gas <= gasLimit else { break }
+            (gas, blobGas) = (gas + later.gas, blobGas + later.blobGas)
+            guard later.lastOverride == batch.lastOverride, gas <= gasLimit, blobGas <= blobGasLimit else { break }
             batch.transactions += later.transactions
             count += 1
         }

@@ -50,7 +50,9 @@ extension TransactionPool {
     public func candidates(baseFee: UInt256, max: Int) -> [SentTransaction] {
         var runs = PriorityHeap(
             senders.values.compactMap {
-                CandidateRun($0.pending, baseFee: baseFee, ranking: limits.ranking)
+                CandidateRun(
+                    blobCount == 0 ? $0.pending : $0.pending.prefix { $0.paysBlobFee(blobBaseFee) }, baseFee: baseFee,
+                    ranking: limits.ranking)
             })
         var picked: [SentTransaction] = []
         picked.reserveCapacity(min(max, pendingCount))
@@ -79,6 +81,7 @@ extension TransactionPool {
             && senders.values.contains { sender in
                 guard let first = sender.pending.first, first.cost <= sender.balance else { return false }
                 return first.transaction.maxFeePerGas >= baseFee && first.transaction.gasLimit <= gasLimit
+                    && first.paysBlobFee(blobBaseFee)
             }
     }
 

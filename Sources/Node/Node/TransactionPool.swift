@@ -28,6 +28,10 @@ public struct TransactionPool: Sendable {
     /// Transactions behind a gap.
     public private(set) var queuedCount = 0
     private(set) var slots = 0
+    private(set) var blobTransactions: Set<Hash32> = []
+    public private(set) var blobCount: Int = 0
+    /// Of the next block, in peb per blob gas. A transaction with a lower cap waits, and so do its sender's later ones.
+    public var blobBaseFee: UInt256 = 0
     /// How many of them are calls of the contract that changes time, on a chain for development: blocks come for those.
     private var orderCount = 0
     private let takesOrders: Bool
@@ -65,7 +69,7 @@ public struct TransactionPool: Sendable {
     }
 
     func isOrder(_ pooled: PooledTransaction) -> Bool {
-        takesOrders && pooled.transaction.to == SystemAddress.development
+        takesOrders && pooled.transaction.to == SystemAddress.development && pooled.blobCount == 0
     }
 
     /// Whether one of those could go into the next block.
@@ -117,7 +121,9 @@ public struct TransactionPool: Sendable {
             replacing: inherits ? senders[entry.sent.sender]?.transaction(at: transaction.nonce) : nil)
         if takesKlaytn { try checkParties(of: pooled, entry) }
         let newcomer = try place(pooled, PoolSender(entry), baseFee: conditions.baseFee, gasLimit: conditions.gasLimit)
+        let outbid: [PooledTransaction] = pooled.blobCount > 0 ? try blobVictims(for: newcomer) : []
         for victim in try victims(for: newcomer, baseFee: conditions.baseFee) { remove(victim) }
+        for victim in outbid { remove(victim) }
         arrivals += 1
         return insert(pooled, entry)
     }
@@ -188,11 +194,14 @@ public struct TransactionPool: Sendable {
         guard new.replacedForFree.count <= PoolLimits.freeReplacementsMax,
             !old.replacedForFree.contains(new.transaction.hash)
         else { return false }
-        return pays(cap, moreThan: old.bid.cap) && pays(tip, moreThan: old.bid.tip)
+        let percent: UInt64 = old.blobCount > 0 ? limits.blobReplacementPercent : limits.replacementPercent
+        return pays(cap, percent, moreThan: old.bid.cap) && pays(tip, percent, moreThan: old.bid.tip)
+            && (new.blobCount == 0
+                || pays(new.transaction.maxFeePerBlobGas, percent, moreThan: old.transaction.maxFeePerBlobGas))
     }
 
-    private func pays(_ new: UInt256, moreThan old: UInt256) -> Bool {
-        let (scaled, overflow) = old.multipliedReportingOverflow(by: UInt256(100 + limits.replacementPercent))
+    private func pays(_ new: UInt256, _ percent: UInt64, moreThan old: UInt256) -> Bool {
+        let (scaled, overflow) = old.multipliedReportingOverflow(by: UInt256(100 + percent))
         let (offered, overflowNew) = new.multipliedReportingOverflow(by: UInt256(100))
         return !overflow && !overflowNew && offered >= scaled
     }
@@ -219,6 +228,8 @@ public struct TransactionPool: Sendable {
         let ready = change(new.sender, orElse: unknown) { sender in sender.insert(new).map { [$0] } ?? [] }
         byHash[new.transaction.hash] = new
         slots += new.slots
+        blobCount += new.blobCount
+        if new.blobCount > 0 { blobTransactions.insert(new.transaction.hash) }
         if isOrder(new) { orderCount += 1 }
         for authority in new.authorities { authorities[authority, default: 0] += 1 }
         // In place of a pending one it is news itself.
@@ -303,6 +314,8 @@ public struct TransactionPool: Sendable {
     private mutating func forget(_ transaction: PooledTransaction) {
         byHash[transaction.transaction.hash] = nil
         slots -= transaction.slots
+        blobCount -= transaction.blobCount
+        if transaction.blobCount > 0 { blobTransactions.remove(transaction.transaction.hash) }
         parties.remove(transaction)
         if isOrder(transaction) { orderCount -= 1 }
         for authority in transaction.authorities {

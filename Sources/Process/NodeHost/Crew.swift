@@ -23,6 +23,13 @@ package final class Crew: Sendable {
         pool.submit { state in if case .active = state { work() } }
     }
 
+    /// Nil if the threads have stopped before its turn.
+    func result<Value: Sendable>(of work: @escaping @Sendable () -> Value) async -> Value? {
+        await withCheckedContinuation { continuation in
+            pool.submit { continuation.resume(returning: $0 == .active ? work() : nil) }
+        }
+    }
+
     func read(_ work: @escaping @Sendable (StoreReaderPool) -> Void) {
         let reader = reader
         run { work(reader) }

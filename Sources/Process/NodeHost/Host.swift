@@ -44,6 +44,7 @@ actor Host {
     /// Peers repeat their holds, so one at a time is enough, and the disk's queue stays short.
     var isStoringSnapshotHold: Bool = false
     let replayFile: ReplayFile
+    let sidecarStore: SidecarStore
     /// True at the start, when a file may be left over.
     var hasStoredReplay: Bool = true
     nonisolated let gate: WorkGate
@@ -89,10 +90,10 @@ actor Host {
         loop: any EventLoop, node: Node<P256>, key: NodeKey, sponsor: AccountKey?, ledger: LedgerWorker,
         votes: VoteLogWorker?,
         journal: JournalWorker?, overrideJournal: OverrideJournal?, crew: Crew, patience: DiskPatiences, board: Board,
-        gate: WorkGate, replayFile: ReplayFile, injections: InjectionJournal, log: Logger
+        gate: WorkGate, replayFile: ReplayFile, injections: InjectionJournal, sidecarStore: SidecarStore, log: Logger
     ) {
         (self.gate, self.replayFile, self.injections) = (gate, replayFile, injections)
-        self.loop = loop
+        (self.loop, self.sidecarStore) = (loop, sidecarStore)
         byzantine = ByzantineNode(node, sponsor: sponsor) { key.signed($0, on: board.chain) }
         self.key = key
         self.ledger = ledger
@@ -218,6 +219,7 @@ actor Host {
         case .record(let proof, let fault, let isOwn):
             record(proof, fault)
             claim(proof, showing: fault, isOwn: isOwn)
+        case .sidecar(let action): perform(action)
         case .rollBack(let eras): rollBack(by: eras)
         case .setTimer(let timer, let after): set(timer, after: after)
         case .cancelTimer(let timer): timers.cancel(timer)

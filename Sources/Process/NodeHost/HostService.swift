@@ -18,6 +18,8 @@ struct HostService: NodeService {
     let board: Board
     let accounts: StoreReaderPool
 
+    var sidecars: (any SidecarService)? { host }
+
     func submit(_ transactions: [SentTransaction]) async -> [Result<Hash32, TransactionRefusal>] {
         let unreadable = TransactionRefusal("the state cannot be read")
         while true {

@@ -28,6 +28,7 @@ package struct NodeDisk {
     /// The pending overrides and their file. Nil on a chain without overrides.
     let overrides: (file: TransactionJournal, pending: [Override])?
 
+    let sidecars: SidecarStore
     let patience: DiskPatiences
 
     /// Opens chain and vote log, executes again the blocks whose state was not written before a crash.
@@ -64,6 +65,8 @@ package struct NodeDisk {
         memory.followed = try followed(store)
         memory.seals = try recentSeals(store)
         memory.archive = try store.view.archivedVotes()
+        let sidecars: SidecarStore = .init(in: settings.dataDirectory)
+        memory.sidecars = try sidecars.inventory()
         var voteLog: VoteLog?
         // Whoever may get a seat later needs one as much as whoever has a seat.
         if settings.role == .council || chain.succession != nil {
@@ -77,7 +80,7 @@ package struct NodeDisk {
         return NodeDisk(
             store: store, chain: chain, voteLog: voteLog, memory: memory, faults: known.records,
             journal: journal?.journal,
-            recalled: journal?.envelopes ?? [], overrides: overrides, patience: patience)
+            recalled: journal?.envelopes ?? [], overrides: overrides, sidecars: sidecars, patience: patience)
     }
 
     /// Takes the chain to the last of `eras`, while the node does not run. Its pending overrides stay pending.

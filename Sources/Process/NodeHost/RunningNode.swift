@@ -149,7 +149,7 @@ package struct RunningNode: Sendable {
             journal: journal(of: disk, on: journalLoop, log),
             overrideJournal: overrideJournal(of: disk, on: journalLoop, log), crew: crew, patience: disk.patience,
             board: board, gate: WorkGate(settings), replayFile: ReplayFile(in: settings.dataDirectory),
-            injections: InjectionJournal(in: settings.dataDirectory), log: log)
+            injections: InjectionJournal(in: settings.dataDirectory), sidecarStore: disk.sidecars, log: log)
         let events = HostNetwork(host: host)
         var configuration = NetworkConfiguration(
             key: key, genesisHash: chain.genesis.hash, listen: settings.listen)
@@ -233,6 +233,7 @@ package struct RunningNode: Sendable {
             pool: settings.poolLimits(isFork: chain.fork != nil), rulesChange: settings.rulesChange,
             deciders: settings.deciders + (settings.decider.map { [$0.publicKey] } ?? []))
         if chain.rules.isForDevelopment { nodeSettings.initialMining = settings.initialMining }
+        nodeSettings.blobRetention = settings.blobRetention
         nodeSettings.sharesTimestamps = settings.emulation.profile.sharesTimestamps
         if chain.rules.hasOverrides { nodeSettings.initialClockOffset = settings.emulation.clockOffset }
         return nodeSettings
@@ -342,6 +343,7 @@ package struct RunningNode: Sendable {
             try await console?.stop()
             try await crew.stop()
             try await finishWork()
+            host.sidecarStore.close()
             try await group.shutdownGracefully()
         } catch {
             log.error("error during shutdown: \(error.readableDescription)")

@@ -156,6 +156,8 @@ struct Snapshots {
         }
         let height = try ChainStore.copy(
             "\(settings.dataDirectory)/chain.sqlite", to: "\(target)/data/chain.sqlite")
+        // After the chain, so that the copy knows the blob transactions of all its blocks.
+        try SidecarStore(in: settings.dataDirectory).copy(to: "\(target)/data")
         // After the chain: it must not know of blocks that these votes do not.
         let votes = "\(settings.dataDirectory)/votes.log"
         if files.fileExists(atPath: votes) { try files.copyItem(atPath: votes, toPath: "\(target)/data/votes.log") }

@@ -49,6 +49,9 @@ extension Message {
         case .decisions(let decisions, let areAll):
             15 ^ (decisions.last?.recovery.era ?? 0) << 8 ^ (areAll ? 1 << 48 : 0)
         case .getDecisions: 16
+        case .sidecars(.request(let transaction)): 22 ^ transaction.word0
+        case .sidecars(.response(let transaction, _)): 23 ^ transaction.word0
+        case .sidecars(.absent(let transaction, let height)): 24 ^ transaction.word0 ^ height << 8
         case .evidence(let evidence): 19 ^ UInt64(evidence.rlp.count) << 8
         case .overrides(let batch): 17 ^ batch.serial << 8 ^ UInt64(batch.overrides.count) << 48
         case .overridesReceived(let serial, let height): 18 ^ serial << 8 ^ height << 32

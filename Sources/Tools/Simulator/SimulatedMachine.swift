@@ -38,6 +38,7 @@ public struct SimulatedMachine: Sendable {
         package var archive: [SignedVote] = []
         /// What clients handed in here, in their envelopes.
         var journal: [Bytes] = []
+        var sidecars: SimulatedSidecarStore = .init()
         /// The overrides that have been pending in this era.
         var overrides: [Override] = []
         /// What the latest rollback has kept, until blocks include it.
@@ -151,6 +152,7 @@ public struct SimulatedMachine: Sendable {
         memory.archive = disk.archive
         memory.proofs = disk.proofs
         memory.seals = disk.seals
+        memory.sidecars = disk.sidecars.inventory
         run(Node(settings: settings.rolledBack(by: disk.eras), scheme: SimulatedScheme(), memory: memory))
     }
 

@@ -29,6 +29,10 @@ public struct SimulatedScenario: Sendable, Hashable {
     public var transfers = 20
     /// How long a machine takes to execute a plain transfer, and as much gas of anything else.
     public var transferTime = Duration.zero
+    /// How long a machine takes to verify a blob.
+    var blobTime: Duration = .milliseconds(10)
+    /// Nil for the default of nodes.
+    var blobRetention: Int?
     public var injections: [Injection] = []
     /// Validators that tell everybody something else, all the time; at most as many as the council withstands.
     public var traitors: [Int] = []

@@ -53,6 +53,7 @@ extension World {
         case .record(let proof, let fault, let isOwn):
             record(proof, fault, at: index)
             if origin.spec.rules.economy != nil { claim(proof, fault, of: index, isOwn: isOwn) }
+        case .sidecar(let action): perform(action, of: index)
         case .rollBack(let eras): rollBack(by: eras, at: index)
         case .setTimer(let timer, let after): set(timer, after: after, at: index)
         case .cancelTimer(let timer): machines[index].timers[timer] = nil

@@ -1,3 +1,4 @@
+import Blobs
 public import Chain
 import Consensus
 import Crypto
@@ -66,6 +67,8 @@ public struct World: Sendable {
     /// Accounts that had code when a rollback kept a call to them.
     var calledContracts: Set<Address> = []
     static let recoveredMax = 4_096
+    /// The latest sidecars that some machine has verified.
+    var verifiedSidecars: [BlobSidecar] = []
     public var genesis: Genesis { origin.spec.genesis }
     package let origin: SimulatedNetwork.Origin
     /// The receipts of each block with transactions that a machine has appended.
@@ -158,6 +161,7 @@ public struct World: Sendable {
             blockTime: scenario.blockTime, wallClockStart: Self.epoch + skew - scenario.clockSkew, pool: pool,
             rulesChange: scenario.untold.contains(index) ? nil : scenario.rulesChange, deciders: [Self.decider])
         settings.initialMining = scenario.initialMining
+        settings.blobRetention = scenario.blobRetention ?? settings.blobRetention
         return SimulatedMachine(index: index, publicKey: key, settings: settings, disk: SimulatedMachine.Disk(origin))
     }
 

@@ -59,6 +59,9 @@ public protocol NodeService: Sendable {
     /// Several at once cost one hop to the node's event loop. Signatures are already checked.
     func submit(_ transactions: [SentTransaction]) async -> [Result<Hash32, TransactionRefusal>]
 
+    /// Nil for a node that stores no sidecars.
+    var sidecars: (any SidecarService)? { get }
+
     /// The nonce after the sender's last executable transaction in the pool; nil if none waits there.
     func pendingNonce(of sender: Address) async -> UInt64?
 
@@ -136,6 +139,7 @@ public protocol NodeService: Sendable {
 }
 
 extension NodeService {
+    public var sidecars: (any SidecarService)? { nil }
 
     /// For a node without peers.
     public func awaitGossip() async {}
