@@ -76,7 +76,7 @@ struct ClaimNetwork {
     }
 
     /// The ranger forgets earlier proofs.
-    private mutating func seal(_ block: Block, isSealed: Bool = true) throws {
+    mutating func seal(_ block: Block, isSealed: Bool = true) throws {
         let accusation: Accusation =
             try isSealed ? .sealed(chain.certificate(of: block)) : .proposed(chain.proposal(of: block, round: 0))
         let proof = try #require(

@@ -1,6 +1,7 @@
 import Chain
 import EVM
 import FaultProofs
+import Misconduct
 import NativeCalls
 import Primitives
 import SampleChain
@@ -26,6 +27,21 @@ struct `A ranger with the proof against a large sealed block` {
         var network = try ClaimNetwork()
         try network.forge(Array(network.chain.candidates(.twoMegabytes).prefix(4)), isSealed: false)
         try #require(!network.fault.isSealed && network.proof.rlp.count > StakingAgent.claimBytesMax)
+        try network.growUntilSlashed()
+    }
+
+    @Test(arguments: [false, true])
+    func `has its signers slashed for wrong blob gas or an unpaid blob fee`(isUnpaid: Bool) throws {
+        var network = try ClaimNetwork(features: [.stagedProofs, BlobRules(schedule: .prague).entry])
+        var conduct: Conduct = .init()
+        conduct.waivesBlobFee = isUnpaid
+        let candidates: [SentTransaction] =
+            try [network.chain.transfer(from: 3, namingBlobs: 2)] + network.chain.candidates(.twoMegabytes).prefix(2)
+        let built: Block = try network.chain.build(candidates, conduct: conduct).block
+        var header: Header = built.header
+        if !isUnpaid { header.blobGasUsed = 0 }
+        try network.seal(Block(header: header, transactions: built.transactions, extension: built.extension))
+        try #require(network.proof.rlp.count > StakingAgent.claimBytesMax)
         try network.growUntilSlashed()
     }
 

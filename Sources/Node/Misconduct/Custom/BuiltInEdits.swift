@@ -1,3 +1,4 @@
+import Chain
 import Crypto
 import Primitives
 
@@ -16,6 +17,7 @@ extension Injection {
         let sponsored: FaultSettings = [
             "insert": "klaytnTransfer", "from": "player", "feePayer": TransactionEdit.sponsor,
         ]
+        let blob: FaultSettings = ["insert": "blob", "blobs": "1"]
         func transaction(_ base: FaultSettings, _ changes: FaultSettings = [:], at index: Int = 0) -> FaultSettings {
             base.merging(changes) { $1 }.nested(in: "transactions.\(index)")
         }
@@ -35,6 +37,12 @@ extension Injection {
             transaction(sponsored, ["insert": "klaytnAccountUpdate", "newKey": "successor"]).merging(
                 transaction(sponsored, at: 1)
             ) { $1 }
+        // No number of blobs has this gas, and it is within every limit.
+        case .wrongBlobGas: ["header.blobGasUsed": "1"]
+        case .wrongExcessBlobGas: ["header.excessBlobGas": "+\(GasSchedule.blob)"]
+        case .tooManyBlobs: transaction(blob, ["blobs": "6", "copies": "\(BlobRules.blockBlobsLimit / 6 + 1)"])
+        case .lowBlobFeeCap: transaction(blob, ["set.maxFeePerBlobGas": "-1"])
+        case .unpaidBlobFee: transaction(blob).merging(["execution.freeBlobs": "true"]) { $1 }
         default: nil
         }
     }
