@@ -294,7 +294,7 @@ let featureServices: [Target] = [
     shell(
         "GatewayService",
         uses: [
-            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "GatewayAgents",
+            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "Blobs", "ChainAccess", "GatewayAgents",
             "Coordination", "RPCServer", "NodeAPI", "EthRPC", "Providers", "Configuration", "ChainClient", "NodeHost",
             "ServiceHost", .nio, .nioPosix, .nioHTTP1,
         ]),

@@ -31,7 +31,7 @@ ANSWERED = {
         getTransactionByBlockHashAndIndex getTransactionByBlockNumberAndIndex getTransactionByHash getTransactionCount
         getTransactionReceipt lowerBoundGasPrice maxPriorityFeePerGas newBlockFilter newFilter newPendingTransactionFilter
         pendingTransactions protocolVersion resend sendRawTransaction sendTransaction sign signTransaction subscribe syncing
-        uninstallFilter unsubscribe upperBoundGasPrice""",
+        uninstallFilter unsubscribe upperBoundGasPrice getBlobSidecarByTxHash getBlobSidecars""",
     "eth": """
         blobBaseFee coinbase config etherbase fillTransaction getHashrate getUncleByBlockHashAndIndex
         getUncleByBlockNumberAndIndex getUncleCountByBlockHash getUncleCountByBlockNumber hashrate mining""",
@@ -56,7 +56,7 @@ ANSWERED = {
         signAndSendTransaction signTransaction signTransactionAsFeePayer unlockAccount""",
 }
 REFUSED = {
-    "eth klay kaia": "getBlobSidecarByTxHash getBlobSidecars submitTransaction",
+    "eth klay kaia": "submitTransaction",
     "eth": "getWork submitHashrate submitWork",
     "klay kaia": """
         estimateComputationCost getActiveAddressFromRegistry getAllRecordsFromRegistry getBlsInfos getCFS getCypressCredit

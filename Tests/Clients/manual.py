@@ -43,7 +43,7 @@ FOREIGN = {
     "providers.md": {"anvil_setRpcUrl"},
     "anvil-transactions.md": {"anvil_setMinGasPrice"},
     "kaia.md": {
-        "kaia_estimateComputationCost", "kaia_getBlsInfos", "kaia_getActiveAddressFromRegistry", "eth_getBlobSidecars",
+        "kaia_estimateComputationCost", "kaia_getBlsInfos", "kaia_getActiveAddressFromRegistry", "eth_getWork",
         "debug_isGaslessTx"},
 }
 # It also names absent methods. anvil_compatibility.py checks its tables.

@@ -49,6 +49,8 @@ extension JSONSchema {
                     ("maxFeePerGas", quantity), ("maxPriorityFeePerGas", quantity), ("value", quantity),
                     ("nonce", quantity), ("chainId", quantity), ("input", bytes), ("data", bytes),
                     ("accessList", named("AccessList")), ("authorizationList", array(of: object)),
+                    ("maxFeePerBlobGas", quantity), ("blobVersionedHashes", array(of: hash)),
+                    ("blobs", array(of: bytes)), ("commitments", array(of: bytes)), ("proofs", array(of: bytes)),
                 ])
         ),
         (

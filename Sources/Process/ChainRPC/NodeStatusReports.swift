@@ -18,6 +18,10 @@ struct NodeStatusReports: ServerStatus {
                 headHeight: context.chain.headHeight, host: host, webSocketPort: webSocketPort, methods: methods))
     }
 
+    func beacon(_ request: BeaconRequest) async throws(BeaconError) -> HTTPAnswer {
+        try await context.beaconAnswer(to: request)
+    }
+
     func health() async -> UInt64 { await context.node.watchReport().headHeight }
 
     func readiness() async -> (head: UInt64, reasons: [String]) {

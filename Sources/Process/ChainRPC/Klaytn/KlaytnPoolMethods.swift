@@ -84,6 +84,13 @@ extension RPCContext {
         for name in ["gasPrice", "maxFeePerGas", "maxPriorityFeePerGas"] where fields[name] != nil && !price.isZero {
             fields[name] = .string(price.quantity)
         }
+        if pooled.kind == .blob, let sidecar = try await sidecar(of: pooled, at: nil) {
+            var writer: JSONWriter = .init()
+            writer.object { $0.members(of: sidecar) }
+            for field in writer.finishedValue().object?.members ?? [] { fields[field.name] = field.value }
+        }
+        // The pool may require a higher cap for blob gas too, and the method has no parameter for it.
+        if pooled.kind == .blob, let cap = arguments[0]?["maxFeePerBlobGas"] { fields["maxFeePerBlobGas"] = cap }
         return .object(fields)
     }
 }
@@ -99,6 +106,7 @@ extension Transaction {
         } else {
             writer.transaction(self, sender: sender, in: nil, at: nil)
             names += ["type", "to", "value", "input", "accessList", "authorizationList"]
+            names += ["maxFeePerBlobGas", "blobVersionedHashes"]
             names +=
                 [.legacy, .accessList].contains(content.kind) ? ["gasPrice"] : ["maxFeePerGas", "maxPriorityFeePerGas"]
         }

@@ -22,12 +22,12 @@ private let chainRefusals: [UnsupportedMethods] = [
     refusing("klay kaia", "getCypressCredit getMainnetCredit", "the credits contract exists only on Kaia's mainnet"),
     refusing("klay kaia", "getNodesByState", "validators have no states besides membership; use klay_getCouncil"),
     refusing("klay kaia governance", "getCFS getPFS", "the chain keeps no failure scores; use council_scores"),
-    refusing("klay kaia eth", "getBlobSidecars getBlobSidecarByTxHash", "the chain has no blob transactions"),
     refusing("klay kaia eth", "submitTransaction", "only Kaia's console has this name; use klay_sendRawTransaction"),
     refusing("eth", "getWork submitWork submitHashrate", "there is no proof of work"),
     refusing("auction", "*", "there is no auction of block space; offer a higher tip, or simulate with eth_simulateV1"),
     refusing("debug", "isGaslessTx gaslessInfo", "there are no gasless swaps; use fee delegation"),
     // These exist on most chains.
+    refusing("klay kaia eth", "getBlobSidecars getBlobSidecarByTxHash", "the chain has no blob transactions"),
     refusing("eth", "pendingTransactions resend", "this chain has no cheat codes; use the klay_ method of this name"),
     refusing(
         "klay kaia",

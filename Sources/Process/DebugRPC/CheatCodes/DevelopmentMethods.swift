@@ -8,7 +8,7 @@ package func developmentMethods(_ context: RPCContext) -> [RPCMethod] {
     var table = timeCheatCodes(context) + miningCheatCodes(context) + stateCheatCodes(context)
     table += tokenCheatCodes(context) + impersonationCheatCodes(context) + fixedSettingCheatCodes(context)
     table += metadataCheatCodes(context) + anvilMethods(context)
-    table += bundleMethods(context) + anvilLookupMethods(context)
+    table += bundleMethods(context) + anvilLookupMethods(context) + anvilBlobMethods(context)
     if context.cheatCodes.overrides != nil { table += blockCheatCodes(context) + stateDumpCheatCodes(context) }
     if let pool = context.cheatCodes.pool { table += poolCheatCodes(context, pool) }
     if let eras = context.eras { table += rollbackCheatCodes(context, eras) }

@@ -39,7 +39,8 @@ func impersonationCheatCodes(_ context: RPCContext) -> [RPCMethod] {
             let sender = try arguments.read(0) { value throws(JSONMismatch) in
                 try JSONReader(value).required("from", .addressArgument)
             }
-            let hash = try await context.sendInTurn(as: context.tool(arguments)) { () throws(RPCError) in
+            let hash = try await context.sendInTurn(as: argument.tool, sidecar: context.verifiedSidecar(of: argument)) {
+                () throws(RPCError) in
                 SentTransaction(.claimed(try await context.filled(argument), from: sender), from: sender)
             }
             writer.hex(hash)

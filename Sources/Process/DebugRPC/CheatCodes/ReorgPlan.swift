@@ -1,7 +1,6 @@
 import Calls
 import Chain
 import EthRPC
-import EthereumChain
 import JSON
 import NodeAPI
 import Primitives
@@ -12,7 +11,7 @@ import ToolProfiles
 struct ReorgPlan: Sendable {
     struct Entry: Sendable {
         enum Form: Sendable {
-            case signed(SentTransaction)
+            case signed(CheckedSubmission)
             /// The arguments of `eth_sendTransaction`.
             case request(Arguments)
         }
@@ -23,7 +22,7 @@ struct ReorgPlan: Sendable {
 
         func send(in context: RPCContext, as tool: ToolProfile) async throws(RPCError) -> Hash32 {
             switch form {
-            case .signed(let sent): try await context.sendInTurn(as: tool) { sent }
+            case .signed(let offered): try await context.sendInTurn(as: tool, sidecar: offered.sidecar) { offered.sent }
             case .request(let arguments): try await context.sendTransaction(arguments)
             }
         }
@@ -73,17 +72,12 @@ extension RPCContext {
         var arguments: Arguments = .init(values: [dialect?.adapt(value, of: .call) ?? value])
         arguments.usesDialect = usesDialect
         guard value.string != nil else {
-            let sender: Address = try transactionArgument(arguments).requestToSend().from
+            let argument: CallArgument = try transactionArgument(arguments)
+            let sender: Address = try argument.requestToSend().from
+            _ = try verifiedSidecar(of: argument)
             if !impersonation.holds(sender) { _ = try accounts.key(of: sender) }
             return .request(arguments)
         }
-        let (envelope, parent): (Bytes, EthereumHeader) = try (arguments.data(0), head().header)
-        do throws(TransactionError) {
-            let transaction: Transaction = try profile.pooledTransaction(envelope)
-            try profile.check(transaction, after: parent)
-            return .signed(SentTransaction(transaction, from: try sender(of: transaction)))
-        } catch {
-            throw error.inRPCTerms
-        }
+        return .signed(try checkedSubmission(arguments.data(0)))
     }
 }

@@ -18,10 +18,8 @@ private let reasons: [(names: [String], reason: String)] = [
             + ["anvil_setFeeAmmLiquidity", "anvil_classifyTransaction"], "it belongs to the Tempo network"
     ),
     (["anvil_setRpcUrl"], "this network is no fork; make it one with anvil_reset"),
-    (
-        ["anvil_getBlobByHash", "anvil_getBlobsByTransactionHash", "anvil_getBlobSidecarsByBlockId"],
-        "the chain has no blob transactions"
-    ),
+    (["anvil_getBlobByHash", "anvil_getBlobsByTransactionHash"], "the chain has no blob transactions"),
+    (["anvil_getBlobSidecarsByBlockId"], "anvil has replaced it with GET /eth/v1/beacon/blobs/{block}"),
     (
         ["anvil_addCapability", "anvil_setExecutor", "wallet_getCapabilities", "wallet_sendTransaction"],
         "nodes have no sponsoring wallet; use fee delegation"

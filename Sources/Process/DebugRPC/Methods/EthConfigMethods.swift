@@ -78,7 +78,7 @@ extension RPCContext {
         let fork: Fork = profile.fork(of: head)
         let phase: EthereumRules.Phase = .init(activation: 0, fork: fork, blobs: fork >= .prague ? .prague : .cancun)
         let report: ForkReport = .init(
-            activation: 0, fork: fork, blobs: phase.blobs, identifier: 0,
+            activation: 0, fork: fork, blobs: profile.blobSchedule ?? phase.blobs, identifier: 0,
             depositContract: EthereumRules(chainID: profile.chainID, phases: [phase]).depositContract)
         return ForkPlan(current: report, next: nil, last: nil)
     }
@@ -91,7 +91,8 @@ extension ChainProfile {
         case .own:
             let identifier = ForkIdentifier(genesis: genesis, heights: [], times: [])
             let report = ForkReport(
-                activation: 0, fork: fork(of: head), blobs: .none, identifier: identifier.checksum, depositContract: nil
+                activation: 0, fork: fork(of: head), blobs: blobSchedule ?? BlobSchedule.none,
+                identifier: identifier.checksum, depositContract: nil
             )
             return ForkPlan(current: report, next: nil, last: nil)
         case .ethereum(let rules):

@@ -24,8 +24,7 @@ package func ethSimulationMethods(_ context: RPCContext) -> [RPCMethod] {
                 if context.tool(arguments).fillsWithSender {
                     return try await context.fillWithSender(arguments, &writer)
                 }
-                let filled = try await context.filled(arguments.read(0, CallArgument.init))
-                writer.filledTransaction(UnsignedTransaction(filled))
+                try await context.fillTransaction(arguments.read(0, CallArgument.init), &writer)
             }),
     ]
 }
@@ -40,13 +39,7 @@ extension RPCContext {
         var argument: CallArgument = try transactionArgument(arguments)
         // Unlike sending, filling fails if the estimate does.
         argument.tool.defaultGas = .estimate
-        let transaction = UnsignedTransaction(try await filled(argument))
-        writer.beginObject()
-        writer.name("raw")
-        writer.hex(transaction.envelope)
-        writer.name("tx")
-        writer.transaction(transaction, sender: try argument.requestToSend().from, in: nil, at: nil)
-        writer.endObject()
+        try await fillTransaction(argument, &writer)
     }
 
     fileprivate func simulate(_ arguments: Arguments, _ writer: inout JSONWriter) async throws(RPCError) {

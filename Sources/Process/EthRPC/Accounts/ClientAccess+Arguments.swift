@@ -45,10 +45,8 @@ extension ClientAccess {
     }
 
     private func check(envelope: Bytes) throws(RPCError) {
-        let (transaction, sender): (Transaction, Address)
-        do throws(TransactionError) { transaction = try Transaction(envelope: envelope) } catch {
-            throw error.inRPCTerms
-        }
+        let transaction: Transaction = try .init(sent: envelope)
+        let sender: Address
         try checkSigned(transaction)
         do throws(TransactionError) { sender = try transaction.recoverSender() } catch { throw error.inRPCTerms }
         try check(SentTransaction(transaction, from: sender))

@@ -11,6 +11,7 @@ package struct CallArgument {
     let isAmbiguous: Bool
     /// Whether it names what only Klaytn's types have: sent as one of Ethereum's it would do something else.
     private(set) var isKlaytns: Bool = false
+    package private(set) var sidecar: SidecarArgument?
     /// Whose defaults fill it in.
     package var tool: ToolProfile = .geth
 
@@ -30,11 +31,9 @@ package struct CallArgument {
         if gasPrice != nil, maxFeePerGas != nil || maxPriorityFeePerGas != nil {
             throw JSONMismatch("both gasPrice and (maxFeePerGas or maxPriorityFeePerGas) specified")
         }
-        for name in ["blobs", "commitments", "proofs"] where object.has(name) {
-            throw JSONMismatch("\(name): blob sidecars are not supported; pass blobVersionedHashes instead")
-        }
         let authorizations = try object.items("authorizationList", authorizationArgument) ?? []
         let blobs = try object.items("blobVersionedHashes", hashArgument) ?? []
+        sidecar = try SidecarArgument(object, hashes: blobs)
         // `input`, or `data` as it was called before.
         let input = try object.optional("input", .dataArgument)
         let data = try object.optional("data", .dataArgument)
@@ -52,7 +51,7 @@ package struct CallArgument {
             maxPriorityFeePerGas: maxPriorityFeePerGas,
             accessList: try object.items("accessList", accessListEntry),
             maxFeePerBlobGas: try object.optional("maxFeePerBlobGas", .quantityArgument) ?? .zero,
-            blobVersionedHashes: blobs, authorizations: authorizations)
+            blobVersionedHashes: sidecar?.versionedHashes ?? blobs, authorizations: authorizations)
         request.feePayer = try object.optional("feePayer", .addressArgument)
         // The sender may have nothing.
         if request.feePayer != nil || type?.hasFeePayer == true { request = request.offering(cap: 0, tip: 0) }

@@ -1,8 +1,10 @@
+import Blobs
 package import Calls
 package import Chain
+import Crypto
 import EVM
 import EthereumChain
-import JSON
+package import JSON
 import NodeAPI
 package import Primitives
 package import RPCServer
@@ -130,17 +132,26 @@ extension RPCContext {
     }
 }
 
-extension JSONWriter {
-    /// The transaction as geth gives it to be signed: its encoding, and its members.
-    package mutating func filledTransaction(_ filled: UnsignedTransaction) {
-        beginObject()
-        name("raw")
-        hex(filled.envelope)
-        name("tx")
-        beginObject()
-        members(of: filled.content, hash: filled.hash, nil)
-        endObject()
-        endObject()
+extension RPCContext {
+    /// Writes the result of eth_fillTransaction: the unsigned encoding and the fields, both with the sidecar.
+    package func fillTransaction(_ argument: CallArgument, _ writer: inout JSONWriter) async throws(RPCError) {
+        let sidecar: BlobSidecar? = try verifiedSidecar(of: argument)
+        let filled: UnsignedTransaction = .init(try await filled(argument))
+        writer.beginObject()
+        writer.name("raw")
+        writer.hex(
+            sidecar == nil
+                ? filled.envelope
+                : try Transaction(filled.content, signature: .init(r: 0, s: 0, yParity: false)).envelope(with: sidecar))
+        writer.name("tx")
+        writer.object { writer in
+            if argument.tool.fillsWithSender {
+                writer.place(of: filled.content, sender: argument.request.from, in: nil, at: nil)
+            }
+            writer.members(of: filled.content, hash: filled.hash, nil)
+            if let sidecar { writer.members(of: sidecar, namingCellProofs: argument.tool.tool == .anvil) }
+        }
+        writer.endObject()
     }
 }
 
@@ -155,6 +166,9 @@ extension CallArgument {
         if isAmbiguous {
             throw .server(
                 "both \"data\" and \"input\" are set and not equal. Please use \"input\" to pass transaction call data")
+        }
+        if !request.content.authorizations.isEmpty, !request.content.blobVersionedHashes.isEmpty {
+            throw .server("a transaction cannot have both blobs and an authorizationList")
         }
         return request
     }

@@ -65,7 +65,7 @@ extension JSONWriter {
     }
 
     /// What a transaction does not say by itself.
-    private mutating func place(
+    mutating func place(
         of content: Transaction.Content, sender: Address, in inclusion: Inclusion?, at index: Int?
     ) {
         // Kaia gives a pending transaction zeros in place of nulls.

@@ -38,6 +38,8 @@ extension TransactionError {
         case .tipAboveFeeCap(let tip, let feeCap): .tipAboveFeeCap(tip: tip, feeCap: feeCap)
         case .feeCapBelowBaseFee(let baseFee, let feeCap): .feeCapBelowBaseFee(baseFee: baseFee, feeCap: feeCap)
         case .aboveBlockGasLimit(let limit, _): .aboveBlockGasLimit(limit: limit)
+        case .blobFeeCap: .blobFeeCapTooLow
+        case .blobCount(let limit, let found): .blobCount(limit: limit, found: found)
         case .empty: .emptyTransaction
         case .encoding, .unknownKind: .undecodableTransaction
         case .kindNotAllowed(.accessList): .typeTooNew(eip: 2930, hardfork: "berlin")
@@ -58,7 +60,8 @@ extension CallObstacle.Reason {
         case .funds(let needed, let balance): .insufficientFunds(balance: balance, cost: needed)
         case .initCodeTooLarge: .initCodeTooLarge
         case .intrinsicGas(let required, let limit): .intrinsicGas(required: required, limit: limit)
-        case .nonceMax, .blobFeeCapTooLow, .floorGas: nil
+        case .blobFeeCapTooLow: .blobFeeCapTooLow
+        case .nonceMax, .floorGas: nil
         }
     }
 }

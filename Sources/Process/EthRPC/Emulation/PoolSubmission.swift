@@ -1,3 +1,4 @@
+import Blobs
 import Calls
 import Chain
 import Primitives
@@ -12,14 +13,15 @@ struct PoolSubmission {
     /// Whether the same request has more transactions.
     fileprivate let hasSuccessors: Bool
 
-    func callAsFunction(_ sent: SentTransaction) async throws(RPCError) -> Hash32 {
-        do { return try await submit(sent) } catch {
+    func callAsFunction(_ sent: SentTransaction, sidecar: BlobSidecar?) async throws(RPCError) -> Hash32 {
+        do { return try await submit(sent, sidecar) } catch {
             throw tool.tool == .kaia ? error.asKaiaRefuses(sent.transaction) : error
         }
     }
 
-    private func submit(_ sent: SentTransaction) async throws(RPCError) -> Hash32 {
+    private func submit(_ sent: SentTransaction, _ sidecar: BlobSidecar?) async throws(RPCError) -> Hash32 {
         try await context.checkAdmission(of: sent, as: tool)
+        if let sidecar { try await context.keep(sidecar, of: sent.transaction) }
         await coalescer?.prepare(context.node, expectingMore: hasSuccessors)
         guard let fate = await context.node.submit([sent]).first else {
             throw .internalError("the node is shutting down")

@@ -15,7 +15,7 @@ struct ToolDialect: RequestDialect {
     var servesAnyPath: Bool { tool.servesAnyPath }
 
     private static let numericFields: Set<String> = [
-        "value", "gas", "nonce", "chainId", "gasPrice", "maxFeePerGas", "maxPriorityFeePerGas",
+        "value", "gas", "nonce", "chainId", "gasPrice", "maxFeePerGas", "maxPriorityFeePerGas", "maxFeePerBlobGas",
     ]
     private static let numericBlockOverrides: Set<String> = [
         "number", "difficulty", "time", "gasLimit", "baseFeePerGas", "blobBaseFee",

@@ -41,6 +41,11 @@ extension RPCContext {
         {
             throw TransactionError.feeCapBelowBaseFee(baseFee: fee, feeCap: sent.transaction.maxFeePerGas).inRPCTerms
         }
+        if sent.transaction.kind == .blob, try applies(tool.refusesLowFeeCap), case let fee = try nextBlobBaseFee(),
+            sent.transaction.maxFeePerBlobGas < fee
+        {
+            throw TransactionError.blobFeeCap(baseFee: fee, feeCap: sent.transaction.maxFeePerBlobGas).inRPCTerms
+        }
     }
 
     /// Throws if the transaction was mined at once and has failed, and the tool reports that to its sender.

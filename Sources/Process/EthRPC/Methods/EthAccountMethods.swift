@@ -1,3 +1,4 @@
+package import Blobs
 package import Calls
 package import Chain
 package import Crypto
@@ -101,8 +102,9 @@ extension RPCContext {
         let argument: CallArgument = try transactionArgument(arguments)
         let request = argument.request
         let key = try accounts.key(of: request.from)
+        let sidecar: BlobSidecar? = try verifiedSidecar(of: argument)
         if argument.tool.signsToBytes {
-            return writer.hex(Transaction.signed(try await filled(argument), by: key).envelope)
+            return writer.hex(try await Transaction.signed(filled(argument), by: key).envelope(with: sidecar))
         }
         // Whoever keeps a signed transaction should have decided all that it says.
         if request.gas == nil { throw .server("gas not specified") }
@@ -114,9 +116,12 @@ extension RPCContext {
         try check(transaction)
         writer.beginObject()
         writer.name("raw")
-        writer.rawTransaction(transaction.envelope)
+        writer.rawTransaction(try transaction.envelope(with: sidecar))
         writer.name("tx")
-        writer.transaction(transaction, sender: key.address, in: nil, at: nil)
+        writer.object { writer in
+            writer.members(of: transaction, sender: key.address, in: nil, at: nil)
+            if let sidecar { writer.members(of: sidecar) }
+        }
         writer.endObject()
     }
 
@@ -131,7 +136,7 @@ extension RPCContext {
             let signer: Signer = try signer(for: argument.request.from)
             // Before the turn, so that it does not hold up other senders.
             try readOrigin(for: argument.request.content, from: signer.address)
-            return try await inTurn(submit) { () throws(RPCError) in
+            return try await inTurn(submit, sidecar: verifiedSidecar(of: argument)) { () throws(RPCError) in
                 SentTransaction(signer.transaction(try await filled(argument)), from: signer.address)
             }
         }
@@ -157,13 +162,14 @@ extension RPCContext {
 
     /// Sends what `make` fills in and signs while nobody else does.
     package func sendInTurn(
-        as tool: ToolProfile = .geth, _ make: () async throws(RPCError) -> SentTransaction
+        as tool: ToolProfile = .geth, sidecar: BlobSidecar? = nil, _ make: () async throws(RPCError) -> SentTransaction
     ) async throws(RPCError) -> Hash32 {
-        try await sendAll(as: [tool]) { _, submit throws(RPCError) in try await inTurn(submit, make) }[0].get()
+        try await sendAll(as: [tool]) { _, submit throws(RPCError) in try await inTurn(submit, sidecar: sidecar, make)
+        }[0].get()
     }
 
     private func inTurn(
-        _ submit: PoolSubmission, _ make: () async throws(RPCError) -> SentTransaction
+        _ submit: PoolSubmission, sidecar: BlobSidecar?, _ make: () async throws(RPCError) -> SentTransaction
     ) async throws(RPCError) -> Hash32 {
         await awaitGossip()
         await accounts.turn.take()
@@ -171,7 +177,7 @@ extension RPCContext {
         do throws(RPCError) {
             let sent = try await make()
             try check(sent.transaction)
-            outcome = .success(try await submit(sent))
+            outcome = .success(try await submit(sent, sidecar: sidecar))
         } catch {
             outcome = .failure(error)
         }

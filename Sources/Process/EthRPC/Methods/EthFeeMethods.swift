@@ -28,8 +28,10 @@ package func ethFeeMethods(_ context: RPCContext) -> [RPCMethod] {
                 try writer.quantity(context.nextBaseFee(after: try context.head().header))
             }),
         RPCMethod(
-            "eth_blobBaseFee", "Returns the blob base fee of the latest block (EIP-4844).", result: "quantity",
+            "eth_blobBaseFee", "Returns the blob base fee of the next block (EIP-4844).", result: "quantity",
             .reading { _, writer throws(RPCError) in
+                if context.hasBlobs { return writer.quantity(try context.nextBlobBaseFee()) }
+                // The fee is constant without blobs. An imported chain answers for its head, as geth does.
                 writer.quantity(context.profile.blobBaseFee(of: try context.head().header))
             }),
         RPCMethod(
@@ -55,6 +57,11 @@ extension RPCContext {
         let (next, tip): (UInt256, UInt256) = try (nextBaseFee(after: header), suggestedTip(as: tool))
         let margin: UInt256 = next &* tool.priceMargin(withTip: tip) / 100
         return max(tool.pricesForNextBlock ? 0 : header.baseFee, next &+ margin) &+ tip
+    }
+
+    func nextBlobBaseFee() throws(RPCError) -> UInt256 {
+        let header: EthereumHeader = try head().header
+        return profile.blobBaseFee(after: header, at: header.timestamp)
     }
 
     func suggestedTip(as tool: ToolProfile) throws(RPCError) -> UInt256 {

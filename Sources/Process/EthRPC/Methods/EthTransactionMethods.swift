@@ -76,7 +76,7 @@ extension JSONWriter {
     }
 }
 
-private enum KnownTransaction {
+enum KnownTransaction {
     case sealed(SealedTransaction)
     case waiting(SentTransaction)
 }
@@ -100,7 +100,7 @@ extension RPCContext {
     }
 
     /// A transaction, sealed or waiting; nil where there is none.
-    private func known(_ hash: Hash32) async throws(RPCError) -> KnownTransaction? {
+    func known(_ hash: Hash32) async throws(RPCError) -> KnownTransaction? {
         if let found = try sealed(hash) { return .sealed(found) }
         if let waiting = await node.pendingTransaction(hash) { return .waiting(waiting) }
         // What was sealed between the two questions can be read by now.
@@ -137,14 +137,20 @@ extension RPCContext {
     /// Decodes each transaction and recovers its sender here, on the workers, then asks the pool once for all.
     package func submit(_ calls: [Arguments]) async -> [Result<Hash32, RPCError>] {
         guard calls.contains(where: \.usesDialect) else { return await submit(decoded: decode(calls)) }
-        let decoded: [Result<SentTransaction, RPCError>] = await decode(calls)
+        let decoded: [Result<CheckedSubmission, RPCError>] = await decode(calls)
         return await sendAll(as: calls.map(tool)) { index, submit throws(RPCError) in
-            try await submit(decoded[index].get())
+            let offered: CheckedSubmission = try decoded[index].get()
+            return try await submit(offered.sent, sidecar: offered.sidecar)
         }
     }
 
-    private func submit(decoded: [Result<SentTransaction, RPCError>]) async -> [Result<Hash32, RPCError>] {
-        let accepted = decoded.compactMap { try? $0.get() }
+    private func submit(decoded: [Result<CheckedSubmission, RPCError>]) async -> [Result<Hash32, RPCError>] {
+        var decoded: [Result<CheckedSubmission, RPCError>] = decoded
+        for case (let index, .success(let offered)) in decoded.enumerated() {
+            guard let sidecar = offered.sidecar else { continue }
+            do { try await keep(sidecar, of: offered.sent.transaction) } catch { decoded[index] = .failure(error) }
+        }
+        let accepted = decoded.compactMap { try? $0.get().sent }
         let fates = accepted.isEmpty ? [] : await node.submit(accepted)
         guard fates.count == accepted.count else {
             return decoded.map { _ in .failure(.internalError("the node is shutting down")) }
@@ -161,15 +167,15 @@ extension RPCContext {
     }
 
     /// One after the other where they are few; else spread over the workers.
-    private func decode(_ calls: [Arguments]) async -> [Result<SentTransaction, RPCError>] {
+    private func decode(_ calls: [Arguments]) async -> [Result<CheckedSubmission, RPCError>] {
         guard calls.count > submissionChunk else { return calls.map(decodeTransaction) }
-        return await withTaskGroup(of: (Int, [Result<SentTransaction, RPCError>]).self) { group in
+        return await withTaskGroup(of: (Int, [Result<CheckedSubmission, RPCError>]).self) { group in
             let starts = Array(stride(from: 0, to: calls.count, by: submissionChunk))
             for (place, start) in starts.enumerated() {
                 let chunk = calls[start..<min(start + submissionChunk, calls.count)]
                 group.addTask { (place, chunk.map(self.decodeTransaction)) }
             }
-            var chunks = [[Result<SentTransaction, RPCError>]](repeating: [], count: starts.count)
+            var chunks = [[Result<CheckedSubmission, RPCError>]](repeating: [], count: starts.count)
             for await (place, results) in group { chunks[place] = results }
             return Array(chunks.joined())
         }
@@ -184,21 +190,13 @@ extension RPCContext {
     }
 
     /// Decodes a transaction, checks all that needs no state and recovers who signed it.
-    fileprivate func decodeTransaction(_ arguments: Arguments) -> Result<SentTransaction, RPCError> {
+    fileprivate func decodeTransaction(_ arguments: Arguments) -> Result<CheckedSubmission, RPCError> {
         do throws(RPCError) {
-            let envelope = try arguments.data(0)
-            let head = try head().header
-            let sent: SentTransaction
-            do throws(TransactionError) {
-                let transaction = try profile.pooledTransaction(envelope)
-                try profile.check(transaction, after: head)
-                sent = SentTransaction(transaction, from: try sender(of: transaction))
-            } catch {
-                throw error.inRPCTerms
-            }
+            let offered: CheckedSubmission = try checkedSubmission(arguments.data(0))
+            let sent: SentTransaction = offered.sent
             if case .own(let chain) = profile.rules, chain.rules.isForDevelopment { try arguments.access.check(sent) }
             if origin != nil { try readOrigin(for: sent.transaction.content, from: sent.sender) }
-            return .success(sent)
+            return .success(offered)
         } catch {
             return .failure(error)
         }

@@ -29,7 +29,7 @@ extension RPCContext {
         let head: EthereumHeader = try head().header
         let request: CallRequest = CallRequest(
             from: sender, to: content.to, value: content.value, data: content.data, accessList: content.accessList,
-            authorizations: content.authorizations)
+            blobVersionedHashes: content.blobVersionedHashes, authorizations: content.authorizations)
         let next: OverriddenSettings = try overridden(above: head.number)
         let block: BlockOverrides = BlockOverrides(number: head.number + 1, time: next.timestamp ?? head.timestamp + 1)
         let (gas, profile): (Gas, ChainProfile) = (content.gasLimit, try profile(above: head.number))
