@@ -173,6 +173,15 @@ public final class RPCClient: Sendable {
         }
     }
 
+    /// Sends a GET for a path and query below the address, and returns the response whatever its status.
+    func relay(getting target: String) async throws(RPCClientError) -> Relayed {
+        // A provider's key may be in the path or in the query.
+        let path: String = address.target.prefix { $0 != "?" }.split(separator: "/").map { "/\($0)" }.joined()
+        let query: Substring = address.target.drop { $0 != "?" }.dropFirst()
+        let separator: String = query.isEmpty ? "" : target.contains("?") ? "&" : "?"
+        return try relayed(await exchange(ServerQuestion(body: [], report: "\(path)\(target)\(separator)\(query)")))
+    }
+
     private func relayed(_ answer: ServerAnswer) throws(RPCClientError) -> Relayed {
         guard !answer.isGood else { return (answer.status, redactingErrors(in: try content(of: answer)), nil) }
         let text: String = address.redacting(String(decoding: try content(of: answer), as: UTF8.self))

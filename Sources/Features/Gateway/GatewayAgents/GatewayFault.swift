@@ -21,6 +21,8 @@ package enum GatewayFault: String, CaseIterable, Sendable {
     case reorg
     case finalityLag = "finality-lag"
     case feeSpike = "fee-spike"
+    case lateBlobs = "late-blobs"
+    case missingBlobs = "missing-blobs"
 
     /// What a fault's rate refers to.
     package enum Occasion { case request, notification, block, always }
@@ -52,6 +54,7 @@ package enum GatewayFault: String, CaseIterable, Sendable {
         case .reorg: "depth=3 transactions=random"
         case .finalityLag: "blocks=8"
         case .feeSpike: "factor=100 delay=5s"
+        case .lateBlobs: "delay=12s"
         default: ""
         }
     }
@@ -79,6 +82,8 @@ package enum GatewayFault: String, CaseIterable, Sendable {
         case .reorg: "Replaces up to `depth` blocks. `transactions` is keep, reorder, delay, drop or random"
         case .finalityLag: "`finalized` is `blocks` behind `latest`, and `safe` half as many"
         case .feeSpike: "Multiplies the base fee by `factor`, and restores it after `delay`"
+        case .lateBlobs: "Reports blobs as unavailable until `delay` after they were first requested"
+        case .missingBlobs: "Reports blobs as unavailable"
         }
     }
 }

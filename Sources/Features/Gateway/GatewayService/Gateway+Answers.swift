@@ -90,6 +90,7 @@ extension Gateway {
             return call.traits.anchor == .searchPage
                 ? .success(view.trimming(page: result)) : LaggingView.hiding(result, of: call)
         }
+        if call.traits.content == .blobs { return withholding(result, of: call, by: decisions).map { .failure($0) } }
         if let view, let items = result.array, let outcome = altered(logs: items, of: call, in: view, by: decisions) {
             return outcome
         }

@@ -39,6 +39,7 @@ extension Gateway {
 
     /// Passes a request on unchanged, and makes sure that no single node's death loses its transactions.
     func forward(_ request: GatewayRequest) async throws(RPCError) -> GatewayReply {
+        if let call = request.calls.first, let beacon = call.beacon { return try await forward(beacon, for: call) }
         var (reply, isRepeated) = try await upstreams.post(request)
         guard upstreams.hasSeveral || isRepeated, request.calls.contains(where: \.mustSurviveFailover) else {
             return reply
@@ -60,7 +61,7 @@ extension Gateway {
                 // A provider without this method cannot be replicated, and the transaction was accepted all the same.
                 let raw: JSONValue? =
                     isSigned ? call[0] : try? await upstreams.call(RawRequest("eth_getRawTransactionByHash", result))
-                if let raw, !raw.isNull { accepted.append(raw) }
+                if let raw, !raw.isNull { accepted.append(isSigned ? raw : await attachingSidecar(of: call, to: raw)) }
             } else if isRepeated, let hash = call.transactionHash, let error = responses[index]["error"],
                 ProviderError(json: error).cause != .execution, responses[index].error?.code != Self.receiptTimeoutCode,
                 try await !upstreams.call(EthAPI.transaction(hash).raw).isNull

@@ -12,13 +12,16 @@ extension Gateway {
     func respond(to request: GatewayRequest) async -> GatewayReply {
         let decisions: [FaultDecision] = schedule.decide(
             onCalls: request.calls.map(\.method), at: age, applies: request.isAffected)
-        if !decisions.isEmpty, let refusal = await refusal(of: request, by: decisions) { return refusal }
+        if !decisions.isEmpty, let refusal = await refusal(of: request, by: decisions) {
+            return request.calls.first?.beacon.map(refusal.converted) ?? refusal
+        }
         var reply: GatewayReply
         do throws(RPCError) {
             reply = try await betweenReorgs { () throws(RPCError) in try await serve(request, decisions) }
         } catch {
             reply = self.reply(to: request, after: error)
         }
+        if let beacon = request.calls.first?.beacon { reply = reply.converted(for: beacon) }
         // With automine there is a new block now. Deciding on it at once makes a run repeatable.
         if request.calls.contains(where: { $0.traits.submission != nil }) { await disturbChain() }
         if let decision = strike(.timeoutAfterSend, in: decisions) {
@@ -111,6 +114,9 @@ extension Gateway {
     }
 
     private static func changesResults(_ fault: GatewayFault) -> Bool {
-        [.lag, .nullReceipt, .missingLogs, .logRange, .logCount, .reorderBatch, .lostTransaction].contains(fault)
+        [
+            .lag, .nullReceipt, .missingLogs, .logRange, .logCount, .reorderBatch, .lostTransaction, .lateBlobs,
+            .missingBlobs,
+        ].contains(fault)
     }
 }

@@ -36,6 +36,7 @@ package actor Gateway {
     var schedule: FaultSchedule
     var chain = ChainFaultState()
     var seenReceipts = RecentHashes()
+    var blobRequests: FirstSightings = .init()
     /// By subscription.
     var held: [UInt256: HeldNotifications] = [:]
     /// Of clients: the `gateway_` methods do not count.
@@ -137,10 +138,15 @@ package actor Gateway {
 
     func replaceSchedule(by rules: [GatewayRule], seed: UInt64) {
         (schedule, scheduledAt) = (FaultSchedule(rules, seed: seed), .now)
+        blobRequests = FirstSightings()
         log("faults: " + (rules.isEmpty ? "none" : rules.map(\.description).joined(separator: "; ") + "; seed \(seed)"))
     }
 
     private func accept(_ client: ClientRequest, _ responder: ClientResponder) {
+        if let head = client.head, head.method != .POST {
+            requestCount += 1
+            return _ = Task.immediate { responder.respond(await self.beaconAnswer(to: head)) }
+        }
         let request: GatewayRequest
         do { request = GatewayRequest(client.body, try dispatcher.parse(client.body), from: client.caller) } catch {
             requestCount += 1

@@ -1,3 +1,5 @@
+import Blobs
+import Chain
 import Crypto
 import EthRPC
 import GatewayAgents
@@ -12,6 +14,8 @@ struct GatewayCall: Sendable {
     /// The method under its Ethereum name.
     let name: String
     let traits: MethodTraits
+    /// Set if the call stands for a request to the beacon API.
+    let beacon: BeaconRequest?
 
     private static let aliases: [String] = ["klay_", "kaia_"]
     /// Methods that do something else when they run a second time.
@@ -24,9 +28,9 @@ struct GatewayCall: Sendable {
         "eth_getLogs",
     ]
 
-    init(_ json: JSONValue) {
+    init(_ json: JSONValue, beacon: BeaconRequest? = nil) {
         let method: String = json["method"]?.string ?? ""
-        (self.json, self.method) = (json, method)
+        (self.json, self.method, self.beacon) = (json, method, beacon)
         name = Self.aliases.contains(where: method.hasPrefix) ? "eth_" + method.dropFirst(5) : method
         traits = .of(name)
     }
@@ -45,18 +49,15 @@ struct GatewayCall: Sendable {
         Self.heightMethods.contains(where: name.hasPrefix) && name != "eth_getTransactionCount"
             && self[0] != .string("pending")
     }
-    var isRepeatable: Bool { !Self.unrepeatable.contains(where: name.hasPrefix) }
+    var isRepeatable: Bool { traits.content == .blobs || !Self.unrepeatable.contains(where: name.hasPrefix) }
 
     /// Nil unless it sends a signed transaction.
-    var transactionHash: Hash32? {
-        guard traits.submission == .signed, let raw = self[0].flatMap({ try? dataArgument($0) }) else { return nil }
-        return keccak256(raw.withoutKaiaPrefix)
-    }
+    var transactionHash: Hash32? { traits.submission == .signed ? self[0]?.hashOfRawTransaction : nil }
 
     /// - Precondition: The call has all parameters before this one.
     func replacing(_ index: Int, with value: JSONValue) -> GatewayCall {
         let replaced: [JSONValue] = Array(parameters.prefix(index)) + [value] + Array(parameters.dropFirst(index + 1))
-        return GatewayCall(json.setting(["params": .array(replaced)]))
+        return GatewayCall(json.setting(["params": .array(replaced)]), beacon: beacon)
     }
 
     func response(_ outcome: Result<JSONValue, RPCError>) -> JSONValue {
@@ -71,6 +72,14 @@ struct GatewayCall: Sendable {
     }
 }
 
+extension JSONValue {
+    /// The hash of a signed transaction, which does not cover its sidecar. Other chains' types need not be decodable.
+    var hashOfRawTransaction: Hash32? {
+        guard let raw = try? dataArgument(self).withoutKaiaPrefix else { return nil }
+        return TransactionWithSidecar.isNetworkForm(raw) ? try? Transaction(sent: raw).hash : keccak256(raw)
+    }
+}
+
 /// The body of an HTTP request, or a WebSocket message.
 struct GatewayRequest: Sendable {
     let body: Bytes
@@ -81,10 +90,10 @@ struct GatewayRequest: Sendable {
 
     init(_ body: Bytes, _ document: JSONValue, from caller: Caller?) {
         (self.body, self.caller, isBatch) = (body, caller, document.array != nil)
-        calls = (document.array ?? [document]).map(GatewayCall.init)
+        calls = (document.array ?? [document]).map { GatewayCall($0) }
     }
 
-    init(_ call: GatewayCall) { self.init(call.json.encoded, call.json, from: nil) }
+    init(_ call: GatewayCall) { (body, calls, isBatch, caller) = (call.json.encoded, [call], false, nil) }
 
     var isOverWebSocket: Bool { caller?.canBeToldLater == true }
 

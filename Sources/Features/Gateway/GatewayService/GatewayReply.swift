@@ -11,6 +11,8 @@ struct GatewayReply: Sendable {
     var body: Bytes
     var retryAfter: Duration?
     var isTruncated: Bool = false
+    /// Nil for JSON and text.
+    var contentType: String?
     /// Nil if the gateway has made it.
     var source: UpstreamAttempt?
     var place: LargeAnswers.Place?
@@ -26,7 +28,7 @@ struct GatewayReply: Sendable {
         let isJSON: Bool = body.first == UInt8(ascii: "{") || body.first == UInt8(ascii: "[") || body.isEmpty
         let isSent: Bool = !overWebSocket || status != Self.timedOut.status
         var answer: HTTPAnswer = .json(HTTPResponseStatus(statusCode: status), ByteBuffer(bytes: isSent ? body : []))
-        if !isJSON { answer.contentType = "text/plain" }
+        if let type = contentType ?? (isJSON ? nil : "text/plain") { answer.contentType = type }
         // The header counts whole seconds.
         if let retryAfter { answer.headers = [("retry-after", String((retryAfter.wholeMilliseconds + 999) / 1_000))] }
         (answer.truncatedLength, answer.place) = (isTruncated ? sentByteCount : nil, place)

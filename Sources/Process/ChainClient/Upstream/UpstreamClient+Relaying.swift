@@ -102,6 +102,30 @@ extension UpstreamClient {
         return answered
     }
 
+    /// Sends a GET, with failover. Status 503 is a result: it reports missing data, and no failure of the upstream.
+    package func relay(getting target: String) async throws(ProviderError) -> RPCClient.Relayed {
+        var (answered, problem): (RPCClient.Relayed?, String) = (nil, "")
+        try await failingOver { index in
+            guard !upstreams[index].address.isWebSocket else {
+                problem = "\(upstreams[index].name) is a WebSocket, and this request needs an HTTP upstream"
+                return nil
+            }
+            do throws(RPCClientError) {
+                let response: RPCClient.Relayed = try await nodes[index].client.relay(getting: target)
+                answered = response
+                guard hasSeveral, [429, 500, 502, 504].contains(response.status) else { return nil }
+                return AttemptFailure(
+                    reason: "HTTP status \(response.status)", isDown: response.status > 500,
+                    retryAfter: response.retryAfter)
+            } catch {
+                problem = "no upstream node has responded: \(error)"
+                return AttemptFailure(reason: error.description, isDown: true)
+            }
+        }
+        guard let answered else { throw ProviderError(.temporary, problem) }
+        return answered
+    }
+
     /// One attempt, without failover.
     package func send(_ body: Bytes, to index: Int) async -> UpstreamAttempt {
         do { return UpstreamAttempt(index: index, outcome: .success(try await nodes[index].client.relay(body))) } catch

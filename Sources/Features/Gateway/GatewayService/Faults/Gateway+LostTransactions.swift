@@ -1,4 +1,3 @@
-import Crypto
 import EthRPC
 import GatewayAgents
 import JSON
@@ -16,7 +15,7 @@ extension Gateway {
         -> Result<JSONValue, RPCError>?
     {
         guard decisions.concern(.lostTransaction), let encodings = try await encodings(ofUnsent: call),
-            case let hashes = encodings.compactMap({ try? keccak256(dataArgument($0).withoutKaiaPrefix).hex }),
+            case let hashes = encodings.compactMap({ $0.hashOfRawTransaction?.hex }),
             let first = hashes.first, hashes.count == encodings.count,
             let decision = strike(.lostTransaction, in: decisions)
         else { return nil }

@@ -25,7 +25,7 @@ struct MethodTraits: Sendable {
     /// What a node returns if it lacks the block.
     enum Absence { case null, error, pendingTransaction }
 
-    enum Content { case logs, receipt, blockReceipts }
+    enum Content { case logs, receipt, blockReceipts, blobs }
 
     /// The form of the first parameter of a method that sends.
     enum Submission { case signed, signedList, fields, replacement, feePayerFields, unsignedFields }
@@ -46,6 +46,7 @@ struct MethodTraits: Sendable {
         case .logRange: content == .logs && anchor == .range
         case .logCount: content == .logs
         case .lostTransaction, .timeoutAfterSend: submission != nil
+        case .lateBlobs, .missingBlobs: content == .blobs
         default: nil
         }
     }
@@ -113,6 +114,12 @@ struct MethodTraits: Sendable {
         Self(anchor: .parameter(0), content: .receipt): "debug_getRawReceipts",
         Self(anchor: .parameter(0), content: .blockReceipts): "eth_getBlockReceipts",
         Self(anchor: .range, absence: .error, content: .logs): "eth_getLogs eth_getFilterLogs",
+
+        // Blobs.
+        Self(content: .blobs): "anvil_getBlobByHash",
+        Self(anchor: .transaction, content: .blobs): "anvil_getBlobsByTransactionHash",
+        Self(anchor: .transaction, absence: .error, content: .blobs): "eth_getBlobSidecarByTxHash",
+        Self(anchor: .parameter(0), absence: .error, content: .blobs): "eth_getBlobSidecars beacon_blobs",
 
         // Filters and subscriptions.
         Self(anchor: .stream): "newHeads",
