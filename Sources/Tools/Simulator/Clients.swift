@@ -1,3 +1,4 @@
+import Blobs
 import Chain
 import Crypto
 import EVM
@@ -11,6 +12,7 @@ struct Deposit: Sendable {
     let wallet: Int
     let nonce: UInt64
     let envelope: Bytes
+    var sidecar: BlobSidecar?
     /// The machine that has taken it, and so has to see to it.
     var holder: Int?
 }
@@ -29,7 +31,10 @@ extension World {
         let wallet = Int(generator.pick(0...UInt64(SimulatedNetwork.walletCount - 1)))
         guard let rules = machines[index].node?.rules else { return }
         var transaction = SimulatedNetwork.transfer(from: wallet, nonce: nonces[wallet])
-        if rules.hasKlaytnTransactions, wallet == SimulatedNetwork.walletCount - 1 {
+        var sidecar: BlobSidecar?
+        if scenario.sendsBlobs, nonces[wallet].isMultiple(of: 2) {
+            (transaction, sidecar) = SimulatedNetwork.addingBlobs(to: transaction, of: wallet)
+        } else if rules.hasKlaytnTransactions, wallet == SimulatedNetwork.walletCount - 1 {
             transaction = SimulatedNetwork.sponsored(transaction.content, by: SimulatedNetwork.wallet(wallet))
         } else if rules.hardfork < .london {
             var content: Transaction.Content = transaction.content
@@ -40,7 +45,7 @@ extension World {
         if recovered[envelope] == nil, scenario.frames == .values {
             recovered[envelope] = SentTransaction(transaction, from: SimulatedNetwork.wallet(wallet).address)
         }
-        deposits.append(Deposit(wallet: wallet, nonce: nonces[wallet], envelope: envelope))
+        deposits.append(Deposit(wallet: wallet, nonce: nonces[wallet], envelope: envelope, sidecar: sidecar))
         nonces[wallet] += 1
         handIn(UInt64(deposits.count), at: index)
     }
@@ -48,6 +53,7 @@ extension World {
     private mutating func handIn(_ ticket: UInt64, at index: Int) {
         agenda.plan(.insist(ticket: ticket), at: now + Self.clientPatience)
         guard let entry = entry(for: deposits[Int(ticket) - 1].envelope, at: index) else { return }
+        if let sidecar = deposits[Int(ticket) - 1].sidecar { keep(sidecar, of: entry.sent.transaction.hash, at: index) }
         look([entry], from: .client(ticket: ticket), at: index)
     }
 

@@ -29,6 +29,8 @@ public struct SimulatedScenario: Sendable, Hashable {
     public var transfers = 20
     /// How long a machine takes to execute a plain transfer, and as much gas of anything else.
     public var transferTime = Duration.zero
+    /// Whether every second transfer has blobs.
+    var sendsBlobs: Bool = false
     /// How long a machine takes to verify a blob.
     var blobTime: Duration = .milliseconds(10)
     /// Nil for the default of nodes.
@@ -104,6 +106,8 @@ extension SimulatedScenario: CustomStringConvertible {
         if duplication > 0 { parts.append("duplication \(duplication)%") }
         if clockSkew > 0 { parts.append("clock skew ±\(clockSkew.grouped) ms") }
         if transferTime > .zero { parts.append("transfers take \(transferTime.milliseconds) ms") }
+        if sendsBlobs { parts.append("blobs take \(blobTime.milliseconds) ms") }
+        if let blobRetention { parts.append("\(blobRetention.counted("blob")) retained") }
         if losesLatestBlocks { parts.append("power cuts lose the latest blocks") }
         parts += accidents.map { "\($0)" }
         for injection in injections {

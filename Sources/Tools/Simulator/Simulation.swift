@@ -46,6 +46,7 @@ public enum Simulation {
             if world.oracle.violation == nil {
                 scenario.sealsCustomBlock ? world.demandVerdict() : world.demandProgress()
             }
+            if scenario.sendsBlobs { world.demandSidecars() }
             world.demandDetection()
         }
         var report: SimulationReport = SimulationReport(of: world)

@@ -29,6 +29,8 @@ extension Oracle {
         case noProgress(machine: String, height: Height, wanted: Height)
         /// A transaction is in no block although an honest node had taken it.
         case lostTransaction(wallet: Int, nonce: UInt64, by: String, waitsAt: [String])
+        /// An honest node lacks blobs that it must have, or retains too many.
+        case wrongSidecars(machine: String, String)
         /// Somebody has more on two chains together than he had.
         case moneyMade(wallet: Int, peb: UInt256)
         /// He has less, though everything has come that was sent.
@@ -109,6 +111,7 @@ extension Oracle {
             case .halted(let machine, let why): "honest node halted: \(machine): \(why)"
             case .noProgress(let machine, let height, let wanted):
                 "liveness: \(machine) is at height \(height), expected \(wanted)"
+            case .wrongSidecars(let machine, let problem): "blobs: \(machine) \(problem)"
             case .lostTransaction(let wallet, let nonce, let machine, let places):
                 "transactions: nonce \(nonce) of wallet \(wallet) was accepted by \(machine) but never included; pending on "
                     + (places.isEmpty ? "no node" : places.joined(separator: ", "))

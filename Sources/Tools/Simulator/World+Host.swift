@@ -84,6 +84,7 @@ extension World {
     }
 
     private mutating func persist(_ records: [VoteRecord], at index: Int) {
+        if scenario.sendsBlobs { checkSidecars(behind: records, at: index) }
         machines[index].voteLogFree = max(machines[index].voteLogFree, now) + .milliseconds(generator.pick(1...6))
         let era = machines[index].disk.eras.identity.genesis
         machines[index].unsynced += records

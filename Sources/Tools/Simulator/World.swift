@@ -118,7 +118,7 @@ public struct World: Sendable {
             : scenario.rulesChange == nil
                 ? SimulatedNetwork.origin(council: scenario.council, hasEconomy: scenario.hasEconomy)
                 : SimulatedNetwork.earliestOrigin(council: scenario.council)
-        self.init(scenario, on: origin.changing(scenario.handovers))
+        self.init(scenario, on: (scenario.sendsBlobs ? origin.acceptingBlobs : origin).changing(scenario.handovers))
     }
 
     package init(_ scenario: SimulatedScenario, on origin: SimulatedNetwork.Origin) {
