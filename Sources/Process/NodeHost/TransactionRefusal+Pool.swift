@@ -15,6 +15,7 @@ extension TransactionRefusal {
                 .insufficientFunds(balance: balance, cost: waiting + min(cost, UInt256.max - waiting))
             case .replacementUnderpriced: .replacementUnderpriced
             case .exceedsBlockGasLimit(let limit): .aboveBlockGasLimit(limit: limit)
+            case .missingSidecar: .invalidSidecar(refusal.description)
             default: nil
             }
         self.init(refusal.description, cause: cause)
