@@ -130,8 +130,8 @@ let node: [Target] = [
     pure(
         "Node",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Blobs", "Validation", "FaultProofs", "Coordination", "Consensus",
-            "Ranger",
+            "Primitives", "Health", "Crypto", "EVM", "Chain", "Blobs", "Validation", "FaultProofs", "Coordination",
+            "Consensus", "Ranger",
         ]),
     // The records and verdicts of injections, and the explanation of a height.
     pure("Incidents", uses: ["Primitives", "Consensus"]),
@@ -139,7 +139,7 @@ let node: [Target] = [
     pure(
         "Misconduct",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "Consensus", "Ranger", "Node",
+            "Primitives", "Crypto", "EVM", "Chain", "Blobs", "Validation", "FaultProofs", "Consensus", "Ranger", "Node",
             "Incidents",
         ]),
 ]
@@ -314,8 +314,8 @@ let tools: [Target] = [
     pure(
         "Simulator",
         uses: [
-            "Primitives", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Blobs", "Validation", "FaultProofs",
-            "ChainAccess", "OffChain", "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents",
+            "Primitives", "Health", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Blobs", "Validation",
+            "FaultProofs", "ChainAccess", "OffChain", "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents",
             "ChildChainContracts", "ShardContracts", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node",
             "Incidents", "Misconduct", "Lab",
         ]),

@@ -28,7 +28,7 @@ extension ByzantineNode {
             return show(.built(nil, height: request.ancestry.height, round: round))
         }
         buildDrill(besides: request, round: round)
-        perform(.build(request, round: round, by: edits(round: round).map { FaultyExecutor($0) } ?? executor))
+        perform(.build(request, round: round, by: faultyExecutor(round: round) ?? executor))
     }
 
     /// Whether the proposer of `round` stays silent: that is the fault, or it brings a later round about.
@@ -53,11 +53,12 @@ extension ByzantineNode {
         }?.order
     }
 
-    /// What to spoil in the block that is being built.
-    private mutating func edits(round: UInt64) -> EditContext? {
+    /// What puts the fault into the block that is being built.
+    private mutating func faultyExecutor(round: UInt64) -> (any BlockExecutor)? {
         guard let order = blockEdit(in: round) else { return nil }
         stage?.spoiling = order
-        return editContext(of: order)
+        if let executor = blobExecutor(for: order) { return executor }
+        return editContext(of: order).map { FaultyExecutor($0) }
     }
 
     func editContext(of injection: Injection) -> EditContext? {

@@ -11,10 +11,12 @@ extension ByzantineNode {
     /// The node wants to say `message`: so, otherwise, or not at all.
     mutating func say(_ message: Message, to numbers: [PeerNumber]) {
         if let silentHeight, message.heightTold == silentHeight, message.isBy(address) { return }
+        if servesForgery(inPlaceOf: message, to: numbers) { return }
         guard case .proposal(let proposal) = message, proposal.vote.validator == address else {
             return tell(message, to: numbers)
         }
         noteSpoiled(proposal.vote.vote)
+        forgeSidecar(of: proposal)
         if equivocates(with: proposal) { return }
         tell(message, to: chosenRecipients(of: proposal.vote.vote) ?? numbers)
         proposeTwin(of: proposal)

@@ -206,9 +206,10 @@ extension ByzantineNode {
         activeRules.removeAll { isMeant($0.injection) }
     }
 
-    /// Withdraws every order that has not begun. Returns what the host must do, in this order.
+    /// Withdraws every order that has not begun, and releases withheld blobs. Returns what the host must do.
     public mutating func callOff(at now: Duration) -> [Action] {
         orders.cancelRetries()
+        releaseBlobs()
         withdraw(because: "the injection was cancelled") { _ in true }
         return act(at: now)
     }

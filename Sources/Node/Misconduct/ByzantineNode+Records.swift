@@ -53,7 +53,7 @@ extension ByzantineNode {
     /// Has the host validate an edited block as an honest node would, because an edit may change nothing.
     mutating func examineOwn(_ proposal: Proposal) {
         guard stage?.spoiled.contains(proposal.block.hash) == true, ownProposals[proposal.vote] == nil,
-            let injection = blockEdit(in: proposal.vote.vote.round), injection.id != 0,
+            let injection = blockEdit(in: proposal.vote.vote.round), injection.id != 0, !injection.fault.withholdsBlob,
             injection.custom?.hasOverrides != true, injection.custom?.messages.isEmpty != false,
             node.objection(to: proposal.block) == nil, (try? Block(rlp: proposal.block.rlp)) != nil
         else { return }

@@ -36,6 +36,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
     var drill: DrillOrder?
     public internal(set) var circulated: Header?
     var slander: Slander?
+    var forgedSidecars: [ForgedSidecar] = []
     /// The edited proposals that this node is validating, with their injections.
     var ownProposals: [SignedVote: Injection] = [:]
     /// The injections that this node has missed and is about to try again.
@@ -97,11 +98,13 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
     private var isUpToSomething: Bool {
         !orders.ahead.isEmpty || fork != nil || parted != nil || laxHeight != nil || habit != nil || !early.isEmpty
             || drill != nil || slander != nil || !activeRules.isEmpty || !ownProposals.isEmpty || !missedTurns.isEmpty
+            || !forgedSidecars.isEmpty
     }
 
     /// Shows the node what has happened, as far as it is to know, and rewrites what it wants done.
     mutating func act(at now: Duration) -> [Action] {
         self.now = max(self.now, now)
+        forgedSidecars.removeAll { $0.expiry < now }
         sayWhatIsDue()
         var position = 0
         while position < events.count {
@@ -151,7 +154,12 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
     private mutating func rewrite(_ action: Action) {
         switch action {
         case .build(let request, let round, let executor): build(request, round: round, by: executor)
-        case .validate(let request): perform(.validate(rewritten(request)))
+        case .validate(let request):
+            perform(.validate(rewritten(request)))
+            // Colluders vote for their block without having its blobs.
+            if stage?.spoiled.contains(request.block.hash) == true {
+                node.excusedSidecars.formUnion(request.block.transactionsNeedingSidecars(under: node.rules).map(\.hash))
+            }
         case .persist(let records):
             perform(action)
             for case .vote(let vote) in records where vote.kind == .prepare { contradict(vote) }
@@ -160,6 +168,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
         case .append(let block):
             perform(action)
             remember(block)
+            node.excusedSidecars = []
             headMoved(to: block)
             habit?.headMoved()
             // Those that still come too early are put off again.

@@ -33,6 +33,8 @@ public enum Action: Sendable {
     case keepSilent(through: Height)
     /// Sign; answer with `.signed`.
     case sign(Vote)
+    /// Sign, and send as `EvidenceMessage.attestation` before any later message.
+    indirect case attest(BlobStatement, to: [PeerNumber])
     /// Make this block the head. It is executed before any later `.validate` or `.build`.
     indirect case append(SealedBlock)
     /// Keep this sealed block beside the chain: it lies at or above a block proven wrong.
@@ -124,6 +126,7 @@ public enum Note: Sendable, Hashable {
     case keyClash(address: Address, first: String, second: String)
     /// A quorum of validators has received an override of this block from no node.
     case unrequestedOverride(height: Height, String)
+    case blobs(BlobNote)
     /// What somebody around the node wants said.
     case remark(String)
 }

@@ -12,6 +12,8 @@ public enum EvidenceMessage: Sendable, Hashable {
     case proof(FaultProof, CouncilHistory)
     /// This validator has voted for the block without having received all of its overrides from any node.
     case unannouncedOverride(block: Hash32)
+    /// The sender's signature over the blobs of its proposal.
+    case attestation(BlobAttestation)
 
     static let offeredMax: Int = 256
     static let wantedMax: Int = 8
@@ -35,6 +37,9 @@ extension EvidenceMessage: RLPEncodable, RLPDecodable {
             case .unannouncedOverride(let block):
                 list.append(UInt64(3))
                 list.append(block)
+            case .attestation(let attestation):
+                list.append(UInt64(4))
+                list.append(attestation)
             }
         }
     }
@@ -49,6 +54,7 @@ extension EvidenceMessage: RLPEncodable, RLPDecodable {
                 known: list.array(of: Hash32.self, max: Self.offeredMax))
         case 2: self = try .proof(FaultProof(from: &list), CouncilHistory(from: &list))
         case 3: self = .unannouncedOverride(block: try list.hash())
+        case 4: self = .attestation(try BlobAttestation(from: &list))
         default: throw .invalidValue(at: list.position, "an evidence message of an unknown kind")
         }
         try list.finish()

@@ -185,6 +185,7 @@ extension Node {
         if case .proposal(let proposal) = message, !proposal.block.extension.cheats.overrides.allSatisfy(\.isMining) {
             announceOverrides()
         }
+        if case .proposal(let proposal) = message { attestBlobs(of: proposal) }
         send(wire(message), to: table.councilNumbers)
         relay(message.signedVote)
     }

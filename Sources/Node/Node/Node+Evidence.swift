@@ -31,6 +31,9 @@ extension Node {
                 send(.evidence(.proof(proof, fault.history)), to: [peer.number])
             }
         case .proof(let proof, let history): receive(proof, history: history, from: peer.number)
+        case .attestation(let attestation):
+            // Nobody may use up another validator's share of the memory.
+            if peer.isCouncil, attestation.validator == peer.address { sidecars.watch.keep(attestation) }
         case .unannouncedOverride(let block):
             guard peer.isCouncil else { return }
             overrideReports.add(block, by: peer.address)

@@ -47,7 +47,9 @@ extension Node {
         return (0...min(last, Self.roundsToldMax)).map { round in
             var summary: RoundSummary = RoundSummary(
                 height, round: round, votes, of: committee, isDecided: round == sealed)
-            summary.rejection = badBlocks.entries.first { $0.hash == summary.proposed }?.why
+            summary.rejection =
+                badBlocks.entries.first { $0.hash == summary.proposed }?.why
+                ?? sidecars.watch.refusal(of: summary.proposed)
             return summary
         }
     }

@@ -47,6 +47,7 @@ extension Note {
             return "same key at two addresses: \(address) at \(first) and at \(second)"
         case .unrequestedOverride(let height, let text):
             return "block \(height) has an override that no client requested: \(text)"
+        case .blobs(let note): return note.text
         case .remark(let text): return text
         }
     }

@@ -35,15 +35,17 @@ extension Host {
         return .success(response)
     }
 
-    /// - Returns: How many injections were withdrawn. A skewed clock counts as one.
+    /// - Returns: How many injections were withdrawn. A skewed clock counts as one, and so does each released blob.
     func callOff() -> Int {
         let before: [Injection] = waitingInjections
+        let released: Int = byzantine.withheldSidecars.count
         withdrawOrders()
         let withdrawn: [Injection] = before.filter { !waitingInjections.contains($0) }
         let wasSkewed: Bool = clockSkew != .zero
         if wasSkewed { setClockSkew(.zero) }
         // A repeating injection can be waiting for two turns.
         return Set(withdrawn.map(\.id)).subtracting([0]).count + withdrawn.count { $0.id == 0 } + (wasSkewed ? 1 : 0)
+            + released
     }
 
     private var waitingInjections: [Injection] {

@@ -61,6 +61,7 @@ extension Host {
         (report.peers, report.banned) = (node.peers.filter { $0.hello != nil }.map(\.address), node.banned)
         (report.clock.offset, report.clock.pendingOffset) = (node.sealedClockOffset, node.pendingClockOffset)
         (report.clock.rhythm, report.eras) = (node.clock.rhythm, node.eras)
+        (report.unavailableBlobs, report.isFetchingBlobs) = (node.unavailableBlobs, node.isFetchingBlobs)
         report.clock.rolledBackAt = report.eras?.latest.map { $0.decidedAt / 1_000 }
         return report
     }

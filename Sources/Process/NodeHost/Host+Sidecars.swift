@@ -35,7 +35,7 @@ extension Host {
 
     private nonisolated func accept(_ offer: OfferedSidecar) -> SidecarEvent {
         do { try offer.sidecar.verify(against: offer.versionedHashes) } catch {
-            return .invalid(offer, why: "\(error)")
+            return .invalid(offer, why: error)
         }
         do { return .stored(try write(offer.sidecar, of: offer.transaction)) } catch {
             return .notStored(offer, why: "\(error)")

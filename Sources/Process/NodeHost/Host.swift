@@ -206,6 +206,7 @@ actor Host {
         case .restoreVotes(let records): votes?.restore(records) { self.report($0) }
         case .keepSilent(let height): votes?.keepSilent(through: height) { self.report($0) }
         case .sign(let vote): sign(vote)
+        case .attest(let statement, let numbers): attest(statement, to: numbers)
         case .append(let block): append(block)
         case .follow(let block): ledger.follow(block) { self.post(.storageFailed($0)) }
         case .serveBlocks(let from, let count, let number): serve(from: from, count: count, to: number)
@@ -257,6 +258,12 @@ actor Host {
         let digest: Hash32 = vote.digest(chain: node.eras.identity(at: vote.height))
         let signature: NodeSignature = node.scheme.sign(digest, with: key)
         handle(.signed(SignedVote(vote: vote, validator: key.publicKey.address, signature: signature)))
+    }
+
+    private func attest(_ statement: BlobStatement, to numbers: [PeerNumber]) {
+        let signature: NodeSignature = key.sign(statement.digest(chain: node.eras.identity(at: statement.height)))
+        let attestation: BlobAttestation = .init(statement, validator: key.publicKey.address, signature: signature)
+        perform(.send(.evidence(.attestation(attestation)), to: numbers))
     }
 
     private func persist(_ records: [VoteRecord]) {

@@ -9,7 +9,7 @@ extension Logger {
             case .sealed, .contractSaid, .peerUp, .peerDown, .syncing: .info
             case .roundChanged, .votesAgain, .rolledBack: .notice
             case .proposalRefused, .conflict, .proofRefused, .peerPenalised, .votesLost, .keyClash,
-                .unrequestedOverride, .remark:
+                .unrequestedOverride, .blobs, .remark:
                 .warning
             case .blockRefused: .error
             case .fault, .halted, .stopped: .critical

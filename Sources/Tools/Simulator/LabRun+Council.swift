@@ -4,6 +4,7 @@ import ChainAccess
 import Crypto
 import Governance
 import Lab
+import Misconduct
 import Primitives
 
 // The genesis of a scenario that has settings or changes its council, and the votes of that council.
@@ -20,7 +21,12 @@ extension LabRun {
     ///
     /// - Parameter names: By machine, the names of the validators.
     static func origin(of scenario: Scenario, names: [String]) throws(LabRefusal) -> SimulatedNetwork.Origin? {
-        guard scenario.settings != nil || scenario.steps.contains(where: { $0.disruption.motion != nil }) else {
+        let needsBlobs: Bool = scenario.steps.contains { step in
+            guard case .inject(let fault, _, _) = step.disruption else { return false }
+            return Injection.Fault(rawValue: fault)?.needsBlobs == true
+        }
+        guard needsBlobs || scenario.settings != nil || scenario.steps.contains(where: { $0.disruption.motion != nil })
+        else {
             return nil
         }
         let settings: NetworkSettings = scenario.settings ?? .init(manifest: [])
@@ -32,6 +38,10 @@ extension LabRun {
         rules.codeBytesMax = settings.codeBytesMax ?? rules.codeBytesMax
         if let entry = settings.hardfork?.entry { rules.features.append(entry) }
         if rules.hardfork < .london { rules.hasFixedBaseFee = true }
+        // Other scenarios keep their genesis, and with it their runs.
+        if needsBlobs, rules.hardfork >= .cancun {
+            rules.features.append(BlobRules(schedule: BlobSchedule(rules.hardfork)).entry)
+        }
         let members: [CouncilMember] = names.indices.filter { !scenario.newcomers.contains(names[$0]) }.map {
             CouncilMember(publicKey: SimulatedNetwork.nodeKey($0), rewardAddress: voter(of: $0).address)
         }

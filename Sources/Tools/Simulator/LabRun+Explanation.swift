@@ -1,6 +1,7 @@
 import Chain
 import Consensus
 import FaultProofs
+import Health
 import Incidents
 import Node
 import Primitives
@@ -26,6 +27,7 @@ extension LabRun {
             view.head = node.tail.height
             view.peers = node.peers.filter { !isCut(machine.name, $0.hello?.name ?? "") }.map(\.address)
             view.halt = node.standstill.map { ($0.lastGood, $0.1.cause == .fork, $0.1.reason) }
+            view.blocksLackingBlobs = node.unavailableBlobs.map(\.block)
             guard let height else { return view }
             view.committee = node.committee(at: height).map { ($0.members.map(\.address), $0.quorum) }
             view.certificate = machine.chain.map(\.certificate).first { $0.height == height }

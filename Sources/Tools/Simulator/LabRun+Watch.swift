@@ -111,10 +111,20 @@ extension LabRun {
                 seen.tell(
                     Observations.Notice(
                         node: scenario.nodeNames[place], at: seen.now, notice: .proposalRefused, about: proposer))
+            case .blobs(let note): seen.tell(notice(of: note, at: scenario.nodeNames[place]))
             default: break
             }
         }
         notesRead = world.notes.count
+    }
+
+    private func notice(of note: BlobNote, at name: String) -> Observations.Notice {
+        switch note {
+        case .rejected(let sender, let block):
+            .init(node: name, at: seen.now, notice: .blobRejected, about: sender, block: block)
+        case .unavailable(_, let block): .init(node: name, at: seen.now, notice: .blobUnavailable, block: block)
+        case .arrived(_, let block): .init(node: name, at: seen.now, notice: .blobArrived, block: block)
+        }
     }
 
     // MARK: Injections

@@ -164,6 +164,11 @@ public struct SimulatedMachine: Sendable {
 
     package func signed(_ vote: Vote) -> SignedVote { Self.signed(vote, by: publicKey, disk.eras) }
 
+    func signed(_ statement: BlobStatement) -> BlobAttestation {
+        let digest: Hash32 = statement.digest(chain: disk.eras.identity(at: statement.height))
+        return BlobAttestation(statement, validator: address, signature: SimulatedScheme().sign(digest, by: publicKey))
+    }
+
     private static func signed(_ vote: Vote, by key: NodePublicKey, _ eras: Eras) -> SignedVote {
         let signature = SimulatedScheme().sign(vote.digest(chain: eras.identity(at: vote.height)), by: key)
         return SignedVote(vote: vote, validator: key.address, signature: signature)

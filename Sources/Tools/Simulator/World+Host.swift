@@ -35,6 +35,8 @@ extension World {
             (machines[index].disk.lacksVotes, machines[index].disk.silentThrough) = (false, nil)
         case .keepSilent(let height): machines[index].disk.silentThrough = height
         case .sign(let vote): sign(vote, at: index)
+        case .attest(let statement, let numbers):
+            send(.evidence(.attestation(machines[index].signed(statement))), to: numbers, from: index)
         case .append(let block): append(block, at: index)
         case .follow(let block):
             machines[index].disk.followed.append(block)

@@ -45,7 +45,7 @@ extension World {
                 try verifyOnce(offer)
                 event = .stored(machines[index].disk.sidecars.insert(offer.sidecar, of: offer.transaction))
             } catch {
-                event = .invalid(offer, why: "\(error)")
+                event = .invalid(offer, why: error)
             }
         }
         plan(.sidecar(event), for: index, at: now + delay)

@@ -52,10 +52,12 @@ extension Node {
         sidecars.awaited = nil
         // The block is valid, so it is no bad block, and a later round may still accept it.
         if let failed, let signed = buffer.proposal(of: awaited.block)?.vote {
+            let why: String = "the blobs of transaction \(failed) are unavailable"
+            sidecars.watch.recordRefusal(of: awaited.block, because: why)
             note(
                 .proposalRefused(
                     height: signed.vote.height, round: signed.vote.round, proposer: signed.validator,
-                    why: "the blobs of transaction \(failed) are unavailable"))
+                    why: why))
         }
         perform(consensus.validated(awaited.block, isValid: lacking.isEmpty))
     }

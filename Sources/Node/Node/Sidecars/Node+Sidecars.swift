@@ -6,9 +6,6 @@ import Validation
 
 // The sidecars that a node holds: storing, serving and deleting them (sidecars.md).
 extension Node {
-    /// `CommittedBlob.digest` of each blob of a sidecar that this node holds.
-    package func blobDigests(of transaction: Hash32) -> [Hash32]? { sidecars.index.held[transaction]?.digests }
-
     /// The latest block of which a sidecar has expired.
     public var blobsExpiredThrough: Height { sidecars.index.expiredThrough }
 
@@ -67,7 +64,7 @@ extension Node {
         case .invalid(let offer, let why):
             guard let peer = offer.peer else { return note(.remark("an invalid sidecar was not stored: \(why)")) }
             sidecars.fetches[offer.transaction]?.verifying.remove(peer)
-            refuse(offer.sidecar, of: offer.transaction, from: peer, because: why)
+            refuse(offer, from: peer, because: why)
         case .notStored(let offer, let why):
             note(.remark("cannot store the sidecar of transaction \(offer.transaction): \(why)"))
             postponeFetch(of: offer)
@@ -150,6 +147,7 @@ extension Node {
         guard runState.isRunning else { return }
         expireSidecarRequests()
         advanceSidecars()
+        reviewAvailability()
         guard sidecars.index.hasManyUnsealed else { return }
         var used: Set<Hash32> = pool.blobTransactions.union(sidecars.proposed)
         used.formUnion(replay.blobTransactions)

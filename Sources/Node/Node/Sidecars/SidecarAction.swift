@@ -21,7 +21,7 @@ public enum SidecarAction: Sendable {
 
 public enum SidecarEvent: Sendable {
     case stored(HeldSidecar)
-    case invalid(OfferedSidecar, why: String)
+    case invalid(OfferedSidecar, why: SidecarError)
     /// It is valid, but the disk has refused it.
     case notStored(OfferedSidecar, why: String)
     /// The sidecar is nil if it cannot be read.
@@ -37,6 +37,12 @@ public struct OfferedSidecar: Sendable {
     /// Those that the transaction names.
     public let versionedHashes: [Hash32]
     public let peer: PeerNumber?
+
+    package init(sidecar: BlobSidecar, transaction: Hash32, versionedHashes: [Hash32], peer: PeerNumber?) {
+        (self.sidecar, self.transaction, self.versionedHashes, self.peer) = (
+            sidecar, transaction, versionedHashes, peer
+        )
+    }
 }
 
 /// A sidecar of a sealed block that this node needs and lacks.

@@ -70,6 +70,7 @@ struct SidecarState: Sendable {
     /// The blob transactions of the latest valid proposals at this height.
     var proposed: [Hash32] = []
     var excused: Set<Hash32> = []
+    var watch: BlobWatch = .init()
     /// The peers whose latest request has timed out. They are asked last.
     var slowPeers: Set<PeerNumber> = []
     var reads: [PeerNumber: Int] = [:]

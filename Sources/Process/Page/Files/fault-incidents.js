@@ -182,7 +182,8 @@ function consequences(fault, halted) {
       actions: halt && [recoverAction(false), recoverAction(true)].filter((action) => !action.obstacle),
     };
   }
-  const effect = isInvalidBlock(fault) ? "The block was not sealed." : "It did not affect consensus.";
+  const harmless = fault.kind === "BLOB" ? "A wrong blob does not make its block invalid." : "It did not affect consensus.";
+  const effect = isInvalidBlock(fault) ? "The block was not sealed." : harmless;
   const condition = isInvalidBlock(fault) ? ", unless it discloses that this was a drill" : "";
   const slashing = fault.drill === false && !removed.length ? ` The validator can be slashed${condition}.` : "";
   return { state: "harmless", detail: `The signatures prove the fault. ${effect}${membership}${slashing}` };
