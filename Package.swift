@@ -673,8 +673,8 @@ let nodeTests: [Target] = [
     tests(
         "NodeTests",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts", "Coordination",
-            "Consensus", "Ranger", "Node", "Misconduct", "SampleChain",
+            "Primitives", "Crypto", "EVM", "Chain", "Blobs", "Validation", "FaultProofs", "SystemContracts",
+            "Coordination", "Consensus", "Ranger", "Node", "Misconduct", "SampleChain",
         ]),
     tests(
         "MisconductTests",
@@ -721,10 +721,10 @@ let toolsTests: [Target] = [
     tests(
         "SimulatorTests",
         uses: [
-            "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess", "EconomyAgents",
-            "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Consensus", "Ranger", "Node", "Incidents",
-            "Misconduct", "Configuration", "Lab", "Simulator", "ChannelSimulator", "ShardSimulator",
-            "ChildChainSimulator",
+            "Primitives", "Crypto", "ABI", "EVM", "Chain", "Blobs", "Validation", "FaultProofs", "ChainAccess",
+            "EconomyAgents", "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Consensus", "Ranger",
+            "Node", "Incidents", "Misconduct", "Configuration", "Lab", "Simulator", "ChannelSimulator",
+            "ShardSimulator", "ChildChainSimulator",
         ]),
     tests(
         "LauncherTests",

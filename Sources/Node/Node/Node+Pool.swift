@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import EVM
 import Primitives
 import Ranger
 import Validation
@@ -35,6 +36,7 @@ extension Node {
             conditions.isLocal = true
         }
         conditions.isRecalled = source == .journal
+        if conditions.isRecalled { reportLostSidecars(of: entries) }
         for entry in entries {
             guard let entry else { continue }
             let outcome = refusal.map { .failure($0) } ?? take(entry, from: source, in: conditions, &ready)
@@ -44,6 +46,18 @@ extension Node {
         guard isAnyTaken else { return }
         announce(ready)
         endIdleness()
+    }
+
+    /// No client waits for the refusal of a transaction from the journal or from a discarded block.
+    private mutating func reportLostSidecars(of entries: [OfferedTransaction?]) {
+        let lost: [OfferedTransaction] = entries.compactMap(\.self).filter {
+            lacksSidecar($0.sent.transaction) && $0.sent.transaction.nonce >= $0.account?.nonce ?? 0
+        }
+        guard let first = lost.first?.sent.transaction.hash else { return }
+        note(
+            .remark(
+                "cannot restore \(lost.count.counted("transaction")) whose blobs are expired or unavailable, such as \(first)"
+            ))
     }
 
     var isCoalescing: Bool { mempool.isCoalescing && clock.rhythm == .onDemand }
