@@ -11,6 +11,7 @@ from network import Network, main
 
 # Returns the hash of the previous block.
 PARENT_HASH = "0x600143034060005260206000f3"
+DIFFICULTY = "0x4460005260206000f3"
 
 
 class OldHardforks(unittest.TestCase):
@@ -24,6 +25,9 @@ class OldHardforks(unittest.TestCase):
                 self.assertEqual({sent["type"] for block in blocks for sent in block["transactions"]}, {kind})
                 self.assertEqual({"baseFeePerGas" in block for block in blocks}, {hardfork == "london"})
                 self.assertEqual(rpc("eth_call", {"data": PARENT_HASH}, blocks[-1]["number"]), blocks[-2]["hash"])
+                for overrides, expected in ({}, blocks[-1]["difficulty"]), ({"difficulty": "0x7"}, "0x7"):
+                    seen = rpc("eth_call", {"data": DIFFICULTY}, blocks[-1]["number"], {}, overrides)
+                    self.assertEqual(hex(int(seen, 16)), expected)
                 self.assertIn("error", rpc.answer("eth_call", {"data": "0x5f"}, "latest"))
                 self.assertEqual(network.faults(), [])
 

@@ -20,9 +20,8 @@ extension EthereumHeader {
         var header: EthereumHeader = self
         // Clients choose the type of their transactions by the presence of a base fee.
         if hardfork < .london, baseFeePerGas == 0 { header.baseFeePerGas = nil }
-        if hardfork < .paris, presentation.showsDifficulty, difficulty.isZero {
-            header.difficulty = UInt256(prevRandao)
-        }
+        // The opcode DIFFICULTY returns the mix hash, and clients must see the same value as contracts.
+        if hardfork < .paris, difficulty.isZero { header.difficulty = UInt256(prevRandao) }
         guard presentation.omitsLaterFields else { return header }
         if hardfork < .shanghai { header.withdrawalsRoot = nil }
         if hardfork < .cancun {
