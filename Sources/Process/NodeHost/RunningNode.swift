@@ -310,7 +310,7 @@ package struct RunningNode: Sendable {
             configuration.serviceKey = { wallet.key(of: $0, among: DevelopmentWallet.serviceAccounts) }
         }
         var stored: StoredChain = .init(chain: chain, readers: readers, board: board, tool: profile) { board.head }
-        if profile.showsDifficulty { stored.pinnedRandao = origin?.pinnedRandao }
+        stored.pinnedRandao = origin?.pinnedRandao
         let testnet: HostTestnet? = settings.allowFaultInjection ? HostTestnet(host: host, chain: stored) : nil
         let served: any ChainReader = extensions.compactMap(\.chainAdapter).reduce(stored) { $1($0) }
         suspended?.resume(configuration, chain: served, node: service, events: board.events, testnet: testnet)
