@@ -141,6 +141,11 @@ class OneValidator(WithBlobs):
         self.expect_gone(saved)
         wait_until("the store follows", lambda: not self.query("cn1", "SELECT height FROM inclusions"))
 
+    def test_an_impersonated_sender_without_a_sidecar_withholds_nothing(self):
+        sent = self.rpc("eth_sendUnsignedTransaction", {"from": DEV1, "to": STRANGER, "blobVersionedHashes": Sidecar.of(1).hashes})
+        receipt(self.rpc, sent)
+        self.assertIsNone(self.rpc("anvil_getBlobsByTransactionHash", sent))
+
     def test_a_pending_blob_outlives_the_loading_of_a_state(self):
         receipt(self.rpc, self.rpc.pay())
         state = self.rpc("anvil_dumpState")

@@ -128,6 +128,7 @@ extension Node {
 
     /// Returns nil if the sidecar is not worth another pass.
     private mutating func endPass(of old: SidecarFetch, for transaction: Hash32, among peers: [Peer]) -> SidecarFetch? {
+        guard sidecars.index.inclusions[transaction]?.isRequired != false else { return nil }
         var fetch: SidecarFetch = old
         (fetch.tried, fetch.isSaidExpired, fetch.failedPasses) = ([], false, old.failedPasses + 1)
         fetch.asked.formIntersection(table.numbers)
@@ -135,7 +136,6 @@ extension Node {
         let pause = Self.fetchPause
         fetch.nextPass = now + min(pause.step * fetch.failedPasses, pause.max) + pause.perFetch * sidecars.fetches.count
         guard let entry = sidecars.index.inclusions[transaction], best >= entry.height else { return fetch }
-        guard entry.isRequired else { return nil }
         if old.isSaidExpired, mayHaveExpired(entry) {
             sidecars.index.expire(entry)
             storeSidecarChange()
