@@ -4,8 +4,6 @@ import Primitives
 /// How JSON-RPC shows a council's header, whose encoding and hash have the same fields under every hardfork.
 package struct HeaderPresentation: Hashable, Sendable {
     fileprivate let hardfork: Hardfork
-    /// Whether the difficulty before Paris is the value of the opcode DIFFICULTY, which the header has as its mix hash.
-    package var showsDifficulty: Bool = false
     /// Whether the fields of Shanghai, Cancun and Prague are omitted before these hardforks.
     package var omitsLaterFields: Bool = false
 

@@ -9,15 +9,21 @@ package import Storage
 package import Validation
 
 /// A block of the store as it was before it was written.
-package struct BlockAtHand: Sendable {
+package final class BlockAtHand: Sendable {
     let block: Block
     let receipts: [Receipt]
     let senders: [Address]
+
+    init(block: Block, receipts: [Receipt], senders: [Address]) {
+        (self.block, self.receipts, self.senders) = (block, receipts, senders)
+    }
 }
 
 /// A chain in a store's tables, this project's or another's: what both are asked in the same way.
 package protocol FiledChain: ChainReader {
     var readers: StoreReaderPool { get }
+    /// Nil unless this copy serves one call.
+    var session: StateSession? { get }
     /// What need not be read.
     var atHand: [BlockAtHand] { get }
     /// Nil unless the store has only the overlay of a fork.
@@ -28,6 +34,7 @@ package protocol FiledChain: ChainReader {
 }
 
 extension FiledChain {
+    package var session: StateSession? { nil }
     package var atHand: [BlockAtHand] { [] }
     package var fork: ForkedState? { nil }
 
@@ -56,6 +63,11 @@ extension FiledChain {
         } catch {
             throw .unreadable("\(error)")
         }
+    }
+
+    @inline(__always)
+    func readValue<Value>(_ body: (StateSession) throws(StorageError) -> Value) throws(ChainReadError) -> Value {
+        do { return try body(session ?? readers.session()) } catch { throw .unreadable("\(error)") }
     }
 
     /// What needs the tries of a past block.
@@ -107,10 +119,12 @@ extension FiledChain {
     }
 
     package func location(ofTransaction hash: Hash32) throws(ChainReadError) -> TransactionLocation? {
-        try read { (view) throws(StorageError) in
-            try view.place(ofTransaction: hash, atHand: atHand.map(\.block)).map {
+        do throws(StorageError) {
+            return try readers.nextReader().place(ofTransaction: hash, atHand: atHand.map(\.block)).map {
                 TransactionLocation(height: $0.height, index: $0.position)
             }
+        } catch {
+            throw .unreadable("\(error)")
         }
     }
 
@@ -161,12 +175,14 @@ extension FiledChain {
 extension FiledChain {
     func sealedAccount(_ address: Address, at height: Height) throws(ChainReadError) -> Account? {
         try checkRetained(at: height)
-        guard let fork else { return try read { (view) throws(StorageError) in try view.account(address, at: height) } }
+        guard let fork else {
+            return try readValue { session throws(StorageError) in try session.account(address, at: height) }
+        }
         return try readOverlay(at: height) { overlay throws(StorageError) in try fork.account(address, in: overlay) }
     }
 
     func sealedCode(_ hash: Hash32) throws(ChainReadError) -> Bytes {
-        guard let fork else { return try read { (view) throws(StorageError) in try view.code(hash) } }
+        guard let fork else { return try readValue { session throws(StorageError) in try session.code(hash) } }
         return try readOverlay(at: headHeight) { overlay throws(StorageError) in try fork.code(hash, in: overlay) }
     }
 
@@ -177,7 +193,7 @@ extension FiledChain {
                 try fork.storage(address, slot, in: overlay)
             }
         }
-        return try read { (view) throws(StorageError) in try view.storage(address, slot, at: height) }
+        return try readValue { session throws(StorageError) in try session.storage(address, slot, at: height) }
     }
 
     func hasSealedStorage(_ address: Address, at height: Height) throws(ChainReadError) -> Bool {

@@ -38,7 +38,8 @@ extension ChainSpec {
     }
 }
 
-/// The overlay of a fork after one block. Each read takes a connection only for itself, so none is held while fetching.
+/// The stored state after one block, which on a fork is the overlay. Each read takes a connection only for itself, so none
+/// is held while fetching.
 struct StoredOverlay: LedgerReader {
     let readers: StoreReaderPool
     let height: Height
@@ -46,15 +47,15 @@ struct StoredOverlay: LedgerReader {
     let stateRoot: Hash32 = .zero
 
     func account(_ address: Address) throws(StorageError) -> Account? {
-        try readers.read { view throws(StorageError) in try view.account(address, at: height) }
+        try readers.session().account(address, at: height)
     }
 
     func storage(_ address: Address, _ slot: UInt256) throws(StorageError) -> UInt256 {
-        try readers.read { view throws(StorageError) in try view.storage(address, slot, at: height) }
+        try readers.session().storage(address, slot, at: height)
     }
 
     func code(_ hash: Hash32) throws(StorageError) -> Bytes {
-        try readers.read { view throws(StorageError) in try view.code(hash) }
+        try readers.session().code(hash)
     }
 
     func node(_ hash: Hash32, at path: TriePath, in owner: Hash32?) throws(StorageError) -> Bytes {

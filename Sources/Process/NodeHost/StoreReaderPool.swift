@@ -10,6 +10,7 @@ package import Validation
 /// A few read-only connections to the chain's file, for threads that must not wait for each other.
 package final class StoreReaderPool: Sendable {
     private let readers: [StoreReader]
+    private let cache: HeadCache
     private let rules: ChainRules?
     private let signers: SignerMemo?
     private let fork: ForkedState?
@@ -25,7 +26,7 @@ package final class StoreReaderPool: Sendable {
     ) {
         (self.rules, self.signers, self.fork, self.report) = (rules, signers, fork, report)
         precondition(!readers.isEmpty, "a pool has at least one reader")
-        self.readers = readers
+        (self.readers, cache) = (readers, HeadCache(of: readers[0]))
     }
 
     /// The past states that the node offers.
@@ -34,9 +35,12 @@ package final class StoreReaderPool: Sendable {
     func read<Answer: Sendable>(
         _ body: @Sendable (StoreView) throws(StorageError) -> Answer
     ) throws(StorageError) -> Answer {
-        let next = turn.add(1, ordering: .relaxed).newValue
-        return try readers[abs(next % readers.count)].read(body)
+        try nextReader().read(body)
     }
+
+    func nextReader() -> StoreReader { readers[abs(turn.add(1, ordering: .relaxed).newValue % readers.count)] }
+
+    func session() -> StateSession { StateSession(nextReader(), cache: cache) }
 
     /// Sealed blocks as one message, at most `count` and of no more than `servedBytesMax` bytes.
     func sealedBlocks(from: Height, count: UInt64) -> Bytes {
@@ -76,21 +80,41 @@ package final class StoreReaderPool: Sendable {
         return entries(for: sent)
     }
 
-    /// In one view of the store, which costs more to open than to ask.
+    /// Nil for each transaction whose accounts cannot be read.
     func entries(for transactions: [SentTransaction?]) -> [OfferedTransaction?] {
-        let found = readOrReport { (view) throws(StorageError) in
-            try transactions.map { (sent) throws(StorageError) -> OfferedTransaction? in
-                guard let sent else { return nil }
-                do throws(StorageError) { return try entry(for: sent, in: state(of: view)) } catch {
-                    guard error.isOfOrigin else { throw error }
-                    return nil
-                }
-            }
-        }
+        let found: [OfferedTransaction?]? =
+            cachedEntries(for: transactions)
+            ?? readOrReport { view throws(StorageError) in try entries(for: transactions, in: state(of: view)) }
         return transactions.indices.map { index in
             guard var entry = found?[index] else { return nil }
             entry.authorities = Self.authorities(of: entry.sent.transaction, paidBy: entry.account)
             return entry
+        }
+    }
+
+    /// Nil for a batch, which is faster in one view, and if a rollback has discarded the head meanwhile.
+    private func cachedEntries(for transactions: [SentTransaction?]) -> [OfferedTransaction?]? {
+        guard transactions.count == 1 else { return nil }
+        let head: StoredOverlay = .init(readers: self, height: readers[0].headHeight)
+        do throws(StorageError) {
+            return try entries(
+                for: transactions, in: BlockState(before: head.height + 1, parentHash: .zero, on: head, of: fork))
+        } catch {
+            if case .unknownHeight = error { return nil }
+            report(error)
+            return [nil]
+        }
+    }
+
+    private func entries<Base>(for transactions: [SentTransaction?], in state: BlockState<Base>) throws(StorageError)
+        -> [OfferedTransaction?] where Base.Failure == StorageError
+    {
+        try transactions.map { (sent) throws(StorageError) -> OfferedTransaction? in
+            guard let sent else { return nil }
+            do throws(StorageError) { return try entry(for: sent, in: state) } catch {
+                guard error.isOfOrigin else { throw error }
+                return nil
+            }
         }
     }
 
@@ -113,8 +137,8 @@ package final class StoreReaderPool: Sendable {
             before: view.stateHeight + 1, parentHash: .zero, on: PastState(view, after: view.stateHeight), of: fork)
     }
 
-    private func entry(for sent: SentTransaction, in state: BlockState<PastState>) throws(StorageError)
-        -> OfferedTransaction
+    private func entry<Base>(for sent: SentTransaction, in state: BlockState<Base>) throws(StorageError)
+        -> OfferedTransaction where Base.Failure == StorageError
     {
         let account = try state.account(sent.sender)
         let code = try state.code(account?.codeHash ?? Account.emptyCodeHash)

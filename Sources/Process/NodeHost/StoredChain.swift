@@ -19,6 +19,7 @@ struct StoredChain: FiledChain {
     /// The newest block that this node shows.
     let head: @Sendable () -> Height
     var showsOverrides: Bool
+    private(set) var session: StateSession?
     /// What PREVRANDAO returns in calls at a fork's pinned block. The header that stands in for it has zero.
     var pinnedRandao: Hash32?
     private var presentation: HeaderPresentation
@@ -31,9 +32,7 @@ struct StoredChain: FiledChain {
         (self.chain, self.readers, self.board, self.head) = (chain, readers, board, head)
         showsOverrides = chain.rules.hasOverrides
         presentation = HeaderPresentation(under: chain.rules.hardfork)
-        (presentation.showsDifficulty, presentation.omitsLaterFields) = (
-            tool.showsDifficulty, tool.omitsLaterHeaderFields
-        )
+        presentation.omitsLaterFields = tool.omitsLaterHeaderFields
     }
 
     var headHeight: Height { head() }
@@ -43,6 +42,12 @@ struct StoredChain: FiledChain {
     var oldestState: Height { max(chain.genesis.height, readers.history.oldest) }
     var oldestReceipts: Height { chain.genesis.height == 0 ? 0 : chain.genesis.height + 1 }
     var hasLogIndex: Bool { true }
+
+    func forOneCall() -> StoredChain {
+        var copy: StoredChain = self
+        copy.session = readers.session()
+        return copy
+    }
 
     func checkState(at height: Height) throws(ChainReadError) {
         let first: Height = chain.genesis.height
@@ -66,8 +71,8 @@ struct StoredChain: FiledChain {
                 return EthereumBlock(block).named(pin.hash)
             }
             guard let run = try view.run(containing: height) else { return nil }
-            return EthereumBlock(header: EthereumHeader(run.derivedHeader(at: height)), transactions: [])
-                .named(run.hash(at: height))
+            let header: Header = run.derivedHeader(at: height, under: chain.rules)
+            return EthereumBlock(header: EthereumHeader(header), transactions: []).named(run.hash(at: height))
         }
     }
 
@@ -76,18 +81,28 @@ struct StoredChain: FiledChain {
             .map { $0.header.number + 1...$0.height }
     }
 
+    private func terms(at height: Height) throws(ChainReadError) -> BlockTerms? {
+        if let known = atHand.first(where: { $0.block.number == height }) {
+            return BlockTerms(known.block.header, known.block.extension.amendments)
+        }
+        return try readValue { session throws(StorageError) in try session.terms(at: height, under: chain.rules) }
+    }
+
     func header(at height: Height) throws(ChainReadError) -> EthereumHeader? {
-        var header: Header? = try read { (view) throws(StorageError) in try view.header(at: height) }
+        var header: Header? = try terms(at: height)?.header
         if let pinnedRandao, height == chain.genesis.origin?.pin.number { header?.prevRandao = pinnedRandao }
         return header.map { EthereumHeader($0) }
     }
 
     func amendments(above height: Height) throws(ChainReadError) -> Amendments {
-        try read { (view) throws(StorageError) in try view.extension(at: height)?.amendments ?? Amendments() }
+        try terms(at: height)?.amendments ?? Amendments()
     }
 
     func overrides(at height: Height) throws(ChainReadError) -> [Override] {
         guard chain.rules.hasOverrides else { return [] }
+        if let known = atHand.first(where: { $0.block.number == height }) {
+            return known.block.extension.cheats.overrides
+        }
         return try read { (view) throws(StorageError) in try view.extension(at: height)?.cheats.overrides ?? [] }
     }
 

@@ -127,6 +127,8 @@ final class RecentBlocks: Sendable {
     }
 
     private let content: Mutex<Content>
+    /// Knows every transaction of the blocks that have left the list.
+    let flushedTransactions: TransactionFilter = .init()
 
     init(above height: Height) {
         content = Mutex(Content(stateHeight: height))
@@ -174,6 +176,7 @@ final class RecentBlocks: Sendable {
 
     /// To be called when the state tables have them: a reader that took the list before reads both, and both agree.
     func remove(through height: Height) {
+        for block in all where block.height <= height { flushedTransactions.insert(block.transactions.map(\.prefix)) }
         content.withLock { $0.blocks.removeAll { $0.height <= height } }
     }
 }

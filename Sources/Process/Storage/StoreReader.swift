@@ -1,3 +1,4 @@
+package import Chain
 public import Primitives
 internal import Synchronization
 
@@ -6,16 +7,57 @@ internal import Synchronization
 /// Callers take turns; make one reader for each thread that should not wait for another.
 public final class StoreReader: Sendable {
     private let connection: Mutex<Connection>
-    private let recent: RecentBlocks
+    let recent: RecentBlocks
 
     private final class Connection {
         let database: Database
         let tables: Tables
+        private(set) var open: OpenView?
 
         init(path: String) throws(StorageError) {
             database = try Database(path: path, mode: .reader)
             try database.execute(Schema.readerPragmas)
             tables = Tables(database)
+            // Commands also read the files of earlier releases.
+            if try tables.meta.version() < 6 { try tables.state.useEarlierTables(of: database) }
+        }
+
+        /// - Parameter fresh: Whether a view that is still open must not be used.
+        func read<Answer>(_ recent: RecentBlocks, fresh: Bool, _ body: (OpenView) throws(StorageError) -> Answer)
+            throws(StorageError) -> Answer
+        {
+            do throws(StorageError) {
+                guard !fresh, let open, open.readsLeft > 0, open.rollbackCount == recent.rollbackCount else {
+                    return try body(reopen(recent))
+                }
+                open.readsLeft -= 1
+                return try body(open)
+            } catch {
+                // SQLite may have ended the transaction, or may repeat the error for as long as it lasts.
+                close()
+                throw error
+            }
+        }
+
+        private func reopen(_ recent: RecentBlocks) throws(StorageError) -> OpenView {
+            while true {
+                try database.letGo()
+                // First the list, then the file: the file then has at least what had left the list.
+                let (rollbackCount, head, blocks) = (recent.rollbackCount, recent.stateHeight, recent.shown)
+                let heights = try database.reading { () throws(StorageError) in try tables.meta.stateHeights() }
+                guard recent.rollbackCount == rollbackCount else { continue }
+                let view: StoreView = .init(
+                    tables: tables, recent: blocks, flushedHeight: heights.flushed, historyHeight: heights.history)
+                let opened: OpenView = .init(view, rollbackCount: rollbackCount, headHeight: head)
+                open = opened
+                return opened
+            }
+        }
+
+        func close() {
+            open = nil
+            // The next read tries again, and reports the error.
+            try? database.letGo()
         }
     }
 
@@ -47,17 +89,43 @@ public final class StoreReader: Sendable {
         _ body: @Sendable (StoreView) throws(StorageError) -> Answer
     ) throws(StorageError) -> Answer {
         try connection.withLock { (connection) throws(StorageError) in
-            while true {
-                // First the list, then the file: the file then has at least what had left the list.
-                let (rollbackCount, recent) = (self.recent.rollbackCount, self.recent.shown)
-                let answer = try connection.database.snapshot { () throws(StorageError) -> Answer? in
-                    let flushedHeight = try connection.tables.meta.height(.stateHeight) ?? 0
-                    guard self.recent.rollbackCount == rollbackCount else { return nil }
-                    return try body(
-                        StoreView(tables: connection.tables, recent: recent, flushedHeight: flushedHeight))
-                }
-                if let answer { return answer }
+            defer { connection.close() }
+            return try connection.read(recent, fresh: true) { open throws(StorageError) in try body(open.view) }
+        }
+    }
+
+    /// Runs `body` on a view that has the block at `height`, and leaves it open for further reads until `closeView`.
+    func readInOpenView<Answer: Sendable>(
+        at height: Height, _ body: @Sendable (OpenView) throws(StorageError) -> Answer
+    )
+        throws(StorageError) -> Answer
+    {
+        try connection.withLock { (connection) throws(StorageError) in
+            try connection.read(recent, fresh: height > connection.open?.headHeight ?? 0, body)
+        }
+    }
+
+    func closeView() { connection.withLock { $0.close() } }
+
+    /// As `StoreView.place`, but mostly without a query if the transaction is in no block, or in one of `atHand`.
+    package func place(ofTransaction hash: Hash32, atHand: [Block]) throws(StorageError) -> TransactionPlace? {
+        let filter: TransactionFilter = recent.flushedTransactions
+        if filter.needsLoading {
+            filter.load(
+                try read { view throws(StorageError) in
+                    try view.tables.state.transactionPrefixes(countMax: TransactionFilter.loadedRowsMax + 1)
+                })
+        }
+        // First the list, then the filter: the filter then has at least what had left the list.
+        let blocks: [RecentBlock] = recent.shown
+        if filter.excludes(hash.word0) {
+            guard let block = blocks.first(where: { !$0.positions(of: hash).isEmpty }) else { return nil }
+            let position: Int = block.positions(of: hash)[0]
+            if atHand.first(where: { $0.number == block.height })?.transactions.dropFirst(position).first?.hash == hash
+            {
+                return TransactionPlace(height: block.height, position: position)
             }
         }
+        return try read { view throws(StorageError) in try view.place(ofTransaction: hash, atHand: atHand) }
     }
 }

@@ -72,6 +72,8 @@ struct ArchivedChain: ChainReader {
         Self(base: base.withoutOverrides, archive: archive, genesis: genesis, heights: heights)
     }
 
+    func forOneCall() -> Self { Self(base: base.forOneCall(), archive: archive, genesis: genesis, heights: heights) }
+
     func block(at height: Height) throws(ChainReadError) -> EthereumBlock? {
         guard let found = try archived(height) else { return try base.block(at: height) }
         // A council's headers have the fields of all hardforks, and its nodes hide some of them.

@@ -14,6 +14,8 @@ struct PendingChain: ChainReader {
 
     var rollbacks: RollbackHistory { base.rollbacks }
 
+    func forOneCall() -> PendingChain { PendingChain(base: base.forOneCall(), pending: pending) }
+
     private func isPending(_ height: Height) -> Bool { height == pending.height }
 
     func block(at height: Height) throws(ChainReadError) -> EthereumBlock? {

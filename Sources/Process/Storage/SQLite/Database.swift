@@ -122,14 +122,6 @@ final class Database {
         }
     }
 
-    /// Runs `body` while the file holds still: every read in it sees the same moment.
-    func snapshot<Result>(_ body: () throws(StorageError) -> Result) throws(StorageError) -> Result {
-        try letGo()
-        try run(often: "BEGIN")
-        defer { try? letGo() }
-        return try body()
-    }
-
     /// Copies everything, as it is at one moment, into `other`. Whoever writes here meanwhile is not held up.
     func copy(into other: Database) throws(StorageError) {
         guard let backup = unsafe sqlite3_backup_init(other.handle, "main", handle, "main") else {
@@ -154,7 +146,7 @@ final class Database {
     private var isInTransaction: Bool { unsafe sqlite3_get_autocommit(handle) == 0 }
 
     /// Ends the transaction that is open, if one is. Nothing in it was promised to anybody.
-    private func letGo() throws(StorageError) {
+    func letGo() throws(StorageError) {
         if isInTransaction { try run(often: "ROLLBACK") }
     }
 

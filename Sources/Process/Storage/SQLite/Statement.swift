@@ -174,6 +174,14 @@ final class Statement {
         return unsafe Bytes(UnsafeRawBufferPointer(start: start, count: count))
     }
 
+    /// The big-endian number in `column`; more than 32 bytes are a damaged row.
+    func word(_ column: Int32) throws(StorageError) -> UInt256 {
+        guard let start = unsafe sqlite3_column_blob(statement, column) else { return .zero }
+        let count = unsafe Int(sqlite3_column_bytes(statement, column))
+        guard count <= Self.wordBytes else { throw damaged(column, count.counted("byte")) }
+        return unsafe UInt256(bigEndian: UnsafeRawBufferPointer(start: start, count: count))
+    }
+
     /// The 32 bytes of `column`; anything else is a damaged row.
     func hash(_ column: Int32) throws(StorageError) -> Hash32 {
         do { return try Hash32(checking: bytes(column)) } catch { throw damaged(column, "\(error)") }

@@ -9,11 +9,11 @@ internal import Trie
 final class StateTables {
     private let path: String
     private let readAccount, writeAccount, deleteAccount, readAddresses: Statement
-    private let readSlot, writeSlot, deleteSlot, readSlots: Statement
+    private let readSlot, writeSlot, deleteSlot, readSlots, readWords: Statement
     private let readCode, writeCode: Statement
     private let readNode, writeNode, deleteNode: Statement
     private let readAccountNode, writeAccountNode, deleteAccountNode: Statement
-    private let readTransaction, writeTransaction, deleteTransaction: Statement
+    private let readTransaction, writeTransaction, deleteTransaction, readPrefixes: Statement
     /// False for a file from before version 6.
     private var hasAccountTrieTable: Bool = true
 
@@ -29,6 +29,8 @@ final class StateTables {
             "INSERT OR REPLACE INTO storage_rows(address, slot, value, crc) VALUES (?1, ?2, ?3, ?4)")
         deleteSlot = database.prepare("DELETE FROM storage_rows WHERE address = ?1 AND slot = ?2")
         readSlots = database.prepare("SELECT slot FROM storage_rows WHERE address = ?1 LIMIT ?2")
+        readWords = database.prepare(
+            "SELECT slot, value, crc FROM storage_rows WHERE address = ?1 AND slot >= ?2 ORDER BY slot")
         readCode = database.prepare("SELECT code FROM code WHERE hash = ?1")
         writeCode = database.prepare("INSERT OR IGNORE INTO code(hash, code) VALUES (?1, ?2)")
         readNode = database.prepare("SELECT node FROM trie_rows WHERE owner = ?1 AND path = ?2")
@@ -40,6 +42,7 @@ final class StateTables {
         deleteAccountNode = database.prepare("DELETE FROM account_trie_rows WHERE id = ?1")
         readTransaction = database.prepare(
             "SELECT height, position FROM transactions WHERE hash_prefix = ?1 ORDER BY height, position")
+        readPrefixes = database.prepare("SELECT hash_prefix FROM transactions LIMIT ?1")
         writeTransaction = database.prepare(
             "INSERT OR IGNORE INTO transactions(hash_prefix, height, position) VALUES (?1, ?2, ?3)")
         deleteTransaction = database.prepare(
@@ -82,6 +85,20 @@ final class StateTables {
         return try readSlot.first { (row) throws(StorageError) in
             try row.word(firstColumn: 0, of: address, slot, at: 0, path: path)
         } ?? .zero
+    }
+
+    /// The rows of `address` from `slot` on, ascending by the encoding of their slots.
+    func words(of address: Address, from slot: UInt256, countMax: Int) throws(StorageError) -> [(
+        slot: UInt256, word: UInt256
+    )] {
+        var found: [(slot: UInt256, word: UInt256)] = []
+        found.reserveCapacity(countMax)
+        try readWords.bind(1, address).bind(2, word: slot).rows { (row) throws(StorageError) in
+            let slot: UInt256 = try row.word(0)
+            found.append((slot, try row.word(firstColumn: 1, of: address, slot, at: 0, path: path)))
+            return found.count < countMax
+        }
+        return found
     }
 
     /// The slots of `address` that hold something, ascending by their encoding; at most `countMax`.
@@ -154,6 +171,16 @@ final class StateTables {
         try readTransaction.rows { (row) throws(StorageError) in
             found.append((height: row.uint64(0), position: Int(row.int64(1))))
             return found.count < Self.candidatesMax
+        }
+        return found
+    }
+
+    /// The hash prefixes of at most `countMax` rows.
+    func transactionPrefixes(countMax: Int) throws(StorageError) -> [UInt64] {
+        var found: [UInt64] = []
+        try readPrefixes.bind(1, Int64(countMax)).rows { (row) throws(StorageError) in
+            found.append(row.uint64(0))
+            return true
         }
         return found
     }
@@ -285,13 +312,6 @@ extension Statement {
                 found: "\(Self.checksum(value, of: address, slot, at: height))")
         }
         return value
-    }
-
-    /// The big-endian number in `column`; more than 32 bytes are a damaged row.
-    func word(_ column: Int32) throws(StorageError) -> UInt256 {
-        let bytes = bytes(column)
-        guard bytes.count <= 32 else { throw damaged(column, bytes.count.counted("byte")) }
-        return UInt256(bigEndian: bytes)
     }
 
     private static func checksum(_ account: Account?, of address: Address, at height: Height) -> UInt64 {
