@@ -37,11 +37,21 @@ package struct RepeatedHead {
     /// Nil unless `bytes` are this head, its whole body and nothing more.
     package func body(of bytes: ByteBuffer) -> Bytes? {
         let all = Bytes(buffer: bytes)
+        guard let body = bodyRange(in: all), body.upperBound == all.count else { return nil }
+        return Bytes(all[body])
+    }
+
+    /// The length of the body that must follow. Nil unless `bytes` are only this head, and it announces a body.
+    package func awaitedLength(after bytes: ByteBuffer) -> Int? {
+        bodyRange(in: Bytes(buffer: bytes)).flatMap { $0.first == bytes.readableBytes ? $0.count : nil }
+    }
+
+    private func bodyRange(in all: Bytes) -> Range<Int>? {
         guard all.starts(with: beforeLength) else { return nil }
         let digits = all[beforeLength.count...].prefix(Self.digitsMax).prefix { 48...57 ~= $0 }
         guard !digits.isEmpty, all[digits.endIndex...].starts(with: afterLength) else { return nil }
-        let body = all[(digits.endIndex + afterLength.count)...]
-        return body.count == digits.reduce(0) { 10 * $0 + Int($1 - 48) } ? Bytes(body) : nil
+        let start: Int = digits.endIndex + afterLength.count
+        return start..<start + digits.reduce(0) { 10 * $0 + Int($1 - 48) }
     }
 
     package func message(with body: ByteBuffer) -> ByteBuffer {

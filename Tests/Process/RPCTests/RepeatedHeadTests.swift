@@ -39,6 +39,23 @@ import Testing
         }
     }
 
+    @Test func `may arrive as a head and then a body`() async throws {
+        try await TestServer.run { world in
+            let client = try await world.connect()
+            for (id, padding) in [0, 0, 0, 1_000, 0, 5_000, 0, 200_000, 0].enumerated() {
+                let body =
+                    call(id, id % 2 == 0 ? "net_peerCount" : "eth_chainId") + String(repeating: " ", count: padding)
+                try await client.send(head(body.utf8.count))
+                // By the time of this answer the server has read the head.
+                _ = try await world.result("eth_chainId")
+                try await client.send(body)
+                let answer = try await client.reply().json()
+                #expect(answer["id"] == .integer(id) && answer["result"] != nil)
+            }
+            try await client.close()
+        }
+    }
+
     @Test func `let no other host in behind them`() async throws {
         try await TestServer.run { world in
             let client = try await afterTwoCalls(world)

@@ -46,8 +46,11 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
     private var requestCount = 0
     /// The head of the last call that was let in.
     private(set) var lastCall: HTTPRequestHead?
+    private var lastCallAcceptsGzip: Bool?
     /// Whether the decoder stops behind the request that is being received.
     private var isLastDecoded = false
+    /// Sends the response to a call that the decoder has not seen.
+    private var directResponse: ((HTTPAnswer) -> Void)?
 
     init(service: HTTPService, connections: Connections, http: HTTPPipeline) {
         (self.service, self.connections, self.http) = (service, connections, http)
@@ -97,7 +100,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         let length = head.headers.first(name: "content-length").flatMap { Int($0) } ?? 0
         switch demand(head, bodyLength: length) {
         case .call:
-            lastCall = head
+            (lastCall, lastCallAcceptsGzip) = (head, nil)
             caller = Caller(
                 connection: caller.connection, subscriptions: nil, access: service.policy.access(of: head),
                 under: service.policy)
@@ -203,18 +206,22 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         }
     }
 
-    /// Longer calls need a worker anyway, and would be parsed twice.
-    private static let shortBodyBytesMax: Int = 256
-
     var isIdle: Bool { if case .idle = state { true } else { false } }
 
-    /// The answer to a call that has come with the head of `lastCall`; nil where it has to go the long way.
-    func answerAtOnce(_ body: Bytes) -> ByteBuffer? {
-        guard body.count <= min(Self.shortBodyBytesMax, service.limits.bodyBytesMax),
-            case .answered(let json) = service.begin(body, from: caller)
-        else { return nil }
+    /// The head of a repeated call has arrived.
+    func awaitBody() { deadline = .now() + service.limits.receiveTimeout }
+
+    /// Answers a call that has come with the head of `lastCall`, if that needs no worker.
+    func begin(repeated body: Bytes) -> HTTPService.Beginning {
         deadline = .now() + service.limits.idleTimeout
-        return json
+        return service.begin(body, from: caller)
+    }
+
+    /// Gives such a call to a worker. `respond` is called unless the connection has ended.
+    func work(onRepeated request: JSONValue, with head: HTTPRequestHead, respond: @escaping (HTTPAnswer) -> Void) {
+        requestCount += 1
+        directResponse = respond
+        work(head) { [service, caller] in .json(await service.answer([], parsed: request, from: caller)) }
     }
 
     /// Has a worker make the answer.
@@ -227,7 +234,8 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         let loop = context.eventLoop
         let bound = NIOLoopBound(self, eventLoop: loop)
         let connections = NIOLoopBound(connections, eventLoop: loop)
-        let compresses = service.acceptsGzip(head)
+        let compresses: Bool = (directResponse == nil ? nil : lastCallAcceptsGzip) ?? service.acceptsGzip(head)
+        if directResponse != nil { lastCallAcceptsGzip = compresses }
         let task = Task(executorPreference: service.workers) { [service] in
             var answer = await RequestTimer.current.withValue(timer) { await job() }
             if compresses { answer = service.compressed(answer) }
@@ -257,6 +265,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         state = closes ? .closed : .idle
         deadline = .now() + (closes ? service.limits.receiveTimeout : service.limits.idleTimeout)
         if answer.place != nil { deadline = deadline + service.limits.timeToRead(answer.body.readableBytes) }
+        if let respond = directResponse.take() { return respond(answer) }
         let response = service.responseHead(to: head, answer, closes: closes)
         context.write(Self.wrapOutboundOut(.head(response)), promise: nil)
         if answer.contentType == HTTPAnswer.streamType {
@@ -319,7 +328,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         state = .closed
         releaseBody()
         connections.remove(self)
-        context = nil
+        (context, directResponse) = (nil, nil)
     }
 }
 
