@@ -2,6 +2,7 @@ package import Chain
 package import Crypto
 package import Primitives
 package import RPCServer
+import Synchronization
 import ToolProfiles
 
 /// The accounts that this node signs for: those of a test network's public mnemonic, if it was told them.
@@ -58,21 +59,31 @@ package struct DevelopmentAccounts: Sendable {
 /// Whose turn it is to send: two transactions that are filled in at once must not be given one nonce.
 ///
 /// Who waits is a request that a worker has, of which there are at most `RPCLimits.requestsWaitingMax`.
-package actor SendingTurn {
-    private var isTaken = false
-    private var waiting: [CheckedContinuation<Void, Never>] = []
+/// It is not an actor, because entering one would move each request to another worker thread.
+package final class SendingTurn: Sendable {
+    /// Nil while nobody has the turn.
+    private let waiting: Mutex<[CheckedContinuation<Void, Never>]?> = Mutex(nil)
 
     package func take() async {
-        guard isTaken else {
-            isTaken = true
-            return
-        }
-        // Who leaves hands the turn over: nobody can come in between.
-        await withCheckedContinuation { waiting.append($0) }
+        guard !takeIfFree(orQueue: nil) else { return }
+        await withCheckedContinuation { if takeIfFree(orQueue: $0) { $0.resume() } }
     }
 
-    package func leave() {
-        if waiting.isEmpty { isTaken = false } else { waiting.removeFirst().resume() }
+    private func takeIfFree(orQueue waiter: CheckedContinuation<Void, Never>?) -> Bool {
+        waiting.withLock { waiting in
+            let isFree: Bool = waiting == nil
+            if isFree { waiting = [] } else if let waiter { waiting?.append(waiter) }
+            return isFree
+        }
+    }
+
+    /// Hands the turn directly to the next request, so that none can come in between.
+    package func leave() async {
+        let next: CheckedContinuation<Void, Never>? = waiting.withLock { waiting in
+            if waiting?.isEmpty == true { waiting = nil }
+            return waiting?.removeFirst()
+        }
+        next?.resume()
     }
 }
 
