@@ -23,7 +23,9 @@ package func ethCallMethods(_ context: RPCContext) -> [RPCMethod] {
         RPCMethod(
             EthAPI.estimateGas.description,
             .asking { arguments, writer throws(RPCError) in
-                let context = try await context.at(context.estimationBlock(arguments))
+                let block: BlockReference = try context.estimationBlock(arguments)
+                if block == .pending, let gas = try await context.transferGas(arguments) { return writer.quantity(gas) }
+                let context = try await context.at(block)
                 if let gas = try context.klaytnEstimate(arguments) { return writer.quantity(gas) }
                 writer.quantity(try context.estimate(context.run(arguments), as: context.tool(arguments)))
             }),

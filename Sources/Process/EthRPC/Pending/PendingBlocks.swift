@@ -16,6 +16,7 @@ final class PendingBlocks: Sendable {
         let head: Hash32
         let overrideVersion, rollbackCount: Int
         let poolVersion: UInt64
+        let hasCandidates: Bool
         let madeAt: ContinuousClock.Instant
         /// What it took to make.
         let time: Duration
@@ -24,6 +25,9 @@ final class PendingBlocks: Sendable {
     }
 
     private let latest = Mutex<View?>(nil)
+
+    /// Whether the pool had transactions for the last pending block.
+    var hadCandidates: Bool { latest.withLock { $0?.hasCandidates == true } }
 
     /// `context` over a chain whose head is the pending block; nil where the node has no pool.
     func view(over context: RPCContext) async throws(RPCError) -> RPCContext? {
@@ -69,7 +73,7 @@ final class PendingBlocks: Sendable {
         latest.withLock {
             $0 = View(
                 context: view, head: head.hash, overrideVersion: moment.overrides, rollbackCount: moment.rollbacks,
-                poolVersion: next.poolVersion, madeAt: end, time: time,
+                poolVersion: next.poolVersion, hasCandidates: !next.candidates.isEmpty, madeAt: end, time: time,
                 restsUntil: end + rest)
         }
         return view
