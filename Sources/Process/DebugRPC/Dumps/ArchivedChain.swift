@@ -57,6 +57,11 @@ struct ArchivedChain: ChainReader {
             stateRoot: model.stateRoot, number: height, gasLimit: model.gasLimit,
             timestamp: model.timestamp + step * (height + 1 - start), baseFeePerGas: model.baseFee)
         (header.beneficiary, header.prevRandao) = (model.beneficiary, model.prevRandao)
+        if let blobs = genesis.rules.blobs, below != nil {
+            header.excessBlobGas = blobs.excess(
+                after: model.excessBlobGas ?? 0, used: model.blobGasUsed ?? 0, baseFee: model.baseFee,
+                runLength: height - start)
+        }
         return DumpedBlock(derived: header, hash: above.hash(ofMissing: height))
     }
 
