@@ -84,10 +84,11 @@ struct StateLoading: Sendable {
         if let seconds = await context.cheatCodes.overrides?.clock().timestampInterval {
             changes.append(.timestampInterval(seconds: seconds))
         }
+        let kept: [(hash: Hash32, envelope: Bytes)] = try await node.attachingSidecars(to: pending?.envelopes ?? [])
         try await replacer.replace(
             forking: fork, loading: dump.merged(over: current, above: genesis.origin?.pin), then: changes
         ) { if let pending { try await requireNoWork(besides: pending) } }
-        try await submitAgain(pending?.envelopes ?? [])
+        try await submitAgain(kept)
         return nil
     }
 
@@ -102,11 +103,10 @@ struct StateLoading: Sendable {
     }
 
     /// The dump may have used the nonce of a transaction, or lowered its sender's balance.
-    private func submitAgain(_ envelopes: [Bytes]) async throws {
+    private func submitAgain(_ transactions: [(hash: Hash32, envelope: Bytes)]) async throws {
         var dropped: [String] = []
-        for envelope in envelopes {
+        for (hash, envelope) in transactions {
             do { _ = try await replacer.call(EthAPI.sendRawTransaction(envelope)) } catch {
-                let hash: Hash32 = try Transaction(envelope: envelope).hash
                 guard try await replacer.call(EthAPI.transaction(hash)) == nil else { continue }
                 dropped.append("\(hash) (\(error.readableDescription))")
                 node.log.warning("the pending transaction \(hash) is dropped: \(error.readableDescription)")
