@@ -2,9 +2,12 @@
 
 import json
 
+import settings
 from accidents import LeftOut
+from blob_transactions import Sidecar
 from gateways import gateway
 from operations import PROVABLE_CONDUCT, VOTES, Operation
+from rpc import Refused
 from testbed import Trouble
 from traffic import message_fields
 
@@ -38,11 +41,30 @@ def send(run, node, fields, method="eth_sendTransaction"):
         require(json.loads(run.do("trace", sent, "--json"))["success"], f"the trace of {sent} shows a failure")
 
 
-def pay(run, dice, node=None, method="eth_sendTransaction", **fields):
+def new_sidecar(dice, count):
+    return Sidecar.of(*(dice.getrandbits(64) for _ in range(count)), version=dice.randrange(2))
+
+
+def pay(run, dice, node=None, method="eth_sendTransaction", blob_count=1, **fields):
+    """With blobs, each plain payment has a sidecar, so reverts, outages and new nodes meet them too."""
     recipient = new_account(dice)
+    if settings.sends_blobs(run.features) and not fields:
+        run.sidecars[recipient] = new_sidecar(dice, blob_count)
+        fields = run.sidecars[recipient].fields()
     send(run, node or dice.choice(run.root.present()), {"to": recipient, "value": hex(PAYMENT), **fields}, method)
     run.balances[recipient] = PAYMENT
     return recipient
+
+
+def blobs(run, dice):
+    if settings.sends_blobs(run.features):
+        return pay(run, dice, blob_count=dice.randint(2, 6))
+    try:
+        pay(run, dice, **new_sidecar(dice, 1).fields())
+    except Refused as error:
+        require("support" in str(error), f"blobs are refused for another reason: {error}")
+        return "refused"
+    raise Trouble("a chain without blobs has accepted one")
 
 
 def large(run, dice):
@@ -152,7 +174,8 @@ def restart_tree(run, dice):
 
 
 def vote(run, dice):
-    name = dice.choice(sorted(VOTES))
+    has_base_fee = not set(settings.BEFORE_LONDON) & set(run.features)
+    name = dice.choice(sorted(name for name in VOTES if has_base_fee or "basefee" not in name))
     run.do("vote", name, value := dice.choice(VOTES[name]))
     return f"{name} {value}"
 
@@ -231,5 +254,5 @@ COMMANDS = {
     "klaytn-transfer": Operation(klaytn_transfer, "klaytn"), "channel-payment": Operation(channel_payment, "channels"),
     "channel-close": Operation(channel_close, "channels"), "plasma": Operation(plasma, "plasma"),
     "reserve": Operation(reserve, "reserve"), "shard-transfer": Operation(shard_transfer, "shards"),
-    "gateway": Operation(through_gateway, "gateway"),
+    "gateway": Operation(through_gateway, "gateway"), "blobs": Operation(blobs, "blobs"),
 }

@@ -6,19 +6,23 @@ A configuration is a set of names: one from each of `CHOICES`, and any of `SWITC
 import itertools
 import random
 
+BEFORE_LONDON = ("berlin", "istanbul")
+BEFORE_CANCUN = ("shanghai", "paris", "london", *BEFORE_LONDON)
 # The first of each is the default.
 CHOICES = (
-    ("geth", "anvil", "hardhat", "kaia"), ("timed", "automine", "manual"), ("osaka", "prague", "cancun", "shanghai"),
+    ("geth", "anvil", "hardhat", "kaia"), ("timed", "automine", "manual"), ("osaka", "prague", "cancun", *BEFORE_CANCUN),
     ("council-4", "council-1", "council-6"), ("fees", "no-fees"))
 SWITCHES = (
-    "pruning", "fork", "state-file", "economy", "court", "child", "klaytn", "channels", "plasma", "reserve", "shards", "gateway")
+    "pruning", "fork", "state-file", "economy", "court", "child", "klaytn", "channels", "plasma", "reserve", "shards", "gateway",
+    "blobs")
 NAMES = (*itertools.chain(*CHOICES), *SWITCHES)
 # The program refuses these pairs at the start. Its error must have the given word.
 CONFLICTS = {
     frozenset({one, other}): word for one, others, word in (
-        ("shanghai", "economy court channels plasma reserve", "Cancun"), ("pruning", "economy shards", "prune"),
+        *((hardfork, "economy court channels plasma reserve", "Cancun") for hardfork in BEFORE_CANCUN),
+        ("pruning", "economy shards", "prune"),
         ("fork", "economy child shards", "fork"), ("shards", "anvil hardhat automine manual", "interval"),
-        ("shards", "shanghai cancun prague", "Osaka"),
+        ("shards", " ".join(["prague", "cancun", *BEFORE_CANCUN]), "Osaka"),
         ("state-file", "geth kaia", "like"), ("state-file", "economy", "economy"), ("state-file", "shards", "shards"))
     for other in others.split()}
 # Each switch adds processes or steps. With more of them, a walk would seldom use each one.
@@ -66,6 +70,11 @@ def chosen(names):
     """The tool profile, mining mode, hardfork, council size and base fee."""
     profile, mining, hardfork, council, fees = (next(name for name in choice if name in names) for choice in CHOICES)
     return profile, mining, hardfork, int(council.removeprefix("council-")), str(10**9 * (fees == "fees"))
+
+
+def sends_blobs(names):
+    """Otherwise, the switch "blobs" only checks that the chain refuses them."""
+    return "blobs" in names and not set(names) & {"shards", *BEFORE_CANCUN}
 
 
 def manifest(names, block_time, origin):

@@ -26,6 +26,8 @@ from walk import Walk
 
 # An account that only the origin of a fork or the state file has.
 INHERITED = {"fork": "0x" + "f0" * 20, "state-file": "0x" + "5f" * 20}
+# Each check reads only the latest sidecars, because a blob is 256 KB of JSON.
+SIDECARS_CHECKED = 4
 
 
 class SettingsRun(Walk):
@@ -38,6 +40,8 @@ class SettingsRun(Walk):
         self.root, self.origin, self.anvil = self.tree.root, None, None
         # What each recipient must have, and the names of the validators that were told to misbehave.
         self.balances, self.culprits = {INHERITED[name]: PAYMENT for name in INHERITED if name in features}, set()
+        # The sidecar of the payment to each recipient.
+        self.sidecars = {}
         os.environ["FIRETOWER_CACHE"] = str(folder / "cache")
 
     def steps(self):
@@ -89,6 +93,8 @@ class SettingsRun(Walk):
         if self.anvil:
             self.kind = "loading the state file"
             end(self.anvil)
+            # A state file has no sidecars.
+            self.sidecars.clear()
             self.start_anvil()
             self.check()
 
@@ -149,7 +155,19 @@ class SettingsRun(Walk):
             verdict.Law("exactly the confirmed payments are there", not wrong, f"{len(self.balances)} accounts", tuple(wrong[:5])),
             verdict.Law("no honest validator is accused", not honest, ", ".join(honest) or "none"),
             verdict.Law("the network is healthy", health.is_healthy, health.text)]
+        if self.sidecars:
+            self.laws.append(self.check_blobs())
         self.tally.checks += 1
+
+    def check_blobs(self):
+        due = {
+            sidecar.hashes[-1]: sidecar.blobs[-1] if self.balances[recipient] else None
+            for recipient, sidecar in list(self.sidecars.items())[-SIDECARS_CHECKED:]}
+        wrong = [
+            f"{name} is {'missing or wrong' if blob else 'still there'} on {node['name']}"
+            for node in self.root.nodes for name, blob in due.items()
+            if self.callers(node["rpcUrl"]).ask("anvil_getBlobByHash", name) != blob]
+        return verdict.Law("all nodes serve exactly the confirmed blobs", not wrong, f"{len(due)} blobs", tuple(wrong[:5]))
 
 
 class RefusedRun(SettingsRun):
