@@ -59,7 +59,10 @@ public struct ChainProfile: Sendable {
         case .own(let chain):
             BlockEnvironment(
                 under: chain.rules, number: header.number, timestamp: header.timestamp, beneficiary: header.beneficiary,
-                gasLimit: header.gasLimit, baseFeePerGas: header.baseFee, prevRandao: header.prevRandao,
+                gasLimit: header.gasLimit, baseFeePerGas: header.baseFee,
+                // Only an override or a fork's origin gives a header a difficulty, which code sees before Paris.
+                prevRandao: header.difficulty.isZero || chain.rules.hardfork >= .paris
+                    ? header.prevRandao : header.difficulty.hash,
                 excessBlobGas: header.excessBlobGas ?? 0)
         case .ethereum(let rules): BlockEnvironment(header, under: rules)
         }
