@@ -56,6 +56,7 @@ extension RPCContext {
         -> Gas
     {
         guard tool.defaultGas != .blockLimit else { return try blockGas(after: header) }
+        if let gas = try await transferGas(of: request) { return gas }
         let pending: RPCContext = try await at(.pending)
         var run: CallRun = try pending.run(request, at: pending.chain.headHeight)
         if tool.signsAsRequested,
