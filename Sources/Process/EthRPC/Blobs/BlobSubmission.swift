@@ -48,7 +48,12 @@ extension RPCContext {
     /// Nil if the transaction object has no sidecar.
     package func verifiedSidecar(of argument: CallArgument) throws(RPCError) -> BlobSidecar? {
         guard let sidecar = argument.sidecar else { return nil }
-        if case .own = profile.rules { try requireBlobs() }
+        if case .own(let chain) = profile.rules {
+            try requireBlobs()
+            if let limit = chain.rules.blobs?.transactionBlobsMax, sidecar.versionedHashes.count > limit {
+                throw TransactionError.blobCount(max: limit, found: sidecar.versionedHashes.count).inRPCTerms
+            }
+        }
         do { return try sidecar.verified() } catch { throw error.inRPCTerms }
     }
 
