@@ -147,17 +147,9 @@ final class HTTPService: Sendable {
 
     /// Whether the client takes gzip: it names it, or anything, and not with the weight 0.
     func acceptsGzip(_ head: HTTPRequestHead) -> Bool {
-        var allowsAny = false
-        for field in head.headers["accept-encoding"] {
-            for element in field.lowercased().split(separator: ",") {
-                let parts = element.split(separator: ";").map { $0.filter { $0 != " " && $0 != "\t" } }
-                guard let coding = parts.first else { continue }
-                let weight = parts.dropFirst().first { $0.hasPrefix("q=") }.map { Double($0.dropFirst(2)) ?? 0 } ?? 1
-                if coding == "gzip" || coding == "x-gzip" { return weight > 0 }
-                if coding == "*" { allowsAny = weight > 0 }
-            }
-        }
-        return allowsAny
+        let codings: [(value: String, weight: Double)] = head.headers.weights(of: "accept-encoding")
+        let named: Double? = codings.first { $0.value == "gzip" || $0.value == "x-gzip" }?.weight
+        return (named ?? codings.last { $0.value == "*" }?.weight ?? 0) > 0
     }
 
     /// `answer` as gzip where that is worth the work. Large answers take long: on a worker.
