@@ -55,8 +55,6 @@ public struct ToolProfile: Sendable {
     public var slotsPerEpoch: UInt64 = 0
     /// The height that `earliest` means, and the lowest one of `safe` and `finalized`, once the chain has reached it.
     public var earliestBlock: UInt64 = 0
-    /// Whether the difficulty of a block before Paris is the value of the opcode DIFFICULTY.
-    public var showsDifficulty: Bool { tool == .anvil }
 
     // MARK: The pool
 
