@@ -113,7 +113,8 @@ class LikeAnvil(SharedNetwork):
         for fields in (sidecar.fields(), {"blobs": sidecar.blobs}, {"blobVersionedHashes": sidecar.hashes}):
             self.assertEqual(self.rpc("eth_call", CALL | fields), sidecar.hashes[0])
             self.assertEqual(int(self.rpc("eth_estimateGas", CALL | fields), 16), 21_017)
-        self.assertEqual(self.rpc("trace_rawTransaction", sidecar.signed(KEY, CHAIN, 0), ["trace"])["output"], sidecar.hashes[0])
+        raw = sidecar.signed(KEY, CHAIN, 0, to=Web3.to_checksum_address(CONTRACT))
+        self.assertEqual(self.rpc("trace_rawTransaction", raw, ["trace"])["output"], sidecar.hashes[0])
 
     def test_an_impersonated_sender_needs_no_sidecar_and_the_fees_agree(self):
         rpc, sidecar = self.rpc, Sidecar.of(8)
@@ -230,7 +231,7 @@ class Council(unittest.TestCase):
             "type": 3, "chainId": eth.chain_id, "nonce": 0, "to": STRANGER, "gas": 21_000, "maxFeePerGas": 2 * eth.gas_price,
             "maxPriorityFeePerGas": 1, "maxFeePerBlobGas": eth.blob_base_fee}, blobs=[DATA])
         receipt = mined(ranger, eth.send_raw_transaction(signed.raw_transaction).to_0x_hex())
-        calls = queries(receipt, eth.get_transaction(signed.hash)["blobVersionedHashes"][0].to_0x_hex())
+        calls = queries(receipt, eth.get_transaction(receipt["transactionHash"])["blobVersionedHashes"][0].to_0x_hex())
         path = f"blobs/{receipt['blockHash']}"
         wait_until("the ranger has the blob", lambda: beacon(ranger, path).ok)
         run("down", "--dir", self.folder)
