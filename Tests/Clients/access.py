@@ -25,6 +25,7 @@ from eth_utils import keccak
 from websockets.sync.client import connect
 
 from anvil import DEADLINE, DEV0, STRANGER, Client
+from blob_transactions import Sidecar
 from dashboard import Dashboard, open_overview
 from gateways import gateway
 from network import Network, main
@@ -204,6 +205,11 @@ class Token(Transports):
             self.assertIsNone(code(transport(provider.url, BEARER)(call("evm_mine"))))
         self.assertEqual(code(self.http(provider.url)([call("eth_chainId"), call("evm_mine")])[1]), UNAUTHORIZED)
         self.network.run("gateway", "reorg")
+
+    def test_a_signed_blob_transaction_needs_no_token_at_the_gateway(self):
+        provider = Client(self.enterContext(gateway(self.network.program, directory=self.network.directory)).url)
+        raw = Sidecar.of(1).signed(Account.create().key, int(provider("eth_chainId"), 16), 0)
+        self.assertIn("insufficient funds", provider.answer("eth_sendRawTransaction", raw)["error"]["message"])
 
     def test_the_token_is_not_sent_to_a_given_upstream(self):
         self.enterContext(mock.patch.dict(os.environ, FIRETOWER_RPC_TOKEN=TOKEN))

@@ -17,7 +17,6 @@ package enum OpenMethods {
     private static let byNamespace: [String: [String]] = [
         "anvil": [
             "getAutomine", "getGenesisTime", "getIntervalMining", "getLastBlockWallTime", "metadata", "nodeInfo",
-            "getBlobByHash", "getBlobsByTransactionHash",
         ],
         "channel": ["nodes"],
         "council": [
