@@ -18,9 +18,9 @@ package enum BlobAbsence: Error {
         let message: String =
             switch self {
             case .unavailable: "blob unavailable: this node has not received the blob data of \(subject)"
-            case .expired: "blob expired: this node has deleted the blob data of \(subject) (blobRetention)"
+            case .expired: "blob expired: \(subject) is older than blobRetention allows, or comes from a state file"
             case .neverReceived: "blob not stored: \(subject) has reached this node without a sidecar"
-            case .beforeFirstBlock: "blob not stored: \(subject) belongs to the forked chain or the loaded state"
+            case .beforeFirstBlock: "blob not stored: \(subject) belongs to the forked chain or a state file"
             }
         return RPCError(code: RPCError.serverCode, message: message, cause: self)
     }
