@@ -4,12 +4,15 @@
     blob_rpc.py --program PATH [TEST ...]
 """
 
+import functools
 import json
 import time
 import unittest
 from dataclasses import replace
+from unittest import mock
 
 import requests
+from eth_account.typed_transactions import base as signing
 from eth_utils import keccak
 from web3 import HTTPProvider, Web3
 
@@ -224,6 +227,8 @@ class Council(unittest.TestCase):
     def nodes(cls):
         return [Client(node["rpcUrl"]) for node in json.loads((cls.folder / "network.json").read_text("utf-8"))["nodes"]]
 
+    # eth-account would load the setup for each of its steps, which takes seconds.
+    @mock.patch.object(signing, "load_trusted_setup", functools.cache(signing.load_trusted_setup))
     def test_a_ranger_serves_a_blob_of_web3_after_a_restart_and_not_after_a_revert(self):
         validator, *_, ranger = self.nodes()
         eth, snapshot = Web3(HTTPProvider(validator.url)).eth, validator("evm_snapshot")
