@@ -79,7 +79,8 @@ class BlobFaults(unittest.TestCase):
         with Network(rangers=1, economy={"claimDelay": 4}, blockTime="200ms") as network:
             step = {"do": "inject", "fault": "wrong-blob", "level": "A", "by": "cn3"}
             step["expect"] = [{"see": "slashed", "nodes": ["cn3"], "within": "60s"}]
-            (network.directory / "slashing.json").write_text(json.dumps({"name": "blob", "summary": "", "steps": [step]}), encoding="utf-8")
+            scenario = {"name": "blob", "summary": "", "economy": True, "steps": [step]}
+            (network.directory / "slashing.json").write_text(json.dumps(scenario), encoding="utf-8")
             findings = network.json("run-scenario", "slashing.json", "--rpc-url", network.url)["findings"]
             self.assertEqual([finding["met"] for finding in findings], [True])
 

@@ -220,8 +220,16 @@ def drill(page, network):
     expect(not page.nodes_in("faulty"), "a drill must not mark its validator")
 
 
+def withheld_blob(page, network):
+    """All nodes report it, which is one incident that accuses nobody."""
+    network.run("inject", "withheld-blob", "--wait", "60s")
+    expect_incident(page, network, "withheld-blob", "blob.unavailable", "active", list(network.nodes), "degraded")
+    page.press("#headline button[data-action='inject --cancel']")
+    page.find("#health[data-status=healthy]")
+
+
 SERIES = {
-    "faults": ({}, [idle, short_reserve, double_vote, partition, sealed_fault, banned_ranger, shutdown]),
+    "faults": ({}, [idle, short_reserve, double_vote, withheld_blob, partition, sealed_fault, banned_ranger, shutdown]),
     # No ranger challenges, so that the game is the challenger's alone. An open task then degrades the health.
     "features": (
         {"rangers": 1, "rangersChallenge": False, "economy": {"epochLength": 10, "claimDelay": 4}},

@@ -148,6 +148,27 @@ function ban(name) {
   };
 }
 
+/** @param {Health} health @returns {Problem[]} */
+function unavailableBlobs(health) {
+  const findings = health.findings.filter(({ code }) => code === "blob.unavailable");
+  if (!findings.length) return [];
+  const [{ subject, message, advice }] = findings;
+  return [
+    {
+      id: "blobs",
+      kind: "blob.unavailable",
+      severity: "warning",
+      ending: "No blob is unavailable any more",
+      href: "#/faults",
+      title: "Blobs of sealed blocks are unavailable",
+      detail: `${subject} reports that ${message}. Withholding cannot be proven, so nobody is accused.`,
+      parties: [{ label: "Reported by", names: findings.map((finding) => finding.subject) }],
+      actions: [commandAction("Cancel injections", "inject", "--cancel")].filter((action) => !action.obstacle),
+      advice: advice ?? undefined,
+    },
+  ];
+}
+
 /** @param {import("./health.js").Finding} finding @returns {Problem} */
 function otherProblem({ code, severity, subject, message, advice }) {
   const shared = { id: `${code} ${subject}`, kind: code, severity, isMinor: true };
@@ -190,11 +211,13 @@ function problems(health) {
     ...partition(health, isStalled && !isAtFault),
     ...outages(health, isStalled),
     ...subjects(health, /^ranger\.banned$/).map(ban),
+    ...unavailableBlobs(health),
   ];
   const isStallExplained = isAtFault || explained.some(({ severity }) => severity === "critical");
   const others = health.findings.filter(
     ({ code, severity }) =>
       severity !== "notice" &&
+      code !== "blob.unavailable" &&
       !/^(validator|ranger)\.(down|cutOff|banned)$/.test(code) &&
       !(code === "chain.stalled" && isStallExplained),
   );
