@@ -44,12 +44,13 @@ def sampling(sample: Callable[[], None], seconds: float) -> Iterator[None]:
 
 
 class Usage:
-    """What one process uses from now on, or since its start. A thread that ends keeps the time of its last sample."""
+    """What one process uses from now on, or since its start."""
 
     def __init__(self, pid: int, since_start: bool = False) -> None:
         self.folder = pathlib.Path(f"/proc/{pid}")
         self.threads: dict[int, tuple[str, int]] = {}
-        self.peak_kib = 0
+        self.pid, self.peak_kib = pid, 0
+        self.seconds_before = 0 if since_start else cpu_seconds(pid)
         if not since_start:
             # Resets the peak of resident memory: see proc_pid_clear_refs(5).
             (self.folder / "clear_refs").write_text("5")
@@ -70,9 +71,10 @@ class Usage:
             ((ticks - self.before.get(thread, 0)) / os.sysconf("SC_CLK_TCK"), f"{name}[{number}]")
             for number, (thread, (name, ticks)) in enumerate(self.threads.items())]
         used.sort(reverse=True)
-        used[THREADS_SHOWN:] = [(sum(seconds for seconds, _ in used[THREADS_SHOWN:]), "others")]
-        threads = ", ".join(f"{name} {seconds:.2f}" for seconds, name in used if seconds)
-        return f"peak {self.peak_kib >> 10} MiB; CPU seconds: {threads or 'under 0.01'}"
+        threads = ", ".join(f"{name} {seconds:.2f}" for seconds, name in used[:THREADS_SHOWN] if seconds)
+        # The total also covers threads that ended before a sample.
+        total = cpu_seconds(self.pid) - self.seconds_before
+        return f"peak {self.peak_kib >> 10} MiB; {total:.2f} CPU seconds" + (f", of which {threads}" if threads else "")
 
 
 @contextlib.contextmanager
