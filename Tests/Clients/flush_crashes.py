@@ -32,6 +32,8 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "Programs/Soak"))
 import disk
 
 POLL_SECONDS = 0.001
+# About how long a node takes to start and to execute its unflushed blocks again.
+START_SECONDS = 0.5
 # A node's state lags by at most so many blocks.
 FLUSH_BLOCKS = 64
 # A test fails if it sees no flush in so many blocks, or misses so many flushes in a row.
@@ -100,6 +102,11 @@ class WithWorkload(unittest.TestCase):
                 return
         self.fail(f"no flush was seen in {BLOCKS_MAX} blocks")
 
+    def finish_flushes(self) -> None:
+        """An interrupted flush resumes with the next block at the latest."""
+        self.send()
+        wait_until("the flushes end", lambda: not any(map(self.is_flushing, self.network.nodes)))
+
     def recent_height(self) -> int:
         """A height with state: before, within or after the last flush."""
         head = self.head
@@ -162,9 +169,10 @@ class Kills(WithWorkload):
     def crash(self, name: str = "cn1") -> None:
         """Kills the node under load, and leaves it stopped with an unfinished flush."""
         for _ in range(MISSES_MAX):
+            is_resumed = self.is_flushing(name)
             firing, cancelled = threading.Event(), threading.Event()
             with concurrent.futures.ThreadPoolExecutor(1) as pool:
-                killer = pool.submit(self.aim, name, self.dice.randint(0, self.flush_commits), firing, cancelled)
+                killer = pool.submit(self.aim, name, self.dice.randint(0, self.flush_commits) + is_resumed, firing, cancelled)
                 try:
                     self.send_until(killer.done)
                 except (OSError, http.client.HTTPException):
@@ -174,6 +182,7 @@ class Kills(WithWorkload):
                     cancelled.set()
                 killer.result()
             if self.count_kill(name):
+                self.counts["hits of a resumed flush"] += is_resumed
                 self.model.check_tables(self.network.folder / name)
                 return
             self.restart(name)
@@ -191,13 +200,14 @@ class Kills(WithWorkload):
 
     def kill_again_during_the_restart(self) -> None:
         self.crash()
-        folder = self.network.folder / "cn1"
-        with opened(folder) as store, self.network.start("run", "--config", folder / "config.json") as node:
-            try:
-                follow_flush(store, self.dice.randint(1, 1 + self.flush_commits // 2))
-            finally:
-                node.kill()
-        self.count_kill("cn1")
+        with self.network.start("run", "--config", self.network.folder / "cn1/config.json") as node:
+            time.sleep(self.dice.uniform(0, START_SECONDS))
+            node.kill()
+        self.assertEqual(node.returncode, -signal.SIGKILL)
+        # This is not counted as a hit, because the unfinished flush is that of the kill before.
+        self.counts["kills"] += 1
+        self.network.run("start", "cn1")
+        self.crash()
         self.restart()
 
     def kill_then_revert(self) -> None:
@@ -267,6 +277,8 @@ class Kills(WithWorkload):
             while first or self.counts[HITS] < hits:
                 kind = first.pop(0) if first else self.dice.choice(kinds)
                 kind()
+                if not first and self.dice.getrandbits(1):
+                    self.finish_flushes()
                 self.counts[kind.__name__.replace("_", " ")] += 1
             self.check_at_end()
         except Exception:
@@ -331,7 +343,8 @@ class FullDisk(WithWorkload):
             (data / "filler").unlink()
             if is_killed:
                 self.restart()
-            wait_until("the flush ends", lambda: not self.is_flushing() and not self.problems())
+            wait_until("the node is healthy", lambda: not self.problems())
+            self.finish_flushes()
         self.check_at_end()
 
 
