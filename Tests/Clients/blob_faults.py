@@ -76,10 +76,11 @@ class BlobFaults(unittest.TestCase):
             self.assertEqual([network.names[address.lower()] for address in verdict["guilty"]], ["cn2"])
 
     def test_a_signed_wrong_blob_is_slashed(self):
-        with Network(rangers=1, economy={"claimDelay": 4}, blockTime="200ms") as network:
+        settings = {"rangers": 1, "economy": True, "blockTime": "400ms"}
+        with Network(**settings) as network:
             step = {"do": "inject", "fault": "wrong-blob", "level": "A", "by": "cn3"}
             step["expect"] = [{"see": "slashed", "nodes": ["cn3"], "within": "60s"}]
-            scenario = {"name": "blob", "summary": "", "economy": True, "steps": [step]}
+            scenario = {"name": "blob", "summary": "", "steps": [step]} | settings
             (network.directory / "slashing.json").write_text(json.dumps(scenario), encoding="utf-8")
             findings = network.json("run-scenario", "slashing.json", "--rpc-url", network.url)["findings"]
             self.assertEqual([finding["met"] for finding in findings], [True])
