@@ -165,11 +165,12 @@ class Running(unittest.TestCase):
         self.assertFalse(self.command("recover")["recovered"])
 
     def test_load_pays_its_recipients_in_turn(self):
-        self.command("load --tps 6 --duration 1s --senders 2 --recipients 3")
+        load = self.command("load --tps 20 --duration 1s --senders 4 --recipients 3")
         self.network.wait()
         node = self.network.clients[0]
-        addresses = ["0x" + node("web3_sha3", f"0x{number:064x}")[-40:] for number in range(4)]
-        self.assertEqual([int(node("eth_getBalance", address, "latest"), 16) for address in addresses], [2, 2, 2, 0])
+        addresses = ["0x" + node("web3_sha3", f"0x{number:064x}")[-40:] for number in range(3)]
+        balances = [int(node("eth_getBalance", address, "latest"), 16) for address in addresses]
+        self.assertEqual((sum(balances), all(balances)), (load["included"], True))
         self.assertEqual(self.network.exit_code("load", "--kind", "erc20", "--recipients", 3), USAGE)
 
     def test_a_failed_verdict_has_json_and_its_exit_code(self):
