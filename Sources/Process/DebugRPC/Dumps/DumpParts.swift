@@ -176,6 +176,10 @@ private struct DumpPartWriter {
                 "gas_limit": number(try context.nextGasLimit(after: head), like: block["gas_limit"]),
                 "basefee": number(fee.asUInt64 ?? .max, like: block["basefee"]),
                 "prevrandao": .string(head.prevRandao.hex),
+                "blob_excess_gas_and_price": [
+                    "excess_blob_gas": .integer(head.excessBlobGas ?? 0),
+                    "blob_gasprice": .integer(max(1, context.profile.blobBaseFee(of: head).asUInt64 ?? .max)),
+                ],
             ])
         }
         let fields: JSONValue = outline.removing(fields: ["accounts", DumpList.states.rawValue]).setting([

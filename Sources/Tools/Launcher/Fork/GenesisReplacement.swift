@@ -91,7 +91,7 @@ package struct GenesisReplacement: Sendable {
     {
         var rules: ChainRules = old.rules
         let replaced: [String] =
-            [Origin.featureName, InheritedEnvironment.featureName, ChainStart.featureName]
+            [Origin.featureName, InheritedEnvironment.featureName, ChainStart.featureName, BlobRules.featureName]
             + Hardfork.allCases.map(\.rawValue)
         rules.features =
             old.rules.features.filter { !replaced.contains($0.name) }
