@@ -125,6 +125,8 @@ actor Host {
         if timers.isSet(.gossip) { handle(.timer(.gossip)) }
         stopFlag.store(true, ordering: .relaxed)
         timers.cancelAll()
+        // It refers to this host, whose files would stay open after a restart within the process.
+        recovery = nil
         changes.notify()
     }
 

@@ -154,8 +154,8 @@ package struct RunningNode: Sendable {
         var configuration = NetworkConfiguration(
             key: key, genesisHash: chain.genesis.hash, listen: settings.listen)
         // The network asks on the loop that is the host's.
-        configuration.isCouncilKey = { key in
-            host.assumeIsolated { $0.node.councils.council(at: $0.node.tail.height + 1).member(key.address) != nil }
+        configuration.isCouncilKey = { [weak host] key in
+            host?.assumeIsolated { $0.node.councils.council(at: $0.node.tail.height + 1).member(key.address) } != nil
         }
         let network = PeerNetwork(configuration: configuration, eventLoop: hostLoop, events: events)
         return RunningNode(
