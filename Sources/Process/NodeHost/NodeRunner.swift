@@ -66,6 +66,8 @@ package actor NodeRunner {
             log.notice("restarting: \(reason)")
             let server: RPCServer? = await old.stop(suspendingClients: reason)
             let value: Value = await work()
+            // Closing its database would change the files while the work copies them.
+            withExtendedLifetime(old) {}
             do { try await start(serving: server) } catch {
                 log.critical("cannot start: \(error.readableDescription)")
                 exit(1)
