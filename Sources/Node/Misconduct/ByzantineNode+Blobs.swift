@@ -1,6 +1,5 @@
 import Blobs
 import Chain
-import Consensus
 import Crypto
 import FaultProofs
 public import Node
@@ -37,12 +36,11 @@ extension ByzantineNode {
             mayDisplaceOthers: node.replay.isEmpty)
     }
 
-    /// Prepares the wrong blob of this node's proposal, if an injection asks for one.
-    mutating func forgeSidecar(of proposal: Proposal) {
-        let vote: Vote = proposal.vote.vote
-        guard let order = blockEdit(in: vote.round), order.fault == .wrongBlob || order.fault == .unsignedWrongBlob,
-            stage?.spoiled.contains(vote.block) == true, let transaction = proposal.block.transactions.last
+    /// Prepares the wrong blob of a block that this node has built, if the injection asks for one.
+    mutating func forgeSidecar(of block: Block, for order: Injection) {
+        guard order.fault == .wrongBlob || order.fault == .unsignedWrongBlob, let transaction = block.transactions.last
         else { return }
+        let vote: Vote = .proposal(height: block.number, round: order.round, block: block.hash)
         let real: CommittedBlob = injectedSidecar(at: vote.height).blobs[0]
         var data: Bytes = real.data
         // The seed selects a field element, whose last bit is flipped.

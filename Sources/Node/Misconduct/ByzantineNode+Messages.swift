@@ -16,7 +16,6 @@ extension ByzantineNode {
             return tell(message, to: numbers)
         }
         noteSpoiled(proposal.vote.vote)
-        forgeSidecar(of: proposal)
         if equivocates(with: proposal) { return }
         tell(message, to: chosenRecipients(of: proposal.vote.vote) ?? numbers)
         proposeTwin(of: proposal)

@@ -132,7 +132,14 @@ public struct FaultAnswer: Sendable {
             let times = detections.map { "\($0.by) after \($0.after.milliseconds.grouped) ms" }
             lines.append("Detected by \(times.enumeration).")
             let running = missing.filter { !stopped.contains($0) }
-            if !running.isEmpty { lines.append("Not detected by \(running.enumeration) within \(patience.text).") }
+            let isUnsealedBlob: Bool =
+                scheduled.level == Level.proposal.rawValue && verdict == .observed
+                && Injection.Fault(rawValue: fault)?.withholdsBlob == true
+            if isUnsealedBlob {
+                lines.append("Rangers cannot detect it, because they fetch only the blobs of sealed blocks.")
+            } else if !running.isEmpty {
+                lines.append("Not detected by \(running.enumeration) within \(patience.text).")
+            }
             if !stopped.isEmpty { lines.append("Not detected by \(stopped.enumeration) (not running).") }
             if !isRequirementMet { lines.append("This does not satisfy --require \(requirement.rawValue).") }
         }

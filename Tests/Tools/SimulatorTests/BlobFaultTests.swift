@@ -23,9 +23,9 @@ struct BlobFaultTests {
 
     /// The scenario must be green.
     @discardableResult
-    private func run(_ steps: Scenario.Step...) throws -> LabRun {
+    private func run(_ steps: Scenario.Step..., council: Int = 4) throws -> LabRun {
         var run: LabRun = try .init(
-            Scenario(name: "test", summary: "", fault: nil, level: nil, rangers: 1, steps: steps))
+            Scenario(name: "test", summary: "", fault: nil, level: nil, council: council, rangers: 1, steps: steps))
         let result: Assessment = run.runSteps()
         #expect(result.isGreen, "\(result)")
         return run
@@ -42,6 +42,11 @@ struct BlobFaultTests {
                     .inject(fault: fault.rawValue, level: level, by: .proposer),
                     .init(.flagged(flagging), within: .seconds(5))))
         }
+    }
+
+    @Test func `a sole validator, which sends no proposals, serves a wrong blob too`() throws {
+        let proof: Lab.Expectation = .init(.flagged(.init(kinds: ["BLOB"], guilty: .proposer)), within: .seconds(5))
+        try run(then(.inject(fault: "wrong-blob", level: .availability, by: .proposer), proof), council: 1)
     }
 
     @Test func `a wrong blob without a signature accuses nobody`() throws {
