@@ -74,7 +74,7 @@ def chosen(names):
 
 def sends_blobs(names):
     """Otherwise, the switch "blobs" only checks that the chain refuses them."""
-    return "blobs" in names and not set(names) & {"shards", *BEFORE_CANCUN}
+    return "blobs" in names and not set(names) & set(BEFORE_CANCUN)
 
 
 def manifest(names, block_time, origin):
