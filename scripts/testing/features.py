@@ -5,12 +5,19 @@ ANVIL_PARTS: list[str] = [
     "anvil-state", "anvil-reset", "anvil-forks", "anvil-providers", "anvil-cheat-codes", "anvil-start-options",
     "anvil-transactions", "anvil-fees", "anvil-events", "anvil-queries", "anvil-simulations", "anvil-traces",
     "anvil-otterscan", "anvil-defaults", "anvil-exact", "anvil-saving", "anvil-state-shapes", "anvil-loading",
+    "anvil-large-state",
 ]
+BLOB_PARTS: list[str] = ["blob-rpc", "blob-rules", "blob-faults", "sidecars"]
+STORAGE_PARTS: list[str] = ["history", "flush-crashes", "cached-reads"]
 
 # An entry that starts with a capital letter is a Swift test module or suite, written as `swift test list` prints it.
 # Any other entry is a part in plan.py. A feature should take at most two minutes on a warm build.
 FEATURES = {
     "basics": ["PrimitivesTests", "CryptoTests", "TrieTests", "CurvesTests", "ChainTests", "TidyTests"],
+    "blobs": [
+        "BlobTests", "NodeTests.SidecarTests", "SimulatorTests.BlobFaultTests", "SimulatorTests.SidecarRunTests", *BLOB_PARTS,
+        "trusted-setup",
+    ],
     "bridge": ["bridge-contracts", "bridge-transfers", "bridge-deployment", "bridge-rollbacks"],
     "channels": [
         "ChannelTests", "ProcessTests.Processes/ChannelFaultTests", "channel-nodes", "channel-contracts",
@@ -81,7 +88,7 @@ FEATURES = {
     "settings": ["limits", "mining-modes", "settings-walk", "url-walk", "remote-commands", "remote-features"],
     "simulator": ["SimulatorTests"],
     "storage": [
-        "history", "stored-network",
+        *STORAGE_PARTS, "stored-network",
         "StorageTests", "ProcessTests.Processes/`A stored network`", "ProcessTests.Processes/`A node and its disk`",
         "ProcessTests.Processes/`A node that starts again`",
     ],

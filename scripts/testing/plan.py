@@ -7,7 +7,16 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from features import ANVIL_PARTS, CONTAINER_SUITES, FEATURES, GROUPS, RELEASED_CLIENTS, TRANSCRIPTS
+from features import (
+    ANVIL_PARTS,
+    BLOB_PARTS,
+    CONTAINER_SUITES,
+    FEATURES,
+    GROUPS,
+    RELEASED_CLIENTS,
+    STORAGE_PARTS,
+    TRANSCRIPTS,
+)
 from scheduler import Lane, Part
 from tiers import CORE_MODULES, DEFAULT_COSTS, ONLY_WITH_ALL
 
@@ -253,7 +262,9 @@ class Plan:
             client("klaytn-signing", PYTHON, "Tests/Clients/klaytn_signing.py"),
             client("anvil", *with_program("Tests/Clients/anvil.py")),
             client("anvil-compatibility", *with_program("Tests/Clients/anvil_compatibility.py")),
-            *(client(name, *with_program(f"Tests/Clients/{name.replace('-', '_')}.py")) for name in ANVIL_PARTS),
+            *(
+                client(name, *with_program(f"Tests/Clients/{name.replace('-', '_')}.py"))
+                for name in ANVIL_PARTS + BLOB_PARTS + STORAGE_PARTS),
             client("gateway-coverage", *with_program("Tests/Clients/gateway_coverage.py"), installs=["curl"]),
             client("forks", *with_program(forks, "History", "Cache", "Network", "Stored", usdc)),
             client("fork-origins", *with_program(forks, "BadOrigin")),
@@ -268,7 +279,6 @@ class Plan:
             client("remote-faults", *with_program("Tests/Clients/remote_faults.py")),
             client("incident-scenarios", *with_program("Tests/Clients/incident_scenarios.py")),
             client("random-faults", *with_program("Tests/Clients/random_faults.py")),
-            client("history", *with_program("Tests/Clients/history.py")),
             client("limits", *with_program("Tests/Clients/limits.py")),
             client("mining-modes", *with_program("Tests/Clients/mining_modes.py")),
             client("specification", *with_program("Tests/Clients/specification.py", "--count", str(transactions))),
@@ -336,7 +346,7 @@ class Plan:
             "--only", "revert", "--steps", "1", "--block-time", "250ms"]
         settings_walk = [
             "scripts/soak", "--combined", "--node", self._program, "--seed", "1", "--steps", "20", "--settings",
-            "hardhat,automine,cancun,council-1,pruning,fork,court,klaytn"]
+            "hardhat,automine,cancun,council-1,pruning,fork,court,klaytn,blobs"]
         url_walk = ["scripts/soak", "--combined", "--node", self._program, "--seed", "1", "--steps", "60", "--by-url"]
         url_walk += ["--settings", "automine,child,court,klaytn,reserve"]
         surfaces = sorted(map(str, Path(__file__).resolve().parents[2].glob("Tests/Stores/*/surface.json")))
@@ -347,6 +357,7 @@ class Plan:
             Part("lint", Lane.CPU, ["scripts/lint"], installs=linters),
             Part("lint-checks", Lane.CPU, ["python3", "Tests/Scripts/linters.py"], installs=linters),
             Part("mutant-list", Lane.CPU, ["python3", "Tests/Programs/Mutants/mutants.py", "--check"]),
+            Part("trusted-setup", Lane.CPU, [PYTHON, "scripts/trusted_setup.py", "--check"], installs=[CLIENT_PACKAGES]),
             Part("soak-checks", Lane.CPU, [PYTHON, "Tests/Programs/Soak/test_verdict.py"], installs=[CLIENT_PACKAGES]),
             Part("soak-invariants", Lane.CPU, [PYTHON, "Tests/Programs/Soak/test_invariants.py"], installs=[CLIENT_PACKAGES]),
             Part("soak-step", Lane.TIMED, soak_step, needs=program, installs=[CLIENT_PACKAGES]),
