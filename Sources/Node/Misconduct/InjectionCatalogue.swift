@@ -139,8 +139,8 @@ extension Injection.Fault {
         case .wrongReward, .wrongStorageWrite, .wrongFeePayer, .unpaidBlobFee: [ProofSort(.execution, "accessListRoot")]
         case .forgedFeePayer: [ProofSort(.execution, "feePayerKey")]
         case .replacedKey: [ProofSort(.execution, "senderKey")]
-        case .wrongBlobGas, .lowBlobFeeCap: [ProofSort(.body, "blobs")]
-        case .wrongExcessBlobGas, .tooManyBlobs: [ProofSort(.header, "blobs")]
+        case .tooManyBlobs, .lowBlobFeeCap: [ProofSort(.body, "blobs")]
+        case .wrongExcessBlobGas, .wrongBlobGas: [ProofSort(.header, "fixedFields")]
         case .wrongBlob: [ProofSort(.blob, "wrongBlob")]
         case .wrongProposer: [ProofSort(.header, "proposer")]
         case .fork: [ProofSort(.fork, "fork"), ProofSort(.pair, "E1", "E2", "E3", "E6")]
@@ -203,8 +203,8 @@ extension Injection.Fault {
         case .wrongReward, .wrongStorageWrite, .wrongFeePayer, .unpaidBlobFee: "EXEC, rule accessListRoot"
         case .forgedFeePayer: "EXEC, rule feePayerKey"
         case .replacedKey: "EXEC, rule senderKey"
-        case .wrongBlobGas, .lowBlobFeeCap: "BODY, rule blobs"
-        case .wrongExcessBlobGas, .tooManyBlobs: "HEADER, rule blobs"
+        case .tooManyBlobs, .lowBlobFeeCap: "BODY, rule blobs"
+        case .wrongExcessBlobGas, .wrongBlobGas: "HEADER, rule fixedFields"
         case .wrongBlob: "BLOB against the proposer; the chain stays live"
         case .unsignedWrongBlob: "nodes reject the blob and disconnect the sender; no validator is accused"
         case .withheldBlob: "nodes report the blob as unavailable, or reject the proposal; no validator is accused"
