@@ -121,6 +121,39 @@ import Testing
         #expect(node.peers.map(\.number) == [2, 3])
     }
 
+    /// Whether a node gives up the blob of block 1 after passes in which these of its three peers call it expired.
+    private func expires(afterClaims passes: [Set<PeerNumber>]) throws -> Bool {
+        var node: Node<NodeLimitTests.AnySignature> = try gossip.node()
+        for peer in 1...3 {
+            _ = gossip.greet(&node, PeerNumber(peer), gossip.council.members[peer].publicKey)
+            node.table.update(PeerNumber(peer)) { $0.head = 2 }
+        }
+        for height: Height in 1...2 {
+            let hash: Hash32 = .init(0, 0, 0, height)
+            node.sidecars.index.include(
+                BlobInclusion(height: height, block: hash, transaction: hash, versionedHashes: [hash], isRequired: true)
+            )
+        }
+        let old: Hash32 = .init(0, 0, 0, 1)
+        node.sidecars.fetch(old, [old], from: nil, at: .zero)
+        for claimants in passes {
+            node.sidecars.fetches[old]?.nextPass = .zero
+            node.advanceSidecars()
+            for _ in 1...3 {
+                let peer: PeerNumber = try #require(node.sidecars.fetches[old]?.request?.peer)
+                let answer: SidecarMessage = .absent(transaction: old, expiredThrough: claimants.contains(peer) ? 1 : 0)
+                _ = node.handle(.heard(.sidecars(answer), from: peer), at: .zero)
+            }
+        }
+        return node.missingSidecars.isEmpty
+    }
+
+    @Test func `a false claim of expiry does not hide a withheld blob`() throws {
+        #expect(try expires(afterClaims: [[1, 2]]))
+        #expect(try !expires(afterClaims: [[1]]))
+        #expect(try !expires(afterClaims: [[], [1, 2, 3]]))
+    }
+
     @Test func `spare sidecars are deleted oldest first, but not while they are new or in use`() {
         var index: SidecarIndex = .init(SidecarInventory())
         for row in 1...UInt64(SidecarIndex.spareBlobsMax + 3) {

@@ -1,5 +1,6 @@
 import Chain
 import Primitives
+import Validation
 
 // Asking peers for the sidecars of gossip, proposals and sealed blocks (sidecars.md).
 extension Node {
@@ -22,13 +23,21 @@ extension Node {
             emit(.sidecar(.accept(offer)))
         case .absent(let transaction, let expiredThrough):
             guard endRequest(for: transaction, to: peer.number) != nil else { return }
-            if let entry = sidecars.index.inclusions[transaction], entry.height <= expiredThrough, isOfOurEra(peer) {
-                sidecars.fetches[transaction]?.isSaidExpired = true
+            if let entry = sidecars.index.inclusions[transaction], isOfOurEra(peer) {
+                recordAbsence(of: entry, at: peer, claimsExpiry: entry.height <= expiredThrough)
             }
             for position in sidecars.parked.indices where sidecars.parked[position].peer == peer.number {
                 sidecars.parked[position].awaited.removeAll { $0 == transaction }
             }
             advanceSidecars()
+        }
+    }
+
+    private mutating func recordAbsence(of entry: BlobInclusion, at peer: Peer, claimsExpiry: Bool) {
+        if claimsExpiry, mayHaveExpired(entry) || peer.head > tail.height {
+            sidecars.fetches[entry.transaction]?.claimingExpiry.insert(peer.address)
+        } else if peer.isCouncil, peer.head >= entry.height {
+            sidecars.fetches[entry.transaction]?.owing.insert(peer.address)
         }
     }
 
@@ -130,21 +139,33 @@ extension Node {
     private mutating func endPass(of old: SidecarFetch, for transaction: Hash32, among peers: [Peer]) -> SidecarFetch? {
         guard sidecars.index.inclusions[transaction]?.isRequired != false else { return nil }
         var fetch: SidecarFetch = old
-        (fetch.tried, fetch.isSaidExpired, fetch.failedPasses) = ([], false, old.failedPasses + 1)
+        (fetch.tried, fetch.claimingExpiry, fetch.failedPasses) = ([], [], old.failedPasses + 1)
         fetch.asked.formIntersection(table.numbers)
         guard let best = peers.map(\.head).max() else { return fetch }
         let pause = Self.fetchPause
         fetch.nextPass = now + min(pause.step * fetch.failedPasses, pause.max) + pause.perFetch * sidecars.fetches.count
         guard let entry = sidecars.index.inclusions[transaction], best >= entry.height else { return fetch }
-        if old.isSaidExpired, mayHaveExpired(entry) {
+        let claimants: Set<Address> = old.claimingExpiry.subtracting(old.owing)
+        if sidecars.watch.delays[transaction]?.isUnavailable == true {
+            // Silence counts too by now.
+            fetch.owing.formUnion(peers.filter { $0.isCouncil && old.asked.contains($0.number) }.map(\.address))
+        }
+        if mayHaveExpired(entry), believesExpiry(claimedBy: claimants, among: peers) {
             sidecars.index.expire(entry)
             storeSidecarChange()
             return nil
         }
-        if !old.isSaidExpired || best <= tail.height || now - fetch.since >= Self.expiryDoubtMax {
+        if claimants.isEmpty || best <= tail.height || now - fetch.since >= Self.expiryDoubtMax {
             fetch.askedAll = true
         }
         return fetch
+    }
+
+    /// One of f+1 validators is honest. If fewer are connected, all must agree. Rangers count only if none is.
+    private func believesExpiry(claimedBy claimants: Set<Address>, among peers: [Peer]) -> Bool {
+        let asked: [Peer] = peers.contains(where: \.isCouncil) ? peers.filter(\.isCouncil) : peers
+        let count: Int = asked.count { claimants.contains($0.address) }
+        return count == asked.count || count > ancestry.committee.faultTolerance
     }
 
     /// Peers may have a lower retention limit, or may have reached it in blocks that a rollback has discarded.

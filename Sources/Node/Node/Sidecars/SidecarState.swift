@@ -16,9 +16,11 @@ struct SidecarFetch: Sendable {
     /// The peers that owe an answer, and those whose answers are being verified.
     var asked: Set<PeerNumber> = []
     var verifying: Set<PeerNumber> = []
-    /// The peers that have had their turn in this pass, and whether one has said that the sidecar has expired.
+    /// The peers that have had their turn in this pass, and those that have said that the sidecar has expired.
     var tried: Set<PeerNumber> = []
-    var isSaidExpired: Bool = false
+    var claimingExpiry: Set<Address> = []
+    /// The validators that have failed to deliver it while it had not expired. They cannot excuse that later.
+    var owing: Set<Address> = []
     var failedPasses: Int = 0
     var nextPass: Duration = .zero
     /// See `MissingSidecar.askedAll`.
