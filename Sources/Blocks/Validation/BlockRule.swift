@@ -4,7 +4,7 @@ public enum BlockRule: String, CaseIterable, Hashable, Sendable {
     case parentHash, number, timestamp, gasLimit, gasUsed, baseFee
     /// The header's extra data is not the hash of the extension.
     case extraData
-    /// Fields that Ethereum kept and this chain does not use, the extension's version, and `prevRandao`.
+    /// Fields that Ethereum kept and this chain does not use, the extension's version, `prevRandao`, and the blob gas.
     case fixedFields
     case proposer, nextCouncil
     /// The block goes back to an earlier version of the rules.
@@ -14,8 +14,7 @@ public enum BlockRule: String, CaseIterable, Hashable, Sendable {
     // The body, without any state.
     case blockSize, transactionsRoot
     case transactionSignature, chainID, transactionKind, transactionGasLimit, intrinsicGas, feeCap
-    /// Initcode longer than EIP-3860 allows; blobs, or blob gas in a header, that EIP-4844 does not; no authorization
-    /// where EIP-7702 wants one.
+    /// Initcode longer than EIP-3860 allows; blobs that EIP-4844 does not; no authorization where EIP-7702 wants one.
     case initCode, blobs, authorizations
     /// A field that a type of Klaytn does not allow; a key that the account cannot be given, which may depend on the state.
     case transactionField, accountKey

@@ -8,7 +8,7 @@ public import Primitives
 ///   - committee: The committee of the header's height.
 ///   - council: The council that seals the header's height.
 ///   - chain: Says whether members of the council may come and go.
-/// - Throws: `extraData`, `fixedFields`, `nextCouncil`, `timestamp`, `gasUsed`, `blobs`, `overrides` or `proposer`.
+/// - Throws: `extraData`, `fixedFields`, `nextCouncil`, `timestamp`, `gasUsed`, `overrides` or `proposer`.
 public func checkHeader(
     _ header: Header, _ blockExtension: BlockExtension, committee: Committee, council: Council, round: RoundBound,
     on chain: ChainSpec
@@ -25,11 +25,6 @@ public func checkHeader(
     try require(
         .gasUsed, header.gasUsed <= header.gasLimit, expected: "at most \(header.gasLimit.grouped)",
         found: header.gasUsed.grouped)
-    let blobGasMax: Gas = chain.rules.blobs?.gasMax ?? 0
-    try require(
-        .blobs, header.blobGasUsed <= blobGasMax,
-        expected: "at most \(blobGasMax.grouped) blob gas (\(Int(blobGasMax / GasSchedule.blob).counted("blob")))",
-        found: header.blobGasUsed.grouped)
     try checkCheats(blockExtension.cheats, under: chain.rules)
     if let coinbase = blockExtension.cheats.coinbase { return try require(.proposer, header.beneficiary, is: coinbase) }
     try checkProposer(header, committee: committee, round: round)
@@ -51,8 +46,8 @@ private func checkNextCouncil(
 /// The rules between a header and its parent.
 ///
 /// - Parameter chain: What it is above the parent.
-/// - Throws: `parentHash`, `number`, `nextCouncil`, `overrides`, `timestamp`, `gasLimit`, `baseFee`, `blobs` or
-///   `rulesVersion`.
+/// - Throws: `parentHash`, `number`, `nextCouncil`, `overrides`, `timestamp`, `gasLimit`, `baseFee`,
+///   `fixedFields` or `rulesVersion`.
 public func checkHeader(
     _ header: Header, _ blockExtension: BlockExtension, after parent: Header, _ parentExtension: BlockExtension,
     parentHash: Hash32, on chain: ChainSpec
@@ -81,7 +76,7 @@ public func checkHeader(
     if chain.rules.blobs != nil {
         let excess: Gas = chain.rules.excessBlobGas(after: parent, runLength: parentExtension.runLength)
         try require(
-            .blobs, header.excessBlobGas == excess, expected: "an excess blob gas of \(excess.grouped)",
+            .fixedFields, header.excessBlobGas == excess, expected: "excessBlobGas \(excess.grouped)",
             found: header.excessBlobGas.grouped)
     }
     let (next, inForce) = (blockExtension.rulesVersion, parentExtension.rulesVersion)
@@ -123,10 +118,11 @@ private func checkFixedFields(_ header: Header, _ blockExtension: BlockExtension
     try demand("nonce", header.nonce, 0)
     try demand("ommersHash", header.ommersHash, Header.emptyOmmersHash)
     try demand("withdrawalsRoot", header.withdrawalsRoot, Header.emptyTrieRoot)
-    if !hasBlobs {
-        try demand("blobGasUsed", header.blobGasUsed, 0)
-        try demand("excessBlobGas", header.excessBlobGas, 0)
-    }
+    if !hasBlobs || header.transactionsRoot == Header.emptyTrieRoot { try demand("blobGasUsed", header.blobGasUsed, 0) }
+    try require(
+        .fixedFields, header.blobGasUsed.isMultiple(of: GasSchedule.blob),
+        expected: "a multiple of \(GasSchedule.blob.grouped) as blobGasUsed", found: header.blobGasUsed.grouped)
+    if !hasBlobs { try demand("excessBlobGas", header.excessBlobGas, 0) }
     try demand(
         "parentBeaconBlockRoot", header.parentBeaconBlockRoot, blockExtension.cheats.settings.beaconRoot ?? .zero)
     try demand("requestsHash", header.requestsHash, Header.emptyRequestsHash)

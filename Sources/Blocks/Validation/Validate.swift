@@ -116,7 +116,7 @@ public func checkBody(
 
 /// Those of them that are about the body as a whole.
 ///
-/// - Throws: `blockSize`, `transactionsRoot` or `blobs`.
+/// - Throws: `blockSize`, `transactionsRoot`, `fixedFields` or `blobs`.
 public func checkBodyAsWhole(_ block: Block, under rules: ChainRules) throws(BlockFault) {
     let size = block.encoding.byteCount
     // EIP-7934
@@ -124,11 +124,15 @@ public func checkBodyAsWhole(_ block: Block, under rules: ChainRules) throws(Blo
         .blockSize, size <= Block.encodedBytesMax, expected: "at most \(Block.encodedBytesMax.grouped) bytes",
         found: "\(size.grouped) bytes")
     try require(.transactionsRoot, block.header.transactionsRoot, is: block.transactionsRoot)
-    guard rules.blobs != nil else { return }
+    guard let blobs = rules.blobs else { return }
     let blobGas: Gas = Block.blobGas(of: block.transactions)
     try require(
-        .blobs, block.header.blobGasUsed == blobGas, expected: "the \(blobGas.grouped) blob gas of its transactions",
+        .fixedFields, block.header.blobGasUsed == blobGas,
+        expected: "the \(blobGas.grouped) blob gas of its transactions",
         found: block.header.blobGasUsed.grouped)
+    try require(
+        .blobs, blobGas <= blobs.gasMax, expected: "at most \(Int(blobs.schedule.max).counted("blob"))",
+        found: (blobGas / GasSchedule.blob).grouped)
 }
 
 /// Runs a block whatever its header says came of it: what the header should have said.

@@ -13,7 +13,8 @@ extension BlockRule {
         case .gasUsed: "the header must state the gas that the transactions used"
         case .baseFee: "the base fee, which is burned, is computed from the parent block, not chosen by the proposer"
         case .extraData: "the header must contain the hash of its extension, so that the extension cannot be replaced"
-        case .fixedFields: "unused header fields, mixHash and the version of the extension have prescribed values"
+        case .fixedFields:
+            "unused header fields, blob gas, mixHash and the version of the extension have prescribed values"
         case .proposer: "validators take turns: only the scheduled proposer may propose a block and earn its reward"
         case .nextCouncil:
             "a block must name its own council, and the council and settings that votes have chosen for the next one"
@@ -29,7 +30,7 @@ extension BlockRule {
         case .intrinsicGas: "the gas limit of a transaction must cover its intrinsic gas"
         case .feeCap: "a transaction pays at least the base fee and at most its fee cap"
         case .initCode: "the size of contract creation code is limited (EIP-3860)"
-        case .blobs: "blobs are limited, pay the blob base fee, and determine the blob gas in the header (EIP-4844)"
+        case .blobs: "the number of blobs is limited, and each must pay the blob base fee (EIP-4844)"
         case .authorizations: "a set-code transaction must contain an authorization (EIP-7702)"
         case .transactionField: "a Klaytn transaction may only have the field values that its type allows"
         case .accountKey: "a new account key must be well formed, and a fail key can never be replaced"
@@ -75,7 +76,7 @@ extension BlockRule {
         case .intrinsicGas: "one of its transactions does not cover its intrinsic gas"
         case .feeCap: "one of its transactions has a fee cap below the base fee or below its own tip"
         case .initCode: "one of its transactions has too much contract creation code"
-        case .blobs: "its blob gas, its number of blobs or one of its blob transactions is invalid"
+        case .blobs: "it has too many blobs, or an invalid blob transaction"
         case .authorizations: "one of its set-code transactions has no authorization"
         case .transactionField: "one of its transactions has a field value that its type does not allow"
         case .accountKey: "one of its transactions makes an account key update that is not allowed"

@@ -44,8 +44,8 @@ struct `On a chain whose blob base fee is 7` {
         let faults: [ProvenFault] = try blocks.map {
             try chain.verdict(#require(chain.prove($0, by: chain.accusation(level, of: $0))))
         }
-        #expect(faults.map(\.kind) == [.body, .header, .header, .body, .body])
-        #expect(Set(faults.map(\.rule)) == ["blobs"])
+        #expect(faults.map(\.kind) == [.body, .header, .body, .body, .body])
+        #expect(faults.map(\.rule) == ["fixedFields", "fixedFields", "blobs", "blobs", "blobs"])
     }
 
     @Test func `an unpaid fee is proven by its transaction, or by the block`() throws {

@@ -37,7 +37,7 @@ extension Injection {
             transaction(sponsored, ["insert": "klaytnAccountUpdate", "newKey": "successor"]).merging(
                 transaction(sponsored, at: 1)
             ) { $1 }
-        // No number of blobs has this gas, and it is within every limit.
+        // No number of blobs has this gas, so it is wrong in every block.
         case .wrongBlobGas: ["header.blobGasUsed": "1"]
         case .wrongExcessBlobGas: ["header.excessBlobGas": "+\(GasSchedule.blob)"]
         case .tooManyBlobs: transaction(blob, ["blobs": "6", "copies": "\(BlobRules.blockBlobsLimit / 6 + 1)"])
