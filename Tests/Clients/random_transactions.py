@@ -5,6 +5,8 @@ import random
 from eth_account import Account
 from eth_utils import keccak, to_checksum_address
 
+from blob_transactions import Sidecar
+
 # The only slots that the programs use.
 SLOTS = range(4)
 SENDERS = [Account.from_key(keccak(text=f"sender {number}")) for number in range(12)]
@@ -42,6 +44,8 @@ class RandomTransactions:
         codes = [initcode(COUNTER), initcode(COUNTER, pushed(7, 1) + b"\x55")]
         self.counters = {keccak(b"\xff" + factory + bytes(32) + keccak(code))[12:]: code for code in codes}
         self.contracts = [factory]
+        # By the envelopes of their transactions.
+        self.sidecars = {}
 
     def address(self):
         people = [bytes.fromhex(account.address[2:]) for account in [*AUTHORITIES, SENDERS[0]]]
@@ -104,6 +108,31 @@ class RandomTransactions:
 
     def nonce(self, account):
         return int(self.reference.account(bytes.fromhex(account.address[2:])).nonce)
+
+    def blob_transaction(self, sender, price, count):
+        """The envelope. It often has the factory log a blob hash and the blob base fee."""
+        sidecar = Sidecar.of(*self.dice.sample(range(100), count), version=self.dice.randrange(2))
+        probe = pushed(self.dice.randint(0, count)) + b"\x49" + EMIT + b"\x4a" + EMIT + pushed(self.dice.getrandbits(64))
+        to, data = self.dice.choice([(self.factory, probe), self.content()])
+        envelope = bytes.fromhex(sidecar.bare(
+            sender.key, self.reference.chain_id, self.nonce(sender), to=to_checksum_address(to or self.factory), data=data,
+            gas=900_000, maxFeePerGas=price, maxFeePerBlobGas=self.dice.choice([price] * 9 + [1 << 200]))[2:])
+        self.sidecars[envelope] = sidecar
+        return envelope
+
+    def block(self, price):
+        """The envelopes for one block, each from another sender. Their blobs fit into it."""
+        envelopes, room = [], self.reference.blobs_max and self.dice.choice([0, 0, 1, self.reference.blobs_max])
+        for sender in self.dice.sample(SENDERS, self.dice.randint(1, len(SENDERS))):
+            count = room and min(room, self.dice.choice([2, 6, 7]))
+            envelopes.append(self.blob_transaction(sender, price, count) if count else self.transaction(sender, price))
+            room -= count
+        return envelopes
+
+    def as_sent(self, envelope):
+        """The argument of eth_sendRawTransaction."""
+        text = "0x" + envelope.hex()
+        return self.sidecars.pop(envelope).attached_to(text) if envelope in self.sidecars else text
 
     def transaction(self, sender, price):
         """The envelope. Some are invalid, by their gas, their nonce or their type."""

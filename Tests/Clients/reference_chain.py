@@ -28,6 +28,18 @@ class ReferenceChain:
             importlib.import_module(f"ethereum.forks.{hardfork}.{name}") for name in ("fork", "state", "trie", "vm", "transactions"))
         self.chain_id, self.hashes, self.state = chain_id, [Bytes32(raw(one)) for one in block_hashes], self.states.State()
 
+    @property
+    def blobs_max(self):
+        """How many blobs a block can have."""
+        return int(getattr(self.rules, "MAX_BLOB_GAS_PER_BLOCK", 0)) >> 17
+
+    def excess_blob_gas(self, parent):
+        """`parent` is the node's JSON."""
+        fields = dict.fromkeys(field.name for field in dataclasses.fields(self.rules.Header)) | {
+            "excess_blob_gas": U64(int(parent["excessBlobGas"], 16)), "blob_gas_used": U64(int(parent["blobGasUsed"], 16)),
+            "base_fee_per_gas": Uint(int(parent["baseFeePerGas"], 16))}
+        return int(self.rules.calculate_excess_blob_gas(self.rules.Header(**fields)))
+
     def snapshot(self):
         storage = {address: self.tries.copy_trie(trie) for address, trie in self.state._storage_tries.items()}
         return self.tries.copy_trie(self.state._main_trie), storage, list(self.hashes)
@@ -59,10 +71,11 @@ class ReferenceChain:
         values = {
             "chain_id": U64(self.chain_id), "state": self.state, "block_hashes": self.hashes[-256:],
             "coinbase": Bytes20(raw(block["miner"])), "prev_randao": Bytes32(raw(block["mixHash"])),
-            "time": U256(int(block["timestamp"], 16)), "excess_blob_gas": U64(0), "parent_beacon_block_root": Bytes32(bytes(32))}
+            "time": U256(int(block["timestamp"], 16)), "excess_blob_gas": U64(int(block["excessBlobGas"], 16)),
+            "parent_beacon_block_root": Bytes32(bytes(32))}
         for ours, theirs in ("number", "number"), ("gasLimit", "block_gas_limit"), ("baseFeePerGas", "base_fee_per_gas"):
             values[theirs] = Uint(int(block.get(ours, "0x0"), 16))
-        values["difficulty"] = Uint(int(block["mixHash"], 16))
+        values["difficulty"] = Uint(int(block["difficulty"], 16))
         names = [field.name for field in dataclasses.fields(self.vm.BlockEnvironment)]
         self.block, self.output = self.vm.BlockEnvironment(**{name: values[name] for name in names}), self.vm.BlockOutput()
         self.hashes.append(Bytes32(raw(block["hash"])))

@@ -3,7 +3,7 @@
 
     specification.py --program PATH [--count N] [--seed N] [HARDFORK ...]
 
-It compares which transactions are valid, their gas and receipts, and every changed account with its stored slots, because
+It compares which transactions are valid, their gas, blob gas and receipts, and every changed account with its stored slots, because
 a correct state root can hide a stale row. Between blocks, it reverts to snapshots and restarts or kills the nodes.
 """
 
@@ -41,7 +41,7 @@ class Comparison:
         expect(found == expected, f"block {len(self.reference.hashes) - 1}: {what} is {found}, and {expected} by the specification")
 
     def mine(self, envelopes):
-        sent = {"0x" + keccak(one).hex(): (one, self.validator.answer("eth_sendRawTransaction", "0x" + one.hex())) for one in envelopes}
+        sent = {"0x" + keccak(one).hex(): (one, self.validator.answer("eth_sendRawTransaction", self.generator.as_sent(one))) for one in envelopes}
         self.validator("evm_mine")
         block = self.validator("eth_getBlockByNumber", "latest", False)
         self.reference.begin_block(block)
@@ -54,6 +54,11 @@ class Comparison:
                 self.generator.contracts.append(raw(receipt["contractAddress"]))
             self.counts.update(executed=1, failed=receipt["status"] == "0x0")
         self.same("the receipts root", block["receiptsRoot"], "0x" + self.reference.receipts_root().hex())
+        if self.reference.blobs_max:
+            parent = self.validator("eth_getBlockByHash", block["parentHash"], False)
+            self.same("the excess blob gas", int(block["excessBlobGas"], 16), self.reference.excess_blob_gas(parent))
+            self.same("the blob gas", int(block["blobGasUsed"], 16), int(self.reference.output.blob_gas_used))
+            self.counts["blobs"] += int(block["blobGasUsed"], 16) >> 17
         self.counts["refused"] += len(sent) - len(block["transactions"])
         self.proposer = raw(block["miner"])
         self.counts["destroyed"] += self.compare_changes()
@@ -78,9 +83,8 @@ class Comparison:
                 self.same(f"slot {slot} of {name}", int(node("eth_getStorageAt", name, hex(slot), "latest"), 16), self.reference.slot(address, slot))
 
     def mine_until(self, count):
-        dice = self.generator.dice
         while self.counts["executed"] < count:
-            self.mine([self.generator.transaction(sender, PRICE) for sender in dice.sample(SENDERS, dice.randint(1, len(SENDERS)))])
+            self.mine(self.generator.block(PRICE))
 
     def run(self, count):
         for turn in range(DISRUPTIONS):
@@ -110,7 +114,8 @@ def main():
             comparison = Comparison(network, hardfork, options.seed)
             comparison.run(options.count)
         print(f"{hardfork}: " + ", ".join(f"{count:,} {name}" for name, count in comparison.counts.items()), flush=True)
-        expect(hardfork in ("cancun", "prague", "osaka") or comparison.counts["destroyed"], "no contract was destroyed")
+        wanted = "blobs" if hardfork in ("cancun", "prague", "osaka") else "destroyed"
+        expect(comparison.counts[wanted], f"the run has 0 {wanted}")
 
 
 if __name__ == "__main__":
