@@ -85,7 +85,7 @@ extension Processes {
         private static func prepareWithEarlierRules(_ folder: TemporaryFolder, _ place: NetworkFolder) async throws {
             let manifest = """
                 {"council": 1, "rangers": 0, "blockTime": "250ms", "basePort": \(try FreePorts.base(nodes: 1)),
-                 "children": false, "klaytnTransactions": false, "court": false,
+                 "children": false, "klaytnTransactions": false, "court": false, "features": {"blobs": false},
                  "gasLimit": 40000, "baseFeePerGas": 0, "rulesChange": {"version": 3, "height": \(change)}}
                 """
             let file = "\(folder.path)/manifest.json"
