@@ -11,7 +11,7 @@ struct KZGVector {
     /// Nil if the input is malformed.
     let output: Any?
 
-    private static let folder: String = "../cases/hardforks/kzg"
+    static let folder: String = "../cases/hardforks/kzg"
     /// Long values are stored as lists of indices into these.
     private static let chunks: Result<[Bytes], any Error> = Result {
         try #require(Fixtures.json("\(folder)/chunks.json.gz") as? [String]).map { try Bytes(hex: "0x" + $0) }

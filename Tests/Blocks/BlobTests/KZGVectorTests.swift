@@ -6,7 +6,7 @@ import Testing
 
 @testable import KZG
 
-@Suite(.enabled(if: Fixtures.arePresent)) struct KZGVectorTests {
+@Suite(.enabled(if: Fixtures.include(KZGVector.folder))) struct KZGVectorTests {
     @Test func `commitments equal the reference`() throws {
         for vector in try KZGVector.all("blob_to_kzg_commitment", count: 11) {
             try vector.expectResult { try KZGBlobProofs.commitment(to: vector.bytes("blob")) }

@@ -44,6 +44,15 @@ public enum Fixtures {
         return false
     }()
 
+    /// The condition of a suite whose data lies outside the folder, at `path` relative to it, and can be absent alone.
+    public static func include(_ path: String) -> Bool {
+        guard let folder, !areRequired else { return arePresent }
+        let place: String = folder.appending(path: path).path(percentEncoded: false)
+        if FileManager.default.fileExists(atPath: place) { return true }
+        FileHandle.standardError.write(Data("*** NOT TESTED: \(place) is missing ***\n".utf8))
+        return false
+    }
+
     /// The JSON document at `path` below the folder; a name that ends in `.gz` is unpacked.
     public static func json(_ path: String) throws -> Any {
         try JSONSerialization.jsonObject(with: data(path), options: [.fragmentsAllowed])
