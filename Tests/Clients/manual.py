@@ -33,7 +33,7 @@ SHOWN = {
 # Their Python needs the installed package: the parts packages, tutorial and custom-faults run it.
 INSTALLED = ("tools.md", "tutorial-bapp.md", "gateway.md", "custom-faults.md")
 # Their Python needs a new network of its own, on which the transcripts run it.
-TRANSCRIBED = ("partners.md",)
+TRANSCRIBED = ("partners.md", "blobs.md")
 # Methods of other servers and other kinds of networks, by the page that names them.
 FOREIGN = {
     "follow.md": {"debug_dumpBlock"},
