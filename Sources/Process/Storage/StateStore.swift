@@ -237,6 +237,7 @@ final class StateStore {
         nodes.settle()
         recent.remove(through: flushedHeight)
         try database.checkpoint()
+        try database.limitLog()
     }
 
     // MARK: Going back
