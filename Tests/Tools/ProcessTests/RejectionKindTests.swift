@@ -23,13 +23,14 @@ struct RejectionKindTests {
         case .nonceTooLow: .nonceTooLow
         case .replacementUnderpriced: .nonceTaken
         case .insufficientFunds, .overdraft, .feePayerOverdraft: .insufficientFunds
-        case .underpriced, .futureReplacesPending, .senderFull, .delegatedInFlight, .tooManyUpdates: .poolFull
+        case .underpriced, .futureReplacesPending, .senderFull, .delegatedInFlight, .tooManyUpdates, .blobsFull:
+            .poolFull
         case .exceedsBlockGasLimit: .aboveBlockGasLimit
         case .foreignSender: .otherShard
         case .syncing: .syncing
         case .stopped: .stopped
         case .impossible, .unprotected, .tipTooLow, .senderIsContract, .tooLarge, .tooManyAuthorizations,
-            .delegatedOutOfOrder, .authorityReserved, .breach:
+            .delegatedOutOfOrder, .authorityReserved, .breach, .missingSidecar:
             .other
         }
     }
@@ -45,7 +46,7 @@ struct RejectionKindTests {
             .foreignSender(.zero, entry), .syncing, .stopped("try again after recover"), .impossible(.nonceTooHigh),
             .unprotected, .tipTooLow(least: 2, found: 1), .senderIsContract(.zero), .tooLarge(limit: 1, found: 2),
             .tooManyAuthorizations(limit: 1, found: 2), .delegatedOutOfOrder, .authorityReserved(.zero),
-            .breach(.keyIsNotLegacy(.zero)),
+            .breach(.keyIsNotLegacy(.zero)), .blobsFull(limit: 1), .missingSidecar,
         ]
         for refusal in refusals {
             #expect(kind(of: TransactionRefusal(pool: refusal).inRPCTerms) == intendedKind(of: refusal), "\(refusal)")
