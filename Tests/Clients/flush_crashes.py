@@ -10,6 +10,7 @@ The seed repeats the workload, but not the moments of the kills.
 import argparse
 import collections
 import concurrent.futures
+import contextlib
 import http.client
 import os
 import random
@@ -302,6 +303,26 @@ class Kills(WithWorkload):
             self.save_during_a_flush_then_kill_and_restore, self.kill_then_revert])
         with opened(self.network.folder / "cn1") as store:
             self.assertGreater(store.execute("SELECT min(height) FROM storage_history").fetchone()[0], first, "nothing was pruned")
+
+
+class Journal(WithWorkload):
+    def test_a_crash_right_after_a_rollback_brings_back_no_transaction(self) -> None:
+        self.begin(rangers=0)
+        self.send()
+        height, data = self.head - 1, self.network.folder / "cn1/data"
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            with contextlib.closing(sqlite3.connect(data / "chain.sqlite")) as store:
+                store.execute("BEGIN IMMEDIATE")
+                rollback = pool.submit(Client(self.network.url), "anvil_rollback", 1)
+                wait_until("the rollback waits for the lock", lambda: "another program" in (data.parent / "log").read_text("utf-8"))
+                # A crash at the rollback's commit would leave this.
+                journal = (data / "transactions.log").read_bytes()
+            rollback.result()
+        self.kill("cn1")
+        (data / "transactions.log").write_bytes(journal)
+        self.model.discard_above(height)
+        self.restart()
+        self.check_at_end()
 
 
 class FullDisk(WithWorkload):

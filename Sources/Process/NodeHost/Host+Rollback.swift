@@ -30,6 +30,13 @@ extension Host {
 
     /// Carries out `Action.rollBack`.
     func rollBack(by eras: Eras) {
+        guard let journal, eras.latest?.keepsTransactions != true else { return rollBackStore(by: eras) }
+        // The journal still has mined transactions. After a crash, it would bring back those that the rollback discards.
+        rewriteJournal()
+        journal.loop.execute { self.rollBackStore(by: eras) }
+    }
+
+    private nonisolated func rollBackStore(by eras: Eras) {
         ledger.rollBack(by: eras) { result in
             switch result {
             case .failure(let failure): self.post(.storageFailed("the rollback failed: \(failure)"))

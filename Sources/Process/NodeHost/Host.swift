@@ -29,7 +29,7 @@ actor Host {
     private let key: NodeKey
     let ledger: LedgerWorker
     let votes: VoteLogWorker?
-    private let journal: JournalWorker?
+    let journal: JournalWorker?
     /// Nil on a chain without overrides.
     let overrideJournal: OverrideJournal?
     /// Signals every event that the node has handled. `RPCLimits.requestsWaitingMax` limits those who wait.
