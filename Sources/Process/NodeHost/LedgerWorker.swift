@@ -38,6 +38,10 @@ actor LedgerWorker {
     /// The number of the last append that the store was given.
     private var appended: Int = 0
     private var isFlushStepScheduled: Bool = false
+    /// A step is followed by a pause this many times as long. The nodes of a machine flush at the same time, and would otherwise
+    /// take all of its cores and disk bandwidth.
+    private static let flushPauseFactor: Int = 3
+    private static let flushPauseMax: TimeAmount = .seconds(1)
     private var isClosed: Bool = false
 
     init(
@@ -107,16 +111,21 @@ actor LedgerWorker {
     }
 
     /// Each step goes behind all work that is waiting, so none of that waits for more than one step.
-    private func scheduleFlushStep(orElse fail: @escaping @Sendable (String) -> Void) {
+    private func scheduleFlushStep(after pause: TimeAmount = .zero, orElse fail: @escaping @Sendable (String) -> Void) {
         guard !isFlushStepScheduled, !isClosed else { return }
         isFlushStepScheduled = true
-        enqueue(isOfSync: true) { worker in
-            worker.isFlushStepScheduled = false
-            guard !worker.isClosed else { return }
-            worker.write(orElse: fail) { store in
-                try store.flushIfDue()
-                if store.isFlushDue { worker.scheduleFlushStep(orElse: fail) }
-            }
+        loop.scheduleTask(in: pause) { self.assumeIsolated { $0.runFlushStep(orElse: fail) } }
+    }
+
+    private func runFlushStep(orElse fail: @escaping @Sendable (String) -> Void) {
+        isFlushStepScheduled = false
+        guard !isClosed else { return }
+        let start: NIODeadline = .now()
+        write(orElse: fail) { store in
+            try store.flushIfDue()
+            guard store.isFlushDue else { return }
+            let duration: TimeAmount = .now() - start
+            scheduleFlushStep(after: min(duration * Self.flushPauseFactor, Self.flushPauseMax), orElse: fail)
         }
     }
 
