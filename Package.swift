@@ -568,7 +568,8 @@ let trials: [Target] = [
     program(
         "benchmarks", in: "Tests/Programs/Benchmarks/Benchmarks",
         uses: [
-            "Primitives", "Crypto", "Curves", "EVM", "Chain", "Blobs", "Validation", "EthereumChain", "Seals", "FaultProofs",
+            "Primitives", "Crypto", "Curves", "EVM", "Chain", "Blobs", "Validation", "EthereumChain", "Seals",
+            "FaultProofs",
             "NativeCalls", "EconomyContracts", "SystemContracts", "Node", "Misconduct", "Storage", "Launcher", "Load",
             "SampleChain", "SealMaker", "CAllocationCount", .arguments,
         ]),
