@@ -47,6 +47,7 @@ package enum Spawn {
     ///   for then, so that nothing of it remains.
     /// - Parameter whileWorking: Whether the deadline counts from the last sign of work instead of the call.
     static func exitCode(of id: Int32, within deadline: Duration, whileWorking: Bool = false) async -> Int32? {
+        // The CPU time of a process can only be polled.
         let poll: Poll = Poll(every: .milliseconds(10))
         var patience: Patience = .init(deadline, from: .now)
         var status: Int32 = 0

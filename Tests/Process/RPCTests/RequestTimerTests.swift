@@ -13,6 +13,7 @@ import Testing
             .asking { _, writer throws(RPCError) in
                 RequestTimer.suspend()
                 defer { RequestTimer.resume() }
+                // The timeout under test runs on the real clock.
                 do { try await Task.sleep(for: .seconds(8)) } catch { throw .timeout }
                 writer.bool(true)
             })

@@ -132,6 +132,7 @@ public final class RPCServer: Sendable {
         let dispatcher: Dispatcher = Dispatcher(refusing, limits: service.limits)
         service.current.withLock { ($0.dispatcher, $0.suspension) = (dispatcher, reason) }
         await feed.withLock { $0 }?.stop()
+        // These counters send no event when they change.
         _ = await Poll(every: .milliseconds(5), atMost: Self.answersDeadline).until {
             await load.waiting <= 1 + service.heldCount.load(ordering: .relaxed)
         }

@@ -161,6 +161,7 @@ struct AnvilStateWriter: Sendable {
         defer { reader.close() }
         let gate: WorkGate = .init(genesisPath: network.folder.genesisPath)
         var (all, end): ([NodeStatus], ContinuousClock.Instant) = (await reader.read(), .now + Self.restartTimeout)
+        // The nodes are other processes, and do not announce that they answer again.
         while all.allSatisfy({ $0.height == nil }), .now < end, await Poll(every: .milliseconds(100)).next() {
             // A load ends by itself if it makes no progress, unless its node is paused.
             if gate.isClosed, !network.record.nodes.contains(where: { network.process($0).state == .paused }) {
