@@ -57,6 +57,8 @@ public enum Action: Sendable {
     ///
     /// - Parameter isOwn: Whether this node has found the fault by itself.
     indirect case record(FaultProof, ProvenFault, isOwn: Bool)
+    /// Delete a repetition that has made room for the proof recorded before.
+    case dropProof(Hash32)
     /// Go back on disk to the last block that the chain shares with these decisions, and begin the vote log anew; answer
     /// with `.rolledBack`. Whatever was asked before needs no answer.
     case rollBack(by: Eras)

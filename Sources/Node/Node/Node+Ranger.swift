@@ -49,11 +49,17 @@ extension Node {
     mutating func verified(_ proof: FaultProof, from number: PeerNumber?, _ outcome: ProofOutcome) {
         switch outcome {
         case .proven(let fault):
-            let isKnown: Bool = fault.guilty.contains { councils.hasSeated($0, in: 0...Height.max) }
-            let origin: FaultDesk.Origin = isOfOurEra(fault) ? .chain : isKnown ? .otherEra : .strangers
-            guard ranger.desk.accept(proof.id, showing: fault, bytes: proof.rlp.count, from: origin) else { return }
+            let entry: ProofRetention.Entry = entry(for: proof.id, fault, bytes: proof.rlp.count)
+            guard
+                let dropped = ranger.desk.accept(
+                    entry, haltsChain: { [eras] in $0.isSealed && $0.recovery == eras.recovery(at: $0.height) })
+            else { return }
             note(.fault(id: proof.id, fault))
             emit(.record(proof, fault, isOwn: number == nil))
+            for old in dropped {
+                proofQueue.remove(old.id)
+                emit(.dropProof(old.id))
+            }
             if number == nil, mayBeStolen(fault) {
                 proofQueue.embargo(proof, showing: fault, forBlocks: findSecrecy)
             } else {
@@ -66,6 +72,24 @@ extension Node {
             note(.proofRefused(id: proof.id, why: why))
             if let number, isJudgeable(proof) { penalise(number, because: "sent an invalid fault proof: \(why)") }
         }
+    }
+
+    mutating func restoreFaults(from memory: NodeMemory) {
+        let sizes: [Hash32: Int] = Dictionary(memory.proofs.map { ($0.proof.id, $0.proof.rlp.count) }) { first, _ in
+            first
+        }
+        let entries: [ProofRetention.Entry] = memory.faults.map { id, fault in
+            var entry: ProofRetention.Entry = entry(for: id, fault, bytes: sizes[id] ?? 0)
+            entry.isPinned = memory.pinnedProofs.contains(id)
+            return entry
+        }
+        ranger.desk = FaultDesk(ProofRetention(entries, keepsClaims: settings.chain.rules.economy != nil))
+    }
+
+    private func entry(for id: Hash32, _ fault: ProvenFault, bytes: Int) -> ProofRetention.Entry {
+        .init(
+            id, fault, bytes: bytes, validator: fault.guilty.first { councils.hasSeated($0, in: 0...Height.max) },
+            isOfKnownEra: fault.recovery == nil || eras.decisions.contains { $0.recovery == fault.recovery })
     }
 
     private mutating func tell(_ proof: FaultProof, showing fault: ProvenFault, except number: PeerNumber?) {

@@ -65,8 +65,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         time = NodeTime(wallClockStart: settings.wallClockStart)
         mempool = Mempool(rules: rules, limits: settings.pool)
         overrides = PendingOverrides(head: memory.tail.height)
-        ranger = RangerState(
-            desk: FaultDesk(known: memory.faults, proofs: memory.proofs.map(\.proof)), seals: RecentSeals(memory.seals))
+        ranger = RangerState(seals: RecentSeals(memory.seals))
         table = PeerTable(bootstrap: settings.bootstrap)
         sidecars = SidecarState(index: SidecarIndex(memory.sidecars))
         if let followed = memory.followed { ranger.follow(followed) }
@@ -74,6 +73,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
             ranger.archive.skip(after: earlier.height, before: later)
         }
         recallStandstill(memory)
+        restoreFaults(from: memory)
         recall(memory.proofs)
         archiveGenuine(memory.archive)
         // These votes come from the disk, so they are neither stored nor relayed again.

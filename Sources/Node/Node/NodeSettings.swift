@@ -83,6 +83,8 @@ public struct NodeMemory: Sendable {
     public var frozen: (height: Height, fault: Hash32)?
     /// Proofs of them, oldest first, for new peers; older ones may be left out.
     public var proofs: [(proof: FaultProof, fault: ProvenFault)] = []
+    /// The proofs that an earlier release has stored.
+    public var pinnedProofs: Set<Hash32> = []
     /// The newest sealed block above a frozen head.
     public var followed: CertifiedBlock?
     /// The latest sealed headers, ascending; at most `RecentSeals.heightsMax` count.

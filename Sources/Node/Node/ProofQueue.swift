@@ -35,6 +35,11 @@ struct ProofQueue: Sendable {
         embargoed.append(Embargoed(proof: proof, fault: fault, blocksLeft: blocks))
     }
 
+    mutating func remove(_ id: Hash32) {
+        embargoed.removeAll { $0.proof.id == id }
+        published.remove(id)
+    }
+
     /// Counts a sealed block against every embargo, and removes and returns the proofs whose embargo has ended.
     mutating func countBlock() -> [(proof: FaultProof, fault: ProvenFault)] {
         for index in embargoed.indices { embargoed[index].blocksLeft -= 1 }

@@ -25,6 +25,12 @@ struct PublishedProofs: Sendable {
         ids.insert(proof.id, at: fault.isSealed ? 0 : ids.count)
     }
 
+    mutating func remove(_ id: Hash32) {
+        entries[id] = nil
+        ids.removeAll { $0 == id }
+        for peer in links.keys.sorted() { links[peer]?.confirmed.remove(id) }
+    }
+
     mutating func keep(only peers: [PeerNumber]) { links = links.filter { peers.contains($0.key) } }
 
     /// Empty if the peer has confirmed all.

@@ -7,12 +7,7 @@ public import Primitives
 /// A fault is known by what was done and by whom, not by the bytes of its proof: a hundred proofs of one offence are one
 /// fault, and a further proof about a block, a fork or a pair of votes is news only if it convicts somebody new.
 public struct FaultDesk: Sendable {
-    /// Beyond this, only faults of the sealed chain and the first of each validator are kept.
-    public static let faultsMax = 4_096
-    /// Faults kept of one validator that no quorum shares, so that a liar cannot fill the desk with its own.
-    public static let faultsPerValidatorMax = 256
-    /// The size of those proofs together. The last one may exceed it.
-    public static let bytesPerValidatorMax: Int = 64 << 20
+
     /// Proofs that may wait to be verified at once.
     public static let verifyingMax = 16
     /// Proofs of our own that may wait beside them: nobody would send those again.
@@ -31,28 +26,18 @@ public struct FaultDesk: Sendable {
     }
 
     private var convicted: [Offence: Set<Address>] = [:]
-    /// By validator. Strangers share the entry of the zero address.
-    private var usage: [Address: (count: Int, bytes: Int)] = [:]
+    public private(set) var retention: ProofRetention
     private var identifiers: Set<Hash32> = []
     private var verifying: [Hash32] = []
     private var refused: [Hash32] = []
     private var repeated: [Hash32] = []
-    private var pairs: [(height: Height, validator: Address)] = []
-    /// Faults that are known.
-    public private(set) var count = 0
+
     /// Reports that did not verify, since start.
     public private(set) var refusedCount: UInt64 = 0
 
-    public init(known: [(id: Hash32, fault: ProvenFault)] = [], proofs: [FaultProof] = []) {
-        let sizes: [Hash32: Int] = Dictionary(proofs.map { ($0.id, $0.rlp.count) }) { first, _ in first }
-        for (id, fault) in known { note(id, fault, bytes: sizes[id] ?? 0, charging: fault.guilty) }
-    }
-
-    /// Anybody can make up an era with a council of their own, and prove faults in it.
-    public enum Origin: Sendable {
-        case chain, otherEra
-        /// Another era, and none of the guilty has been a validator of this chain.
-        case strangers
+    public init(_ retention: ProofRetention = .init()) {
+        self.retention = retention
+        for entry in retention.entries { note(entry) }
     }
 
     /// After a rollback, when some results may never come. Peers offer those proofs again.
@@ -89,27 +74,30 @@ public struct FaultDesk: Sendable {
         return .verify
     }
 
-    /// Notes a verified proof. Returns whether it shows something new.
-    public mutating func accept(_ id: Hash32, showing fault: ProvenFault, bytes: Int = 0, from origin: Origin = .chain)
-        -> Bool
+    /// Notes a verified proof. Returns the proofs that are dropped for it, or nil if it shows nothing new.
+    ///
+    /// - Parameter haltsChain: Whether the node still needs a fault to stay halted.
+    public mutating func accept(_ entry: ProofRetention.Entry, haltsChain: (ProvenFault) -> Bool) -> [ProofRetention
+        .Entry]?
     {
-        verifying.removeAll { $0 == id }
-        let payers: [Address] = origin == .strangers ? [.zero] : fault.guilty
-        let isAffordable: Bool =
-            origin == .chain ? fault.isSealed || payers.contains(where: hasRoom) : payers.allSatisfy(hasRoom)
-        guard isAffordable, isNew(fault) else {
-            repeated.append(id)
-            if repeated.count > Self.repeatedMax { repeated.removeFirst() }
-            return false
+        verifying.removeAll { $0 == entry.id }
+        guard isNew(entry.fault), let dropped = retention.add(entry, haltsChain: haltsChain) else {
+            noteRepetition(entry.id)
+            return nil
         }
-        note(id, fault, bytes: bytes, charging: payers)
-        return true
+        note(entry)
+        for old in dropped {
+            identifiers.remove(old.id)
+            noteRepetition(old.id)
+            convicted[Self.offence(old.fault)] = nil
+            for other in retention.entries where other.fault.height == old.fault.height { note(other) }
+        }
+        return dropped
     }
 
-    private func hasRoom(for validator: Address) -> Bool {
-        guard let used = usage[validator] else { return true }
-        return count < Self.faultsMax && used.count < Self.faultsPerValidatorMax
-            && used.bytes < Self.bytesPerValidatorMax
+    private mutating func noteRepetition(_ id: Hash32) {
+        repeated.append(id)
+        if repeated.count > Self.repeatedMax { repeated.removeFirst() }
     }
 
     /// Notes a proof that failed.
@@ -131,7 +119,9 @@ public struct FaultDesk: Sendable {
 
     /// How many contradictions `validator` was convicted of from `height` on.
     public func equivocations(of validator: Address, from height: Height) -> Int {
-        pairs.count { $0.validator == validator && $0.height >= height }
+        retention.entries.count {
+            $0.fault.height >= height && $0.fault.kind == .pair && $0.fault.guilty.contains(validator)
+        }
     }
 
     private func isNew(_ fault: ProvenFault) -> Bool {
@@ -147,14 +137,9 @@ public struct FaultDesk: Sendable {
         return !known.isSuperset(of: fault.guilty)
     }
 
-    private mutating func note(_ id: Hash32, _ fault: ProvenFault, bytes: Int, charging payers: [Address]) {
-        identifiers.insert(id)
-        count += 1
-        convicted[Self.offence(fault), default: []].formUnion(fault.guilty)
-        for payer in payers { usage[payer] = ((usage[payer]?.count ?? 0) + 1, (usage[payer]?.bytes ?? 0) + bytes) }
-        for validator in fault.guilty {
-            if fault.kind == .pair { pairs.append((fault.height, validator)) }
-        }
+    private mutating func note(_ entry: ProofRetention.Entry) {
+        identifiers.insert(entry.id)
+        convicted[Self.offence(entry.fault), default: []].formUnion(entry.fault.guilty)
     }
 
     private static func offence(_ fault: ProvenFault) -> Offence {

@@ -87,7 +87,10 @@ struct NodeStatusReports: ServerStatus {
         text.gauge(
             "firetower_halted", "1 if the node has halted because of a local error.", watch.haltedBecause == nil ? 0 : 1
         )
-        text.gauge("firetower_faults", "Proven faults.", UInt64(ranger.faultCount))
+        text.gauge("firetower_faults", "Fault proofs, including dropped ones.", UInt64(ranger.faultCount))
+        text.counter(
+            "firetower_dropped_faults_total", "Proofs of repeated faults that have made room for later ones.",
+            UInt64(ranger.droppedFaults))
         text.counter(
             "firetower_rejected_reports_total", "Fault reports that failed verification.",
             UInt64(ranger.rejectedReports))

@@ -6,18 +6,10 @@ package import NodeAPI
 package import Primitives
 
 extension RPCClient {
-    /// A node keeps far fewer faults than fit into these pages.
-    private static let faultPagesMax: Int = 1_000
 
     /// All pages of `ranger_getFaults`.
     package func provenFaults() async throws(RPCClientError) -> [FaultReport] {
-        var faults: [FaultReport] = []
-        for _ in 0..<Self.faultPagesMax {
-            let page: [FaultReport] = try await call(RangerAPI.faults(UInt64(faults.count), nil))
-            guard !page.isEmpty else { return faults }
-            faults += page
-        }
-        throw .malformed(endpoint, reason: "it lists more than \(faults.count.grouped) faults")
+        try await RangerAPI.allFaults { page throws(RPCClientError) in try await call(page) }
     }
 
     /// - Parameter node: The node that this client talks to.

@@ -22,7 +22,7 @@ final class Board: Sendable {
         var head: Height
         var rollbacks = RollbackHistory()
         var atHand: [BlockAtHand] = []
-        var faults: [FaultRecord] = []
+        var faults: FaultList
         var penalisedPeers = 0
         /// The last block below a fork; nil where there is none.
         var trusted: Height?
@@ -37,7 +37,7 @@ final class Board: Sendable {
 
     private let state: Mutex<State>
 
-    init(chain: ChainSpec, head: Height, faults: [FaultRecord]) {
+    init(chain: ChainSpec, head: Height, faults: FaultList) {
         state = Mutex(State(chain: chain, head: head, faults: faults))
     }
 
@@ -119,11 +119,13 @@ final class Board: Sendable {
         events.publish(.head(head))
     }
 
-    var faults: [FaultRecord] { state.withLock { $0.faults } }
+    var faults: FaultList { state.withLock { $0.faults } }
 
     func fault(_ id: Hash32) -> FaultRecord? {
-        state.withLock { $0.faults.first { $0.id == id } }
+        state.withLock { $0.faults.entries.first { $0.record.id == id }?.record }
     }
+
+    func dropFault(_ id: Hash32) { state.withLock { $0.faults.drop(id) } }
 
     var penalisedPeers: Int { state.withLock { $0.penalisedPeers } }
 

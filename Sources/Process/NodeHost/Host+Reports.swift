@@ -44,9 +44,10 @@ extension Host {
 
     var rangerReport: RangerReport {
         var report: RangerReport = RangerReport(
-            validatedHeight: node.tail.height, followedHeight: node.followedHead, faultCount: node.ranger.desk.count,
+            validatedHeight: node.tail.height, followedHeight: node.followedHead, faultCount: board.faults.total,
             rejectedReports: Int(clamping: node.ranger.desk.refusedCount), penalisedPeers: board.penalisedPeers)
         report.pendingEvidence = byzantine.pendingEvidenceCount
+        report.droppedFaults = board.faults.dropped
         return report
     }
 

@@ -222,6 +222,9 @@ actor Host {
         case .record(let proof, let fault, let isOwn):
             record(proof, fault)
             claim(proof, showing: fault, isOwn: isOwn)
+        case .dropProof(let id):
+            board.dropFault(id)
+            ledger.dropFault(id) { self.post(.storageFailed($0)) }
         case .sidecar(let action): perform(action)
         case .rollBack(let eras): rollBack(by: eras)
         case .setTimer(let timer, let after): set(timer, after: after)

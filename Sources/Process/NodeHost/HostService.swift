@@ -115,8 +115,8 @@ struct HostService: NodeService {
 
     func rounds(at height: Height) async -> HeightSummary? { await host.rounds(at: height) }
 
-    func faults(from start: Int, limit: Int) async -> [FaultRecord] {
-        Array(board.faults.dropFirst(start).prefix(limit))
+    func faults(from start: Int, limit: Int) async -> [(position: Int, record: FaultRecord)] {
+        Array(board.faults.entries.drop { $0.position < start }.prefix(limit))
     }
 
     func fault(_ id: Hash32) async -> FaultRecord? { board.fault(id) }

@@ -9,7 +9,10 @@ import Validation
 /// The faults that a node knows when it starts: the newest on its disk, and whatever it has stopped for, however much
 /// came after that.
 struct KnownFaults {
-    private(set) var records: [FaultRecord] = []
+    private(set) var list: FaultList = .init()
+    /// The proofs that an earlier release has stored.
+    private(set) var pinned: Set<Hash32> = []
+    var records: [FaultRecord] { list.entries.map(\.record) }
     private(set) var proofs: [(FaultProof, ProvenFault)] = []
     private let view: StoreView
     private let chain: ChainSpec
@@ -17,25 +20,30 @@ struct KnownFaults {
 
     /// - Parameters:
     ///   - head: The last block that the node vouches for: a wrong block can stop it only above.
-    ///   - newestMax: So many of the newest are read.
+    ///   - newestMax: So many of the newest are read. The default leaves room for pinned proofs.
     init(
         _ view: StoreView, head: Height, chain: ChainSpec, councils: ProvenCouncils,
-        newestMax: Int = FaultDesk.faultsMax
+        newestMax: Int = 4 * ProofRetention.proofsMax
     ) throws {
         (self.view, self.chain, self.councils) = (view, chain, councils)
         let newest = try view.newestFaults(countMax: newestMax)
         let identifiers = Set(newest.map(\.id))
-        // Oldest first, as people are told: what is not among the newest is older.
+        var all: [Found] = try newest.compactMap(prove)
         for kind in FaultProof.Kind.allCases where ![.pair, .justification, .blob].contains(kind) {
             let stops = try lowestSealed(view.faults(kind: kind.name, from: kind == .fork ? 0 : head + 1))
-            for found in stops where !identifiers.contains(found.record.id) { add(found) }
+            all += stops.filter { !identifiers.contains($0.record.id) }
         }
-        for found in try newest.compactMap(prove) { add(found) }
+        all.sort { $0.position < $1.position }
+        let counts: (total: Int, dropped: Int, pinned: Int) = try view.faultCounts()
+        list = FaultList(entries: all.map { ($0.position, $0.record) }, total: counts.total, dropped: counts.dropped)
+        proofs = all.map { ($0.proof, $0.record.fault) }
+        pinned = Set(all.filter { $0.position < counts.pinned }.map(\.record.id))
     }
 
     private struct Found {
         let record: FaultRecord
         let proof: FaultProof
+        let position: Int
     }
 
     /// The faults that are sealed at the lowest height where one is. `stored` ascends.
@@ -66,11 +74,6 @@ struct KnownFaults {
         }
         let record = FaultRecord(
             id: proof.id, fault: fault, proof: proof.rlp, firstSeenMilliseconds: stored.firstSeenMilliseconds)
-        return Found(record: record, proof: proof)
-    }
-
-    private mutating func add(_ found: Found) {
-        records.append(found.record)
-        proofs.append((found.proof, found.record.fault))
+        return Found(record: record, proof: proof, position: stored.position)
     }
 }

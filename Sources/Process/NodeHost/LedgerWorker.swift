@@ -201,6 +201,12 @@ actor LedgerWorker {
         }
     }
 
+    nonisolated func dropFault(_ id: Hash32, orElse fail: @escaping @Sendable (String) -> Void) {
+        enqueue { worker in
+            if let reason = worker.attempt({ try worker.store.dropFault(id) }) { fail(reason) }
+        }
+    }
+
     /// - Parameter answer: Receives the reason if the disk has failed.
     nonisolated func hold(_ snapshot: SnapshotHold, then answer: @escaping @Sendable (String?) -> Void) {
         enqueue { worker in

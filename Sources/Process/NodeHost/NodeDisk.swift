@@ -20,7 +20,7 @@ package struct NodeDisk {
     package let chain: ChainSpec
     let voteLog: VoteLog?
     package let memory: NodeMemory
-    let faults: [FaultRecord]
+    let faults: FaultList
     /// nil where the disk refuses one.
     let journal: TransactionJournal?
     /// What the journal holds.
@@ -61,6 +61,7 @@ package struct NodeDisk {
         var memory = NodeMemory(tail: store.head)
         memory.councils = councils
         (memory.faults, memory.proofs) = (known.records.map { ($0.id, $0.fault) }, known.proofs)
+        memory.pinnedProofs = known.pinned
         memory.frozen = frozenHead(store, memory, chain.eras)
         memory.followed = try followed(store)
         memory.seals = try recentSeals(store)
@@ -78,7 +79,7 @@ package struct NodeDisk {
             ? TransactionJournal.openOverrides(
                 in: settings.dataDirectory, era: chain.eras.identity.genesis, besides: store) : nil
         return NodeDisk(
-            store: store, chain: chain, voteLog: voteLog, memory: memory, faults: known.records,
+            store: store, chain: chain, voteLog: voteLog, memory: memory, faults: known.list,
             journal: journal?.journal,
             recalled: journal?.envelopes ?? [], overrides: overrides, sidecars: sidecars, patience: patience)
     }

@@ -13,7 +13,7 @@ extension RPCConfiguration {
             let relay: RequestRelay = .init(
                 network: network, token: token, ownMethods: Set(table.map(\.name)),
                 hasCheatCodes: rules.isForDevelopment)
-            return table + [relay.method(batchMax: context.limits.batchMax)]
+            return table + [relay.method(batchMax: context.limits.batchMax, largeAnswers: context.largeAnswers)]
         }
     }
 }
@@ -36,7 +36,7 @@ private struct RequestRelay: Sendable {
     ]
 
     /// The client chooses a member by name, so it cannot make the node connect to any other address.
-    func method(batchMax: Int) -> RPCMethod {
+    func method(batchMax: Int, largeAnswers: LargeAnswers) -> RPCMethod {
         RPCMethod(
             RelayAPI.relay.description,
             .asking { arguments, writer throws(RPCError) in
@@ -52,6 +52,7 @@ private struct RequestRelay: Sendable {
                 let client: RPCClient = .init(
                     member.endpoint, token: arguments.access == .full ? token : nil,
                     timeout: min(timeout.map(Duration.milliseconds) ?? Self.timeoutMax, Self.timeoutMax))
+                writer.mayGrow(largeAnswers, "ask the node directly")
                 writer.value(await pass(request, with: arguments.access, to: client).json)
             })
     }

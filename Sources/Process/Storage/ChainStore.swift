@@ -28,8 +28,7 @@ public final class ChainStore {
     public static let cachedSlotsMax = 16_384
     /// Code kept in memory because it was read lately, in bytes.
     public static let cachedCodeBytesMax: Int = 2 << 20
-    /// The most fault proofs that are kept. Every one is checked before it comes here, so this is far away.
-    public static let faultsMax = 65_536
+
     /// The largest fault proof: a block with the trie nodes it reads.
     public static let faultProofBytesMax = 32 << 20
 
@@ -194,7 +193,7 @@ public final class ChainStore {
         hasVoteLog = true
     }
 
-    /// Keeps a fault that was proven to this node. Where there are too many, the oldest about votes alone goes.
+    /// Keeps a fault that was proven to this node. The node limits their number with `dropFault`.
     ///
     /// - Parameter proof: Its encoding, whose keccak is the record's id.
     /// - Returns: Whether it was new.
@@ -204,11 +203,19 @@ public final class ChainStore {
             throw .tooMany("bytes in a fault proof", countMax: Self.faultProofBytesMax)
         }
         return try database.transaction { () throws(StorageError) in
-            if try tables.reports.faultCount() >= Self.faultsMax, try !tables.reports.forgetVoteFault() {
-                throw .tooMany("fault proofs", countMax: Self.faultsMax)
+            if try tables.meta.height(.pinnedFaults) == nil {
+                try tables.meta.set(.pinnedFaults, UInt64(tables.reports.faultCounts().total))
             }
             if !history.steps.isEmpty { try tables.meta.setHistory(history, ofFault: fault.id) }
             return try tables.reports.insert(fault, proof: proof)
+        }
+    }
+
+    /// Deletes a fault other than the newest. The others keep their positions.
+    public func dropFault(_ id: Hash32) throws(StorageError) {
+        try database.transaction { () throws(StorageError) in
+            try tables.meta.removeHistory(ofFault: id)
+            try tables.reports.drop(id)
         }
     }
 

@@ -25,6 +25,8 @@ public struct StoredFault: Hashable, Sendable {
     public var origin: String
     /// Milliseconds since 1970.
     public var firstSeenMilliseconds: UInt64
+    /// How many faults were stored before it, dropped ones included. The store sets it.
+    public var position: Int = 0
 
     public init(
         id: Hash32, kind: String, rule: String, height: Height, round: UInt64?, block: Hash32, guilty: [Address],

@@ -299,6 +299,12 @@ public struct StoreView {
         try tables.reports.newestFaults(countMax: countMax)
     }
 
+    /// How many faults were ever stored, how many of them were dropped, and how many earlier releases have stored.
+    public func faultCounts() throws(StorageError) -> (total: Int, dropped: Int, pinned: Int) {
+        let (total, kept): (Int, Int) = try tables.reports.faultCounts()
+        return (total, total - kept, try tables.meta.height(.pinnedFaults).map { Int(clamping: $0) } ?? total)
+    }
+
     public func fault(_ id: Hash32) throws(StorageError) -> StoredFault? {
         try tables.reports.fault(id)
     }

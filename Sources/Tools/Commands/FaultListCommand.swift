@@ -102,6 +102,10 @@ struct FaultListCommand: AsyncParsableCommand {
         } else {
             let injections: [InjectionOutcome] = flags.isEmpty ? [] : try await FaultLab(network).inquiry().outcomes()
             for line in Reports.flags(flags, of: injections, network) { say(line) }
+            guard !flags.isEmpty else { return }
+            let reader: StatusReader = .init(network)
+            defer { reader.close() }
+            for line in Reports.droppedProofs(await reader.read()) { say(line) }
         }
     }
 
@@ -138,7 +142,12 @@ struct FaultListCommand: AsyncParsableCommand {
             }
             for fault in stored where fault.height >= since {
                 let guilty: [Address] = known.filter { $0.height == fault.height }.flatMap(\.fault.guilty)
-                guard fault.guilty.allSatisfy(guilty.contains) else {
+                // The running nodes may have dropped it, and a later repetition leads to the same verdict.
+                let isRepeated: Bool = known.contains {
+                    $0.height > fault.height && $0.fault.rule == fault.rule && $0.fault.guilty == fault.guilty
+                        && !$0.isUndone
+                }
+                guard isRepeated || fault.guilty.allSatisfy(guilty.contains) else {
                     throw TestnetError.operation(
                         "cannot check for faults",
                         reason:

@@ -9,10 +9,13 @@ import Storage
 struct StoredConviction: JSONDocument {
     var height: Height = 0
     var guilty: [Address] = []
+    /// Earlier releases do not report it.
+    var rule: String?
 
     static let format: JSONFormat<Self> = .object("StoredConviction", blank: Self()) { fields in
         fields.required("height", \.height, .quantity)
         fields.required("guilty", \.guilty, .array(.address))
+        fields.optional("rule", \.rule, .string)
     }
 
     static let method: MethodDeclaration<String, [StoredConviction]?> = .init(
@@ -34,7 +37,7 @@ extension LocalNetwork {
         let path: String = "\(folder.directory(of: node.name))/data/chain.sqlite"
         guard System.exists(path) else { return nil }
         return try StoreReader(path: path).read { view throws(StorageError) in
-            try view.newestFaults(countMax: ChainStore.faultsMax)
-        }.map { StoredConviction(height: $0.height, guilty: $0.guilty) }
+            try view.newestFaults(countMax: .max)
+        }.map { StoredConviction(height: $0.height, guilty: $0.guilty, rule: $0.rule) }
     }
 }

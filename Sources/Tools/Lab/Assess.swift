@@ -32,13 +32,14 @@ public func assess(_ scenario: Scenario, _ observations: Observations, observers
         }
     }
     let wrongAccusations = comparison.accusationsOfTheHonest + comparison.unprovenFlags
-    reasons += wrongAccusations + comparison.unexpectedForks + comparison.silentOracles
+    reasons += wrongAccusations + comparison.unreadProofs + comparison.unexpectedForks + comparison.silentOracles
     for act in observations.acts where !reasons.isEmpty && observations.outcome(of: act)?.isHarmless == true {
         reasons.append("the edited block \(act.height ?? 0) is valid, so there was nothing to detect")
     }
     let shown = comparison.proofs(of: findings)
     return Assessment(
-        scenario: scenario, reasons: reasons, wrongAccusations: wrongAccusations, findings: findings,
+        scenario: scenario, reasons: reasons, wrongAccusations: wrongAccusations, unreadProofs: comparison.unreadProofs,
+        findings: findings,
         proofs: shown.proofs, convicted: shown.convicted)
 }
 
@@ -92,14 +93,20 @@ struct Comparison {
         seen.name(of: address).map(culprits.contains) == true || seen.admits(flag, address)
     }
 
-    /// Flags whose proof the runner could not check, or which shows nothing.
+    /// Flags whose proof shows nothing.
     var unprovenFlags: [String] {
         seen.flags.compactMap { flag in
-            guard let proof = seen.proofs.first(where: { $0.id == flag.id }) else {
-                return "the proof of \(flag.kind) \(flag.rule) was not checked"
+            seen.proofs.first { $0.id == flag.id }?.refusal.map {
+                "the proof of \(flag.kind) \(flag.rule) is invalid: \($0)"
             }
-            return proof.refusal.map { "the proof of \(flag.kind) \(flag.rule) is invalid: \($0)" }
         }.distinct
+    }
+
+    /// A proof that could not be fetched is neither a detection nor a false accusation.
+    var unreadProofs: [String] {
+        seen.flags.filter { flag in !seen.proofs.contains { $0.id == flag.id } && !seen.droppedProofs.contains(flag.id)
+        }
+        .map { "the proof of \($0.kind) \($0.rule) was not checked" }.distinct
     }
 
     var unexpectedForks: [String] {

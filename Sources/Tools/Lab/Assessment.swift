@@ -7,6 +7,8 @@ public struct Assessment: Sendable, Hashable {
     public package(set) var reasons: [String]
     /// Those of the reasons that are about honest nodes accused, or about proofs that show nothing.
     public let wrongAccusations: [String]
+    /// Those of the reasons that are about proofs which no node has returned.
+    public let unreadProofs: [String]
     /// One for each expectation, in the scenario's order.
     public let findings: [Finding]
     /// The proofs by which expectations were met, by all of whom it was expected or by some; smallest first.

@@ -235,6 +235,8 @@ public struct Observations: Sendable, Hashable {
     public internal(set) var records: [InjectionRecord] = []
     public private(set) var flags: [Flag] = []
     public private(set) var proofs: [Proof] = []
+    /// Repetitions that a node dropped before the runner fetched them.
+    public var droppedProofs: Set<Hash32> = []
     public private(set) var blocks: [Block] = []
     public private(set) var scores: [Score] = []
     public private(set) var rejections: [Rejections] = []

@@ -103,7 +103,9 @@ public struct FaultAnswer: Sendable {
     }
 
     /// Whether the required nodes detected the fault, and no honest node was accused.
-    public var isNoticed: Bool { isRequirementMet && assessment.wrongAccusations.isEmpty }
+    public var isNoticed: Bool {
+        isRequirementMet && assessment.wrongAccusations.isEmpty && assessment.unreadProofs.isEmpty
+    }
 
     public var isAsExpected: Bool {
         unmatchedRules.isEmpty
@@ -158,6 +160,7 @@ public struct FaultAnswer: Sendable {
         if hasOccurred, scheduled.level == Level.availability.rawValue {
             lines.append("The chain stays live. \(network.command("inject --cancel")) releases the real blob.")
         }
+        lines += assessment.unreadProofs.map { "Could not verify the result: \($0), because no node returned it." }
         return lines + assessment.wrongAccusations.map { "FALSE ACCUSATION: \(network.record.nodes.naming($0))." }
     }
 
@@ -206,6 +209,7 @@ public struct FaultAnswer: Sendable {
             "blocks": .texts((outcome?.blocks ?? []).map(\.hex)),
             "attempts": .integer((outcome?.missedAttempts.count ?? 0) + 1),
             "wrongAccusations": .array(assessment.wrongAccusations.map { .string($0) }),
+            "unreadProofs": .texts(assessment.unreadProofs),
             "didNotHappen": absence.map { .string($0) } ?? .null,
         ]
     }

@@ -184,7 +184,7 @@ struct LabWatch: Sendable {
         if let rounds, case let summary?? = try results.valueUnlessRefused(of: rounds) { tellRounds(summary) }
         let faults: [FaultReport] = try results.value(of: newFaults)
         tellFaults(faults, node, after: known)
-        known.faults += UInt64(faults.count)
+        known.faults = faults.nextPosition(after: known.faults)
         let head: Height = try results.value(of: height)
         while known.head < head {
             let last = min(head, known.head + Self.blocksMax)

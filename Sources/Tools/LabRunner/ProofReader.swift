@@ -28,7 +28,8 @@ struct ProofReader {
         var failures: [(id: Hash32, text: String)] = []
         while true {
             let seen = notebook.observations
-            func isRead(_ id: Hash32) -> Bool { seen.proofs.contains { $0.id == id } }
+            let fetched: Set<Hash32> = Set(seen.proofs.map(\.id))
+            func isRead(_ id: Hash32) -> Bool { fetched.contains(id) }
             let unread = seen.flags.filter { !tried.contains($0) && !isRead($0.id) }
             guard let flag = unread.first(where: { !notebook.isResting($0.node) }) else {
                 // A failure matters only if no other node has returned the proof.
@@ -40,7 +41,7 @@ struct ProofReader {
             tried.insert(flag)
             do throws(TestnetError) {
                 let proof = try await read(flag)
-                notebook.tell { $0.tell(proof) }
+                notebook.tell { if let proof { $0.tell(proof) } else { $0.droppedProofs.insert(flag.id) } }
             } catch {
                 failures.append((flag.id, "cannot read proof \(flag.id.short) from \(flag.node): \(error)"))
             }
@@ -61,12 +62,17 @@ struct ProofReader {
         } catch { return (nil, error.readableDescription) }
     }
 
-    private func read(_ flag: Observations.Flag) async throws(TestnetError) -> Observations.Proof {
+    /// Nil if the node has dropped the proof, and a later one of the same rule stands in for it.
+    private func read(_ flag: Observations.Flag) async throws(TestnetError) -> Observations.Proof? {
         let node = try network.record.node(flag.node)
         let client = network.client(node)
         defer { client.close() }
         do throws(RPCClientError) {
             guard let fault = try await client.call(RangerAPI.fault(flag.id)), let evidence = fault.evidenceFile else {
+                let isRepeated: Bool = notebook.observations.flags.contains {
+                    ($0.rule, $0.guilty) == (flag.rule, flag.guilty) && $0.height > flag.height
+                }
+                if isRepeated, try await client.call(RangerAPI.status()).droppedFaults > 0 { return nil }
                 throw .malformed(node.rpc, reason: "it returned no proof")
             }
             let (took, refusal): (Duration?, String?) = await verdict(on: evidence, of: flag.id)

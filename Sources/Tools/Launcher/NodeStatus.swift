@@ -117,6 +117,7 @@ public struct NodeStatus: Sendable {
         return JSONValue.object(members).setting([
             "validatedHeight": number(ranger?.validatedHeight), "followedHeight": number(ranger?.followedHeight),
             "faults": number(ranger?.faultCount), "rejectedReports": number(ranger?.rejectedReports),
+            "droppedFaults": number(ranger?.droppedFaults),
         ])
     }
 }

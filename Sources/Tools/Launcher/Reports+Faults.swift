@@ -29,20 +29,40 @@ extension Reports {
             let rangers: [String] = network.record.nodes.map(\.name).filter { name in
                 proofs.contains { $0.ranger == name && $0.covers(flag) }
             }
-            let others: [String] = proofs.map(\.height).distinct.filter { $0 != flag.height }.sorted().map { "\($0)" }
-            let words =
-                network.record.nodes.naming(flag.summary)
-                + (others.isEmpty ? "" : " (the same injection is also proven at \(others.enumeration))")
+
             table.add(
                 String(flag.id.hex.prefix(10)), rangers.joined(separator: ", "),
-                WatchFrame.cut(flag.proofName, 60), WatchFrame.cut(words, 400))
+                WatchFrame.cut(flag.proofName, 60),
+                WatchFrame.cut(network.record.nodes.naming(text(ofIncident: proofs)), 400))
         }
         let command: String = network.command("faults show \(incidents[0][0].id.hex.prefix(10))")
         return table.lines + ["", "\(command) explains \(incidents.count == 1 ? "it" : "the first one")."] + caution
     }
 
+    static func text(ofIncident proofs: [FaultLab.Flag]) -> String {
+        let others: [Height] = proofs.map(\.height).distinct.filter { $0 != proofs[0].height }.sorted()
+        guard let first = others.first else { return proofs[0].summary }
+        let heights: String =
+            others.count > listedHeightsMax
+            ? "\(others.count.grouped) other heights from \(first) on" : others.map { "\($0)" }.enumeration
+        return "\(proofs[0].summary) (also proven at \(heights))"
+    }
+
+    private static let listedHeightsMax: Int = 8
+
+    /// One line for each node that has dropped proofs.
+    package static func droppedProofs(_ statuses: [NodeStatus]) -> [String] {
+        statuses.compactMap { status in
+            guard let count = status.ranger?.droppedFaults, count > 0 else { return nil }
+            return
+                "\(status.node.name) has dropped \(count.counted("proof")) of repeated faults. It keeps the first and the latest ones."
+        }
+    }
+
     /// Each has its most severe proof first. The conflicting votes of a fork belong to the fork.
-    private static func incidents(_ flags: [FaultLab.Flag], of injections: [InjectionOutcome]) -> [[FaultLab.Flag]] {
+    ///
+    /// Nodes keep the records of only a few turns of an injection, so a long series of one fault is one incident too.
+    static func incidents(_ flags: [FaultLab.Flag], of injections: [InjectionOutcome]) -> [[FaultLab.Flag]] {
         var incidents: [[FaultLab.Flag]] = []
         let turns: [[InjectionOutcome]] = injections.map(\.turns)
         var causes: [Hash32: Int] = [:]
@@ -50,15 +70,27 @@ extension Reports {
             guard let proof = flag.proof else { continue }
             causes[flag.id] = turns.firstIndex { $0.contains { $0.covers(proof) && !$0.culprits.isEmpty } }
         }
+        let isLasting: [FaultSeries: Bool] = Dictionary(grouping: flags, by: FaultSeries.init).mapValues {
+            $0[0].fault.isSealed == false && Set($0.map(\.height)).count > listedHeightsMax
+        }
+        var lasting: [FaultSeries: Int] = [:]
         for flag in flags.ranked {
-            let index: Int? = incidents.lastIndex { proofs in
-                let first: FaultLab.Flag = proofs[0]
-                if let cause = causes[flag.id], cause == causes[first.id] { return true }
-                return first.covers(flag)
-                    || first.fault.kind == .fork && flag.fault.kind == .pair && first.height == flag.height
-                        && first.fault.era == flag.fault.era
-            }
+            let series: FaultSeries = .init(flag)
+            let index: Int? =
+                lasting[series]
+                ?? incidents.lastIndex { proofs in
+                    let first: FaultLab.Flag = proofs[0]
+                    if let cause = causes[flag.id], cause == causes[first.id] { return true }
+                    return first.covers(flag)
+                        || first.fault.kind == .fork && flag.fault.kind == .pair && first.height == flag.height
+                            && first.fault.era == flag.fault.era
+                }
             if let index { incidents[index].append(flag) } else { incidents.append([flag]) }
+            if isLasting[series] == true, case let place = index ?? incidents.count - 1,
+                incidents[place][0].fault.isSealed == false
+            {
+                lasting[series] = place
+            }
         }
         return incidents
     }
@@ -103,5 +135,18 @@ extension FaultLab.Flag {
             id: id, rule: fault.rule, era: era, height: height, block: fault.block, guilty: fault.guilty)
         proof.isDiscarded = isDiscarded
         return proof
+    }
+}
+
+/// What the repetitions of one fault have in common.
+private struct FaultSeries: Hashable {
+    let rule: String
+    let guilty: [Address]
+    let isSealed: Bool?
+    let isDrill, isDiscarded: Bool
+
+    init(_ flag: FaultLab.Flag) {
+        (rule, guilty, isSealed) = (flag.fault.rule, flag.fault.guilty, flag.fault.isSealed)
+        (isDrill, isDiscarded) = (flag.isDrill, flag.isDiscarded)
     }
 }

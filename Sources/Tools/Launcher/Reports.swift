@@ -60,7 +60,7 @@ public enum Reports {
                 "\(status.node.name): \($0)" + (network.launched.map { "\n\($0.process(status.node).log)" } ?? "")
             }
         }
-        return table.lines + ["", condition.text] + notices(statuses, network) + troubles
+        return table.lines + ["", condition.text] + notices(statuses, network) + droppedProofs(statuses) + troubles
     }
 
     /// What people should not miss: a chain that nodes do not trust any more, and keys in two places.

@@ -1,3 +1,5 @@
+import IncidentClient
+import Incidents
 internal import NodeAPI
 internal import Primitives
 internal import Waiting
@@ -31,7 +33,7 @@ public struct Watch: Sendable {
             let messages = await console.follow(statuses, of: network)
             let condition = ChainCondition(statuses, in: ChainSurroundings(network))
             let frame = WatchFrame(
-                record: network.record, statuses: statuses, condition: condition, flags: flags.all,
+                record: network.record, statuses: statuses, condition: condition, incidents: flags.incidents,
                 consoleLines: console.recent)
             if let canvas {
                 let size = System.terminalSize() ?? (columns: 100, rows: 40)
@@ -39,7 +41,7 @@ public struct Watch: Sendable {
             } else {
                 for line in lineMode.lines(frame, fresh: isFirst ? [] : fresh) + messages { Console.print(line) }
                 if isFirst, !fresh.isEmpty {
-                    let count = Set(fresh.map(\.id)).count
+                    let count = flags.incidents.count
                     Console.print("\(count.counted("earlier fault")); see \(network.command("faults")).")
                 }
             }
@@ -50,30 +52,32 @@ public struct Watch: Sendable {
     }
 }
 
-/// Reads a ranger's list of faults whenever its count has changed.
+/// Reads a ranger's list of faults whenever its count has changed, or the chain was rolled back.
 struct FlagFollower {
-    private let network: any NetworkView
+    private let lab: FaultLab
     private var counts: [String: Int] = [:]
-    private var seen: Set<String> = []
-    /// In the order in which they appeared; at most `flagsMax`, the oldest go first.
-    private(set) var all: [FaultLab.Flag] = []
-
-    static let flagsMax = 1000
+    private var seen: [String: Set<Hash32>] = [:]
+    /// What `faults` lists.
+    private(set) var incidents: [[FaultLab.Flag]] = []
+    private var rollbacks: [UInt64] = []
 
     init(_ network: any NetworkView) {
-        self.network = network
+        lab = FaultLab(network)
     }
 
     /// The flags that are new since the last call.
     mutating func follow(_ statuses: [NodeStatus]) async -> [FaultLab.Flag] {
         var latest = counts
         for status in statuses { latest[status.node.name] = status.ranger?.faultCount ?? latest[status.node.name] }
-        guard latest != counts else { return [] }
+        let rolledBack: [UInt64] = statuses.compactMap { $0.watch?.clock.rolledBackAt }
+        guard latest != counts || rolledBack != rollbacks else { return [] }
         // What cannot be read now is asked for again.
-        guard let flags = try? await FaultLab(network).flags() else { return [] }
-        counts = latest
-        let fresh = flags.filter { seen.insert("\($0.ranger) \($0.id)").inserted }
-        all = (all + fresh).suffix(Self.flagsMax)
+        guard let flags = try? await lab.flags(), let injections = try? await lab.inquiry().outcomes() else {
+            return []
+        }
+        (counts, rollbacks, incidents) = (latest, rolledBack, Reports.incidents(flags, of: injections))
+        let fresh: [FaultLab.Flag] = flags.filter { seen[$0.ranger]?.contains($0.id) != true }
+        seen.merge(Dictionary(grouping: flags, by: \.ranger).mapValues { Set($0.map(\.id)) }) { $1 }
         return fresh
     }
 }

@@ -10,8 +10,8 @@ package struct WatchFrame {
     let record: NetworkRecord
     var statuses: [NodeStatus]
     let condition: ChainCondition
-    /// Oldest first.
-    let flags: [FaultLab.Flag]
+    /// As `faults` lists them.
+    let incidents: [[FaultLab.Flag]]
     /// The latest console.log lines, oldest first. They fill the rows that everything else leaves.
     var consoleLines: [String] = []
 
@@ -76,26 +76,23 @@ package struct WatchFrame {
         let count = hasRangers ? "\(faults.count)" : "unknown (no ranger is running)"
         lines.append(Self.cut("faults: \(count)", columns, faults.isEmpty ? nil : .red))
         lines += faults.flatMap { Self.folded($0, columns) }.map { Self.cut($0, columns, .red) }
+        lines += Reports.droppedProofs(statuses).map { Self.cut($0, columns) }
         lines += consoleLines.suffix(max(0, rows - 1 - lines.count)).map { Self.cut($0, columns) }
         return Array(lines.prefix(max(1, rows - 1)))
     }
 
-    /// Each fault once, with all who noticed it: the latest first, and of one height the one that convicts most.
     private var faultLines: [String] {
-        let finders = Dictionary(grouping: flags, by: \.id)
-        return finders.values.compactMap(\.first)
-            .sorted { ($0.height, $0.fault.guilty.count, $0.id.hex) > ($1.height, $1.fault.guilty.count, $1.id.hex) }
-            .map { flag in
-                let names = Set((finders[flag.id] ?? []).map(\.ranger)).sorted()
-                return "\(record.nodes.naming(flag.summary)) (detected by \(names.joined(separator: ", ")))"
-            }
+        incidents.map { proofs in
+            let names: String = Set(proofs.map(\.ranger)).sorted().joined(separator: ", ")
+            return "\(record.nodes.naming(Reports.text(ofIncident: proofs))) (detected by \(names))"
+        }
     }
 
     /// Whom a proof convicts. Whoever has stopped because of it is honest.
-    private var guilty: Set<Address> { Set(flags.flatMap(\.fault.guilty)) }
+    private var guilty: Set<Address> { Set(incidents.joined().flatMap(\.fault.guilty)) }
 
     private var table: [String] {
-        var table = Table("NODE", "STATE", "HEIGHT", "ROUND", "PEERS", "VALIDATED", "FAULTS", "HEAD")
+        var table = Table("NODE", "STATE", "HEIGHT", "ROUND", "PEERS", "VALIDATED", "PROOFS", "HEAD")
         for status in statuses {
             func text<Number: BinaryInteger>(_ number: Number?) -> String { number.map { "\($0)" } ?? "-" }
             table.add(

@@ -45,7 +45,8 @@ extension LabRun {
 
     private mutating func readFlags(_ place: Int, _ name: String, _ index: Int) {
         let faults = world.machines[index].disk.faults
-        for (id, fault) in faults.dropFirst(progress[place].faults) {
+        let total: Int = faults.count + world.machines[index].disk.droppedFaults
+        for (id, fault) in faults.suffix(max(0, total - progress[place].faults)) {
             var flag: Observations.Flag = Observations.Flag(
                 node: name, at: seen.now, id: id, kind: fault.kind.name, rule: fault.rule, height: fault.height,
                 block: fault.block, guilty: fault.guilty)
@@ -53,7 +54,7 @@ extension LabRun {
             seen.tell(flag)
             check(id, of: fault, at: index)
         }
-        progress[place].faults = faults.count
+        progress[place].faults = total
     }
 
     private mutating func check(_ id: Hash32, of fault: ProvenFault, at index: Int) {

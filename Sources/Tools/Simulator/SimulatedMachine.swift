@@ -34,6 +34,7 @@ public struct SimulatedMachine: Sendable {
         var silentThrough: Height?
         package var faults: [(id: Hash32, fault: ProvenFault)] = []
         var proofs: [(proof: FaultProof, fault: ProvenFault)] = []
+        var droppedFaults: Int = 0
         /// The forensic archive.
         package var archive: [SignedVote] = []
         /// What clients handed in here, in their envelopes.

@@ -137,7 +137,7 @@ extension World {
         for index in rangers.indices where isHonest(index) {
             let known: [DetectionLedger.Offence] = offences(at: index)
             let missing: Set<DetectionLedger.Offence> = wanted.subtracting(known).filter { offence in
-                known.count { $0.validator == offence.validator } < FaultDesk.faultsPerValidatorMax
+                known.count { $0.validator == offence.validator } < ProofRetention.proofsPerValidatorMax
             }
             if let height = missing.map(\.height).min() { return (height, index) }
         }

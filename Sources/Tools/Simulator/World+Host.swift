@@ -55,6 +55,13 @@ extension World {
         case .record(let proof, let fault, let isOwn):
             record(proof, fault, at: index)
             if origin.spec.rules.economy != nil { claim(proof, fault, of: index, isOwn: isOwn) }
+        case .dropProof(let id):
+            guard let place = machines[index].disk.faults.firstIndex(where: { $0.id == id }) else {
+                preconditionFailure("a node drops only proofs that it has recorded")
+            }
+            machines[index].disk.faults.remove(at: place)
+            machines[index].disk.proofs.remove(at: place)
+            machines[index].disk.droppedFaults += 1
         case .sidecar(let action): perform(action, of: index)
         case .rollBack(let eras): rollBack(by: eras, at: index)
         case .setTimer(let timer, let after): set(timer, after: after, at: index)

@@ -44,7 +44,7 @@ struct PendingSlashing {
     private func faults(knownTo ranger: NodeRecord?) async throws(TestnetError) -> [Fault] {
         let client = network.chainClient(preferring: ranger)
         let reports: [FaultReport] = try await onChain { () throws(ChainError) in
-            try await client.request(RangerAPI.faults(0, nil))
+            try await RangerAPI.allFaults { page throws(ChainError) in try await client.request(page) }
         }
         return reports.compactMap { fault in
             guard fault.guilty.contains(node.address), fault.isDrill != true, fault.isUndone != true else { return nil }

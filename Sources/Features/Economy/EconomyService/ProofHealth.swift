@@ -20,7 +20,7 @@ package func proofHealthChecks(_ context: RPCContext) async -> [HealthCheck] {
     var check = HealthCheck(UnclaimedProof.checkName)
     // A ranger keeps no more proofs than these for its claims.
     let limit = StakingAgent.findsMax
-    let records = await context.node.faults(from: max(0, count - limit), limit: limit)
+    let records = await context.node.faults(from: max(0, count - limit), limit: limit).map(\.record)
     for record in records {
         let fault = record.fault
         guard watch.eras?.hasUndone(fault, among: records.lazy.map(\.fault)) != true else { continue }

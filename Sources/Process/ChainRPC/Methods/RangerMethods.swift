@@ -17,14 +17,25 @@ func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         .asking(RangerAPI.faults) { page in
             let (start, limit) = context.listed(page)
-            return await context.node.faults(from: start, limit: limit).map(context.faultReporter())
+            let reporter: (FaultRecord) -> FaultReport = await context.faultReporter()
+            return await context.node.faults(from: start, limit: limit).map { position, record in
+                var report: FaultReport = reporter(record)
+                report.position = UInt64(position)
+                return report
+            }
         },
-        .asking(RangerAPI.fault) { id in
-            guard let record = await context.node.fault(id) else { return nil }
-            var report: FaultReport = await context.faultReporter()(record)
-            (report.proof, report.evidence) = (record.proof, await context.node.evidence(of: record))
-            return report
-        },
+        RPCMethod(
+            RangerAPI.fault.description,
+            .asking { arguments, writer throws(RPCError) in
+                guard let record = await context.node.fault(try arguments.parameters(of: RangerAPI.fault)) else {
+                    return writer.null()
+                }
+                var report: FaultReport = await context.faultReporter()(record)
+                (report.proof, report.evidence) = (record.proof, await context.node.evidence(of: record))
+                // The response has the proof twice in hexadecimal, which can be twice the usual limit.
+                writer.mayGrow(context.largeAnswers, "request one proof at a time")
+                writer.value(report.json)
+            }),
     ] + verdictMethods(context)
 }
 
@@ -93,7 +104,7 @@ extension RPCContext {
     /// Tests what rollbacks have done to a fault; nil on a chain that others run.
     private func faultStanding() async -> ((ProvenFault) -> FaultStanding)? {
         guard case .own(let chain) = profile.rules, let eras = await node.watchReport().eras else { return nil }
-        let sealed = await node.faults(from: 0, limit: limits.faultsListedMax).map(\.fault).filter(\.isSealed)
+        let sealed = await node.faults(from: 0, limit: .max).map(\.record.fault).filter(\.isSealed)
         let isChild = chain.rules.parent != nil
         return { fault in
             let known = sealed + [fault]

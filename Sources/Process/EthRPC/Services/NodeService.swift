@@ -99,7 +99,7 @@ public protocol NodeService: Sendable {
     func rounds(at height: Height) async -> HeightSummary?
 
     /// The faults that this node has proven or accepted, oldest first, at most `limit` from `start` on.
-    func faults(from start: Int, limit: Int) async -> [FaultRecord]
+    func faults(from start: Int, limit: Int) async -> [(position: Int, record: FaultRecord)]
 
     /// One fault with its proof, or nil.
     func fault(_ id: Hash32) async -> FaultRecord?

@@ -21,6 +21,8 @@ package struct FaultReport: JSONDocument, Hashable {
     package var proofSize: UInt64 = 0
     /// Only `ranger_getFault` returns these. In the first release, the proof alone is the evidence.
     package var proof, evidence: Bytes?
+    /// Only `ranger_getFaults` returns it. In earlier releases, the positions have no gaps.
+    package var position: UInt64?
 
     package static let format: JSONFormat<Self> = format("Fault", numbers: .quantity)
     /// The form of `faults --json`.
@@ -45,6 +47,7 @@ package struct FaultReport: JSONDocument, Hashable {
             fields.required("found", \.found, .string)
             fields.required("firstSeen", \.firstSeenMilliseconds, numbers, "Unix time in milliseconds.")
             fields.required("proofSize", \.proofSize, numbers)
+            fields.optional("position", \.position, numbers, "Its place in this node's list, which never changes.")
             fields.optional("proof", \.proof, .data)
             fields.optional("evidence", \.evidence, .data)
         }
@@ -59,5 +62,12 @@ extension FaultReport {
             era: fault.era, round: fault.round, block: fault.block, guilty: fault.guilty, expected: fault.expected,
             found: fault.found, firstSeenMilliseconds: record.firstSeenMilliseconds,
             proofSize: UInt64(record.proof.count))
+    }
+}
+
+extension [FaultReport] {
+    /// Where the next page begins, if this one was requested from `start`.
+    package func nextPosition(after start: UInt64) -> UInt64 {
+        last?.position.map { $0 &+ 1 } ?? start &+ UInt64(count)
     }
 }

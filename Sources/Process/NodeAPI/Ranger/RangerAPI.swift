@@ -8,7 +8,7 @@ package enum RangerAPI {
         result: "object", RangerReport.format)
 
     package static let faults: MethodDeclaration<(UInt64?, UInt64?), [FaultReport]> = .init(
-        "ranger_getFaults", "Returns the proven faults, oldest first.",
+        "ranger_getFaults", "Returns the proven faults from a position on, oldest first.",
         .optional("start", .quantityArgument), .optional("limit", .quantityArgument), result: "array of faults",
         .array(FaultReport.format))
 
@@ -42,4 +42,23 @@ package enum RangerAPI {
     package static let subscribe: MethodDeclaration<String, UInt64> = .init(
         "ranger_subscribe", "Subscribes to proven faults or to this node's verdicts (WebSocket only).",
         .subscription("faults or verdicts"), result: "subscription id", .quantity)
+}
+
+extension RangerAPI {
+    /// A node keeps far fewer faults than fit into these pages.
+    private static let faultPagesMax: Int = 1_000
+
+    /// All pages of `ranger_getFaults`.
+    package static func allFaults<Failure>(
+        reading read: (RPCRequest<[FaultReport]>) async throws(Failure) -> [FaultReport]
+    ) async throws(Failure) -> [FaultReport] {
+        var (all, start): ([FaultReport], UInt64) = ([], 0)
+        for _ in 0..<faultPagesMax {
+            let page: [FaultReport] = try await read(faults(start, nil))
+            if page.isEmpty { break }
+            all += page
+            start = page.nextPosition(after: start)
+        }
+        return all
+    }
 }

@@ -32,6 +32,7 @@ public struct RangerReport: Sendable {
     public var validatedHeight: Height
     public var followedHeight: Height
     public var faultCount: Int
+    public var droppedFaults: Int = 0
     public var rejectedReports: Int
     public var pendingEvidence: Int = 0
     public var penalisedPeers: Int
@@ -55,7 +56,9 @@ extension RangerReport: JSONDocument {
     package static let format: JSONFormat<Self> = .object("RangerStatus", blank: blank) { fields in
         fields.required("validatedHeight", \.validatedHeight, .quantity, "All blocks up to this one are valid.")
         fields.required("followedHeight", \.followedHeight, .quantity, "The highest sealed header.")
-        fields.required("faults", \.faultCount, .quantity)
+        fields.required("faults", \.faultCount, .quantity, "All proofs so far, and the position of the next one.")
+        fields.defaulted(
+            "droppedFaults", \.droppedFaults, .quantity, "Repetitions that have made room for later proofs.")
         fields.required("rejectedReports", \.rejectedReports, .quantity, "Fault reports that failed verification.")
         fields.defaulted("pendingEvidence", \.pendingEvidence, .quantity, "Proposals and proofs still being checked.")
         fields.required("penalisedPeers", \.penalisedPeers, .quantity)

@@ -29,6 +29,8 @@ final class MetaTable {
         case snapshotHold = "snapshot_hold"
         /// The number of slots that `StaleSlots` has deleted. Absent until it has run.
         case staleSlots = "stale_slots"
+        /// How many faults were stored by releases that never dropped one. Absent if all were.
+        case pinnedFaults = "pinned_faults"
     }
 
     private let read: Statement
@@ -95,6 +97,8 @@ final class MetaTable {
     func setHistory(_ history: CouncilHistory, ofFault id: Hash32) throws(StorageError) {
         try write.bind(1, Self.historyKey(id)).bind(2, history.rlp.hex).run()
     }
+
+    func removeHistory(ofFault id: Hash32) throws(StorageError) { try delete.bind(1, Self.historyKey(id)).run() }
 
     private static func historyKey(_ id: Hash32) -> String { "fault_history_\(id.hex)" }
 

@@ -6,7 +6,7 @@ internal import Primitives
 /// What rangers found: faults, and the certified blocks above a head that a fault has frozen.
 final class ReportTables {
     private let path: String
-    private let insertFault, countFaults, dropVoteFault, readFault, readFaults, readNewest, readProof: Statement
+    private let insertFault, countFaults, dropFault, readFault, readFaults, readNewest, readProof: Statement
     private let insertFollowed, readFollowed, lastFollowed, forgetFollowed: Statement
 
     private static let faultColumns = """
@@ -20,16 +20,12 @@ final class ReportTables {
             INSERT OR IGNORE INTO faults(\(Self.faultColumns), proof)
             VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12) RETURNING 1
             """)
-        countFaults = database.prepare("SELECT count(*) FROM faults")
-        dropVoteFault = database.prepare(
-            """
-            DELETE FROM faults WHERE rowid =
-                (SELECT rowid FROM faults WHERE kind IN ('PAIR', 'JUSTIFICATION') ORDER BY rowid LIMIT 1) RETURNING 1
-            """)
-        readFault = database.prepare("SELECT \(Self.faultColumns) FROM faults WHERE id = ?1")
+        countFaults = database.prepare("SELECT coalesce(max(rowid), 0), count(*) FROM faults")
+        dropFault = database.prepare("DELETE FROM faults WHERE id = ?1")
+        readFault = database.prepare("SELECT \(Self.faultColumns), rowid FROM faults WHERE id = ?1")
         readFaults = database.prepare(
-            "SELECT \(Self.faultColumns) FROM faults WHERE kind = ?1 AND height >= ?2 ORDER BY height, id")
-        readNewest = database.prepare("SELECT \(Self.faultColumns) FROM faults ORDER BY rowid DESC LIMIT ?1")
+            "SELECT \(Self.faultColumns), rowid FROM faults WHERE kind = ?1 AND height >= ?2 ORDER BY height, id")
+        readNewest = database.prepare("SELECT \(Self.faultColumns), rowid FROM faults ORDER BY rowid DESC LIMIT ?1")
         readProof = database.prepare("SELECT proof FROM faults WHERE id = ?1")
         insertFollowed = database.prepare(
             "INSERT OR REPLACE INTO followed(height, hash, block, crc) VALUES (?1, ?2, ?3, ?4)")
@@ -51,8 +47,9 @@ final class ReportTables {
         return try insertFault.first { (_) throws(StorageError) in true } ?? false
     }
 
-    func faultCount() throws(StorageError) -> Int {
-        try countFaults.first { (row) throws(StorageError) in Int(row.int64(0)) } ?? 0
+    /// The newest row is never deleted, so SQLite does not use a row id twice.
+    func faultCounts() throws(StorageError) -> (total: Int, kept: Int) {
+        try countFaults.first { (row) throws(StorageError) in (Int(row.int64(0)), Int(row.int64(1))) } ?? (0, 0)
     }
 
     func fault(_ id: Hash32) throws(StorageError) -> StoredFault? {
@@ -60,10 +57,7 @@ final class ReportTables {
         return try readFault.first { (row) throws(StorageError) in try fault(in: row) }
     }
 
-    /// Forgets the oldest fault that is about votes alone: no node stops for one. False where there is none.
-    func forgetVoteFault() throws(StorageError) -> Bool {
-        try dropVoteFault.first { (_) throws(StorageError) in true } ?? false
-    }
+    func drop(_ id: Hash32) throws(StorageError) { try dropFault.bind(1, id).run() }
 
     func faults(kind: String, from height: Height) throws(StorageError) -> [StoredFault] {
         try faults(readFaults.bind(1, kind).bind(2, height))
@@ -94,11 +88,13 @@ final class ReportTables {
     private func fault(in row: Statement) throws(StorageError) -> StoredFault {
         let guilty = row.bytes(6)
         guard guilty.count.isMultiple(of: 20) else { throw row.damaged(6, guilty.count.counted("byte")) }
-        return StoredFault(
+        var fault: StoredFault = .init(
             id: try row.hash(0), kind: row.text(1), rule: row.text(2), height: row.uint64(3),
             round: row.isNull(4) ? nil : row.uint64(4), block: try row.hash(5),
             guilty: stride(from: 0, to: guilty.count, by: 20).map { Address(guilty[$0..<$0 + 20]) },
             expected: row.text(7), found: row.text(8), origin: row.text(9), firstSeenMilliseconds: row.uint64(10))
+        fault.position = Int(row.int64(11)) - 1
+        return fault
     }
 
     // MARK: Followed blocks

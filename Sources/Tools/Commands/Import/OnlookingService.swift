@@ -12,7 +12,7 @@ extension OnlookingService {
     func syncing() async -> SyncReport? { nil }
     func sealers(at height: Height) async -> Sealers? { nil }
     func rounds(at height: Height) async -> HeightSummary? { nil }
-    func faults(from start: Int, limit: Int) async -> [FaultRecord] { [] }
+    func faults(from start: Int, limit: Int) async -> [(position: Int, record: FaultRecord)] { [] }
     func fault(_ id: Hash32) async -> FaultRecord? { nil }
     func explanation(of id: Hash32) async -> FaultExplanation? { nil }
 }

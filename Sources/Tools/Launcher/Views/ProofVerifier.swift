@@ -15,7 +15,7 @@ package actor ProofVerifier {
     private let network: any NetworkView
     private var genesis: Task<Genesis, any Error>?
     /// Most nodes report the same proofs, and each is fetched once.
-    private var checks: [Hash32: Task<ProvenFault, any Error>] = [:]
+    private var checks: [Hash32: Task<ProvenFault?, any Error>] = [:]
 
     private static let checksMax: Int = 8_192
 
@@ -43,7 +43,7 @@ package actor ProofVerifier {
         var verified: [FaultReport] = []
         for var report in reports {
             do {
-                let fault: ProvenFault = try await fault(report.id, from: client)
+                guard let fault = try await fault(of: report, from: client) else { continue }
                 guard report.states(fault) else {
                     throw ChainError.malformed("it proves this instead: \(fault.headline)")
                 }
@@ -58,11 +58,17 @@ package actor ProofVerifier {
         return verified
     }
 
-    private func fault(_ id: Hash32, from client: RPCClient) async throws -> ProvenFault {
-        if case .success(let fault) = await checks[id]?.result { return fault }
+    /// Nil if the node has dropped the proof since it listed it.
+    private func fault(of report: FaultReport, from client: RPCClient) async throws -> ProvenFault? {
+        let id: Hash32 = report.id
+        if case .success(let fault?) = await checks[id]?.result { return fault }
         if checks.count >= Self.checksMax { checks = [:] }
-        let check: Task<ProvenFault, any Error> = Task {
+        let check: Task<ProvenFault?, any Error> = Task {
             guard let evidence = try await client.call(RangerAPI.fault(id))?.evidenceFile else {
+                if let position = report.position, try await client.call(RangerAPI.faults(position, 1)).first?.id != id
+                {
+                    return nil
+                }
                 throw ChainError.malformed("the node has returned no proof")
             }
             return try await fault(provenBy: evidence).fault
