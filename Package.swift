@@ -310,7 +310,7 @@ let featureServices: [Target] = [
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
 let tools: [Target] = [
     // What is done to a network on purpose, and what must be seen then.
-    pure("Lab", uses: ["Primitives", "Chain", "Incidents"]),
+    pure("Lab", uses: ["Primitives", "Chain", "Ranger", "Incidents"]),
     pure(
         "Simulator",
         uses: [

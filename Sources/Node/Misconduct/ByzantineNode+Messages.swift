@@ -10,7 +10,7 @@ import Ranger
 extension ByzantineNode {
     /// The node wants to say `message`: so, otherwise, or not at all.
     mutating func say(_ message: Message, to numbers: [PeerNumber]) {
-        if let silentHeight, message.heightTold == silentHeight, message.isBy(address) { return }
+        if message.heightTold.map(silentHeights.contains) == true, message.isBy(address) { return }
         if servesForgery(inPlaceOf: message, to: numbers) { return }
         guard case .proposal(let proposal) = message, proposal.vote.validator == address else {
             return tell(message, to: numbers)

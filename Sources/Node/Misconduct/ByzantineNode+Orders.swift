@@ -105,7 +105,7 @@ extension ByzantineNode {
             } else if order.level == .sealed {
                 laxHeight = height
             } else if order.fault == .silentValidator {
-                silentHeight = height
+                silentHeights = silentHeights.suffix(OrderBook.turnsMax) + [height]
             }
         }
         self.stage = stage
@@ -197,7 +197,7 @@ extension ByzantineNode {
             if order.level == .fork { (fork, parted) = (nil, nil) }
             guard part.cast?.liars.contains(address) == true else { continue }
             if order.level == .sealed { laxHeight = nil }
-            if order.fault == .silentValidator { silentHeight = nil }
+            if order.fault == .silentValidator { silentHeights.removeAll { $0 == order.height } }
         }
         // Message rules can stall their height, so they end even if they have begun.
         for active in activeRules where isMeant(active.injection) {

@@ -28,8 +28,8 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
     var parted: PartedHalf?
     /// The latest height at which this validator seals a wrong block with its eyes shut.
     var laxHeight: Height?
-    /// The latest height at which this validator says nothing.
-    var silentHeight: Height?
+    /// The latest heights at which this validator signs and announces nothing.
+    var silentHeights: [Height] = []
     /// A transaction that is in the chain, for replaying it.
     public var lastIncluded: SentTransaction?
     /// The drill that this node is to hold, and the header of the block that it circulated last.
@@ -163,6 +163,8 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
         case .persist(let records):
             perform(action)
             for case .vote(let vote) in records where vote.kind == .prepare { contradict(vote) }
+        // An unsent commit would still reach others, in the certificate that this node serves.
+        case .sign(let vote) where silentHeights.contains(vote.height): break
         case .send(let message, let numbers): say(message, to: numbers)
         case .serveBlocks(let from, let count, let number): serve(from: from, count: count, to: number)
         case .append(let block):

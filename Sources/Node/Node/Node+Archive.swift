@@ -57,6 +57,7 @@ extension Node {
         let addition = ranger.archive.add(verified, head: followedHeight)
         if addition.isKept {
             voteQueue.addArchived(verified.value, isOwn: isOwn)
+            ranger.participation.add(verified.value, at: now)
             let height = verified.value.vote.height
             if forks.hasFork(at: height) { forks.scheduleRevision(at: height) }
         }

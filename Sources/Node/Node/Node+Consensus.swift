@@ -235,7 +235,7 @@ extension Node {
         if !replay.isEmpty { replay.sealed(validated.block, firstPendingOverride: overrides.all.first?.id) }
         heedCouncil(after: tail)
         time.sealed(hash, blockTime: blockTime)
-        ranger.sealed(SealedHeader(tail.header, hash: hash, certificate: certificate))
+        ranger.sealed(SealedHeader(tail.header, hash: hash, certificate: certificate), at: now)
         investigations.keep(validated.accessList, of: hash)
         for commit in seals.commits where isUnheard(commit.value) { archive(commit) }
         note(

@@ -77,6 +77,9 @@ extension Node {
 
     private mutating func route(_ message: Message, from peer: Peer) {
         let number = peer.number
+        if peer.isCouncil, let height = message.announcement?.height {
+            ranger.participation.addAnnouncement(of: height, by: peer.address)
+        }
         switch message {
         case .hello(let hello): greet(hello, from: peer)
         case .transactions(let envelopes): receive(transactions: envelopes, from: number)

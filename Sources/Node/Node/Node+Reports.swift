@@ -67,7 +67,14 @@ extension Node {
 
     /// How each member of the council of the next height has done its work lately, in the council's order.
     public var scores: [ValidatorScore] {
-        ranger.scores(of: council(at: tail.height + 1).members.map(\.address)) { committee(at: $0, parent: $1) }
+        ranger.scores(of: council(at: tail.height + 1).members.map(\.address), at: now) {
+            committee(at: $0, parent: $1)
+        }
+    }
+
+    /// By the monotonic clock. Nil if this process has not seen the head being voted on, so that only its timestamp tells.
+    public var millisecondsSinceHead: UInt64? {
+        ranger.participation.hasWitnessed(tail.header.number) ? time.millisecondsSinceHead : nil
     }
 
     /// All that a late sealed block says of its reads and writes, where this node has it.

@@ -227,7 +227,7 @@ extension Node {
     }
 
     mutating func followOne(_ block: CertifiedBlock) {
-        ranger.follow(block)
+        ranger.follow(block, at: now)
         archiveGenuine(block.certificate.votes)
         heedCouncil(after: ChainHead(block.block, certificate: block.certificate))
         emit(.follow(block))

@@ -68,7 +68,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         ranger = RangerState(seals: RecentSeals(memory.seals))
         table = PeerTable(bootstrap: settings.bootstrap)
         sidecars = SidecarState(index: SidecarIndex(memory.sidecars))
-        if let followed = memory.followed { ranger.follow(followed) }
+        if let followed = memory.followed { ranger.follow(followed, at: .zero) }
         for (earlier, later) in zip(memory.seals, memory.seals.dropFirst().map(\.height) + [next]) {
             ranger.archive.skip(after: earlier.height, before: later)
         }
@@ -78,6 +78,8 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         archiveGenuine(memory.archive)
         // These votes come from the disk, so they are neither stored nor relayed again.
         _ = voteQueue.takeArchived()
+        // The disk lacks the latest of them, so they do not show who was silent.
+        ranger.participation = ParticipationLog()
         if memory.lacksVotes, !isRanger || mayCouncilChange {
             recollection = Recollection(silentThrough: memory.silentThrough)
         }
@@ -159,6 +161,8 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
             eras.identity(at: kept + 1) == identity(at: kept + 1)
         { kept += 1 }
         next.ranger.archive.forget(above: kept)
+        next.ranger.participation = ranger.participation
+        next.ranger.participation.forget(above: memory.tail.height)
         next.previousEra = PreviousEra(
             eras: self.eras, councils: councils, head: followedHeight, shared: memory.tail.height,
             archive: ranger.archive, suspects: suspects)

@@ -36,6 +36,7 @@ public struct RangerState: Sendable {
     public var archive = VoteArchive()
     public var seals: RecentSeals
     public var desk: FaultDesk
+    public var participation: ParticipationLog = .init()
     /// The lowest height at which the chain was proven wrong: nothing is trusted from there on.
     public private(set) var frozen: Standstill?
     /// The newest sealed block seen, validated or not.
@@ -60,12 +61,15 @@ public struct RangerState: Sendable {
     }
 
     /// A block is the head now.
-    public mutating func sealed(_ block: SealedHeader) { seals.add(block) }
+    public mutating func sealed(_ block: SealedHeader, at now: Duration) {
+        seals.add(block)
+        participation.sealed(block.height, at: now, keepingFrom: seals.headers[0].height)
+    }
 
     /// A sealed block above the standstill, which nobody here has executed.
-    public mutating func follow(_ block: CertifiedBlock) {
+    public mutating func follow(_ block: CertifiedBlock, at now: Duration) {
         followed = block
-        seals.add(SealedHeader(block.block.header, hash: block.block.hash, certificate: block.certificate))
+        sealed(SealedHeader(block.block.header, hash: block.block.hash, certificate: block.certificate), at: now)
     }
 
     public mutating func reject(_ rejection: Rejection) {

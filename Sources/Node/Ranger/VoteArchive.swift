@@ -151,12 +151,6 @@ public struct VoteArchive: Sendable {
         heights[height]?.min { $0.key < $1.key }?.value.votes.first
     }
 
-    /// Whether `validator` has committed to `block` at `height`, in any round; nil where nothing of the height is here.
-    public func hasCommit(by validator: Address, to block: Hash32, at height: Height) -> Bool? {
-        guard heights[height] != nil else { return nil }
-        return shelf(of: validator, at: height).contains { $0.vote.kind == .commit && $0.vote.block == block }
-    }
-
     private func shelf(of validator: Address, at height: Height) -> [SignedVote] {
         heights[height]?[validator]?.votes ?? []
     }

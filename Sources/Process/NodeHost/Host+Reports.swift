@@ -56,6 +56,7 @@ extension Host {
             headHeight: node.tail.height, stopped: node.standstill?.1, haltedBecause: node.halted ?? patience.trouble,
             archivedVotes: node.ranger.archive.count, archivedHeights: node.ranger.archive.heightCount,
             keyClashes: node.keyClashes)
+        report.headAgeMilliseconds = node.millisecondsSinceHead
         if let silence = node.votingSilence {
             (report.silentThrough, report.silentUntilHeard) = (silence.through, silence.waitsFor)
         }

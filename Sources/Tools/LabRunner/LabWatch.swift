@@ -241,18 +241,7 @@ struct LabWatch: Sendable {
         notebook.tell { seen in
             seen.tell(Observations.Rejections(node: node.name, at: seen.now, reports: reports, peers: peers))
             seen.tellReading(of: .rejections, at: node.name)
-            for entry in status.scores {
-                for (score, count, last) in [
-                    (Expectation.Score.missingSeals, entry.sealsMissed, entry.lastSealMissed),
-                    (.unheard, entry.unheard, entry.lastUnheard),
-                    (.missedProposals, entry.proposalsMissed, entry.lastProposalMissed),
-                ] {
-                    seen.tell(
-                        Observations.Score(
-                            node: node.name, at: seen.now, score: score, about: entry.validator, count: UInt64(count),
-                            last: last))
-                }
-            }
+            seen.tell(status.scores, of: node.name)
             seen.tellReading(of: .scores, at: node.name)
         }
     }

@@ -1,19 +1,25 @@
 internal import Configuration
 internal import NodeAPI
 internal import Primitives
+import Ranger
 
 // From what nodes say to what people need to know.
 extension ChainCondition {
     public init(_ statuses: [NodeStatus], in surroundings: ChainSurroundings) {
         let assembly = Assembly(statuses)
         let leader = statuses.filter { $0.height != nil }.max { ($0.height ?? 0) < ($1.height ?? 0) }
-        let age = leader?.headAge(at: surroundings.now)
+        // A timestamp comes from the proposer's clock, which may be wrong.
+        let measured: UInt64? = statuses.filter { $0.height == leader?.height }.compactMap {
+            $0.watch?.headAgeMilliseconds
+        }.max()
+        let age = measured.map { $0 / 1_000 } ?? leader?.headAge(at: surroundings.now)
         let awaited = leader?.awaited
         let isLate = awaited == nil && Duration.seconds(age ?? 0) > max(surroundings.blockPeriod * 3, Self.patience)
         let words = ConditionWords(statuses, assembly, surroundings)
         (height, lastBlock) = (leader?.height, leader?.headTime)
         goesOn = assembly.canAgree && !isLate
-        states = words.states
+        conduct = statuses.conduct
+        states = words.states(convicted: conduct.filter { $0.proven != nil }.map(\.score.validator))
         names = [Address: String](
             statuses.map { ($0.node.address, $0.node.name) }, uniquingKeysWith: { first, _ in first })
 
@@ -41,7 +47,9 @@ extension ChainCondition {
             return
         }
         let since =
-            (leader?.headSince).map { " since \(System.clockTime($0)) (\(Self.text(ofAge: age ?? 0)))" } ?? ""
+            age.map {
+                " since \(System.clockTime(surroundings.now - min(surroundings.now, $0))) (\(Self.text(ofAge: $0)))"
+            } ?? ""
         let standing = "The chain has stalled at \(place)\(since)"
         guard !assembly.canAgree else {
             cause = words.cause ?? .unknown
@@ -187,9 +195,10 @@ struct ConditionWords {
 
     /// The state of a validator that was removed from the council.
     static let notInCouncil = "not in council"
+    static let convicted: String = "convicted"
 
     /// A word or two for each node whose process shows too little.
-    var states: [String: String] {
+    func states(convicted: [Address]) -> [String: String] {
         var states: [String: String] = [:]
         for status in statuses where status.state == .running {
             let name = status.node.name
@@ -198,6 +207,7 @@ struct ConditionWords {
             case .votesLost: states[name] = "not voting"
             case nil where status.node.role == .council && status.hasSeat == false: states[name] = Self.notInCouncil
             case nil where !assembly.canAgree && status.node.role == .council: states[name] = "no quorum"
+            case nil where convicted.contains(status.node.address): states[name] = Self.convicted
             default: break
             }
         }

@@ -34,6 +34,8 @@ public struct ChainCondition: Sendable {
     /// By a node's name, what it is in a word or two: more than its process shows.
     let states: [String: String]
     let names: [Address: String]
+    /// Of the members of the council.
+    let conduct: [ValidatorConduct]
 
     /// For `status --json`.
     var json: JSONValue {

@@ -4,6 +4,7 @@ package import Health
 internal import JSON
 internal import NodeAPI
 internal import Primitives
+import Ranger
 
 /// The health checks that compare all nodes of a network. They replace each node's own checks of the same names.
 package struct NetworkChecks {
@@ -46,7 +47,17 @@ package struct NetworkChecks {
             HealthCheck(
                 HealthCheck.rangers, rangers.flatMap(ranger),
                 inconclusive: gap(in: rangers) ?? outdated(lacking: unlistedRangers, of: "the connected rangers")),
-        ]
+        ] + conduct
+    }
+
+    /// A validator that is down or cut off has a finding that explains its silence.
+    var conduct: [HealthCheck] {
+        func name(_ validator: Address) -> String { condition.names[validator] ?? validator.hex }
+        var accounts: [ValidatorConduct] = condition.conduct
+        for index in accounts.indices where hindrances[name(accounts[index].score.validator)] != nil {
+            accounts[index].score.observed.removeAll { $0.kind != .censorship }
+        }
+        return HealthCheck.conduct(of: accounts, named: name)
     }
 
     private func outdated(lacking nodes: [Address], of group: String) -> String? {

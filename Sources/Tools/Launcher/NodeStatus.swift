@@ -40,6 +40,8 @@ public struct NodeStatus: Sendable {
     var rounds: HeightSummary?
     /// Validators are not asked for it.
     var ranger: RangerReport?
+    /// Validators are asked for it only if no ranger runs.
+    var conduct: [ValidatorConduct]?
     public var peers: UInt64?
     /// Whether it has a seat in the council of the next height; nil where nobody says.
     public var hasSeat: Bool?
@@ -86,6 +88,7 @@ public struct NodeStatus: Sendable {
     private func conditionValue(in condition: ChainCondition) -> String {
         if trouble == nil, let stopped { return "stopped at \(stopped.lastGoodHeight)" }
         let text = stateText(in: condition)
+        if text == ConditionWords.convicted { return state.rawValue }
         return text == ConditionWords.notInCouncil ? "no seat" : text
     }
 
@@ -111,6 +114,7 @@ public struct NodeStatus: Sendable {
             "links": links.map { .texts($0) } ?? .null,
             "silentThrough": number(watch?.silentThrough), "hasSeat": hasSeat.map { .bool($0) } ?? .null,
             "chain": condition.json,
+            "conduct": condition.conduct.first { $0.score.validator == node.address }?.json ?? .null,
         ]
         members.merge(fields) { $1 }
         guard node.role == .ranger else { return .object(members) }
@@ -211,6 +215,10 @@ public final class StatusReader: Sendable {
         guard status.state == .running, let client = clients[node.name] else { return status }
         do throws(RPCClientError) {
             try await Self.ask(client, &status)
+            if node.role == .ranger || !network.record.rangers.contains(where: network.isRunning) {
+                let request: RPCRequest<[ValidatorConduct]> = RangerAPI.conduct()
+                status.conduct = try await client.mixedBatch([request.raw]).valueUnlessRefused(of: request)
+            }
         } catch {
             status.trouble = error.description
             if network.supervisor.kind != .launcher { status.reach = .lost }

@@ -74,10 +74,15 @@ public enum Reports {
                 stopped.fault.map {
                     " \(network.command("faults show \($0.hex.prefix(10))")) explains the fault and how to save the proof."
                 } ?? ""
+            // Removing the convicted validators must leave a council.
+            let hasSurvivor: Bool = statuses.contains {
+                $0.hasSeat != false && $0.node.role == .council && !stopped.signers.contains($0.node.address)
+            }
+            let recover: String = hasSurvivor ? "recover" : "recover --keep-validators"
             let advice = Invocation.pastable(WatchFrame.cut(stopped.advice, 600), in: network.location)
             notices.append(
                 !network.hasParent
-                    ? "\(advice)\(proof) To roll back this network, run \(network.command("recover"))."
+                    ? "\(advice)\(proof) To roll back this network, run \(network.command(recover))."
                     : "\(proof.dropFirst()) A ranger submits the proof to the parent chain, which decides on "
                         + "the rollback.")
         }

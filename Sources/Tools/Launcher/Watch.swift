@@ -1,3 +1,4 @@
+import Health
 import IncidentClient
 import Incidents
 internal import NodeAPI
@@ -72,7 +73,7 @@ struct FlagFollower {
         let rolledBack: [UInt64] = statuses.compactMap { $0.watch?.clock.rolledBackAt }
         guard latest != counts || rolledBack != rollbacks else { return [] }
         // What cannot be read now is asked for again.
-        guard let flags = try? await lab.flags(), let injections = try? await lab.inquiry().outcomes() else {
+        guard let (flags, injections) = try? await (lab.flags(), lab.inquiry().outcomes()) else {
             return []
         }
         (counts, rollbacks, incidents) = (latest, rolledBack, Reports.incidents(flags, of: injections))
@@ -89,6 +90,7 @@ struct LineMode {
     private var states: [String: String] = [:]
     private var trouble: ChainCondition.Cause?
     private var goesOn = true
+    private var observations: [HealthFinding] = []
 
     mutating func lines(_ frame: WatchFrame, fresh: [FaultLab.Flag]) -> [String] {
         var lines: [String] = []
@@ -105,6 +107,11 @@ struct LineMode {
             head = height
             lines.append(frame.headLine)
         }
+        let current: [HealthFinding] = frame.observations
+        for new in current where !observations.contains(where: { $0.code == new.code && $0.subject == new.subject }) {
+            lines.append("\(new.subject): \(new.message)")
+        }
+        observations = current
         return lines + fresh.map { "FLAG \(frame.flagLine($0))" }
     }
 }

@@ -1,9 +1,11 @@
 internal import Chain
 internal import ChainAccess
 internal import Configuration
+import Health
 internal import JSON
 internal import NodeAPI
 internal import Primitives
+import Ranger
 
 /// What `watch` shows at one moment, as text. Knows no terminal.
 package struct WatchFrame {
@@ -71,6 +73,9 @@ package struct WatchFrame {
         }
         lines.append("")
         lines += Self.folded(condition.text, columns).map { Self.cut($0, columns, condition.goesOn ? nil : .yellow) }
+        lines += observations.flatMap { Self.folded("\($0.subject): \($0.message)", columns) }.map {
+            Self.cut($0, columns, .yellow)
+        }
         let hasRangers = statuses.contains { $0.ranger != nil }
         let faults = faultLines
         let count = hasRangers ? "\(faults.count)" : "unknown (no ranger is running)"
@@ -88,8 +93,14 @@ package struct WatchFrame {
         }
     }
 
-    /// Whom a proof convicts. Whoever has stopped because of it is honest.
-    private var guilty: Set<Address> { Set(incidents.joined().flatMap(\.fault.guilty)) }
+    private var guilty: [Address] { condition.conduct.filter { $0.proven != nil }.map(\.score.validator) }
+
+    /// What the rangers have observed and cannot prove.
+    var observations: [HealthFinding] {
+        NetworkChecks(statuses, condition, chainID: record.chainID).conduct.flatMap(\.findings).filter {
+            $0.code != .validatorConvicted
+        }
+    }
 
     private var table: [String] {
         var table = Table("NODE", "STATE", "HEIGHT", "ROUND", "PEERS", "VALIDATED", "PROOFS", "HEAD")

@@ -72,7 +72,7 @@ extension LabRun {
         seen.tell(
             Observations.Rejections(
                 node: name, at: seen.now, reports: node.ranger.desk.refusedCount, peers: progress[place].penalties))
-        readScores(of: node, name)
+        if node.isRanger { seen.tell(node.scores, of: name) }
         for clash in node.keyClashes {
             seen.tell(Observations.Notice(node: name, at: seen.now, notice: .keyClash, about: clash.address))
         }
@@ -84,22 +84,6 @@ extension LabRun {
         }
         if torn.contains(index) {
             seen.tell(Observations.Notice(node: name, at: seen.now, notice: .voteLogRepaired))
-        }
-    }
-
-    private mutating func readScores(of node: Node<SimulatedScheme>, _ name: String) {
-        for score in node.scores {
-            let counts = [
-                (Expectation.Score.missingSeals, score.sealsMissed, score.lastSealMissed),
-                (Expectation.Score.unheard, score.unheard, score.lastUnheard),
-                (Expectation.Score.missedProposals, score.proposalsMissed, score.lastProposalMissed),
-            ]
-            for (kind, count, last) in counts {
-                seen.tell(
-                    Observations.Score(
-                        node: name, at: seen.now, score: kind, about: score.validator, count: UInt64(count), last: last)
-                )
-            }
         }
     }
 

@@ -17,7 +17,9 @@ func healthMethods(_ context: RPCContext) -> [RPCMethod] {
 extension RPCContext {
     /// The verdict on the network. A node that does not know the addresses of the others has only its own checks.
     func healthReport() async -> HealthReport {
-        guard let networkHealth else { return HealthReport(await nodeChecks()) }
+        guard let networkHealth else {
+            return await HealthReport(nodeChecks() + HealthCheck.conduct(of: conduct(), named: \.hex))
+        }
         if let report = await networkHealth() { return report }
         let reason: String = "this node cannot query the nodes at the JSON-RPC addresses in its roster"
         return HealthReport(await nodeChecks() + [HealthCheck(HealthCheck.nodes, inconclusive: reason)])
@@ -63,7 +65,9 @@ extension RPCContext {
             // While a block is being stored, the offset may include a time jump that this header lacks.
             let offset: Int64 = watch.headHeight > head ? min(0, watch.clock.offset) : watch.clock.offset
             let made = UInt64(clamping: Int64(clamping: header.timestamp) &- offset / 1_000)
-            let (since, now) = (max(made, watch.clock.rolledBackAt ?? 0), rhythm.clock() / 1_000)
+            let now: UInt64 = rhythm.clock() / 1_000
+            let since: UInt64 =
+                watch.headAgeMilliseconds.map { now - min(now, $0 / 1_000) } ?? max(made, watch.clock.rolledBackAt ?? 0)
             observation.headAge = now - min(now, since)
             if !watch.clock.rhythm.waits {
                 let round = await node.rounds(at: head + 1)?.currentRound

@@ -36,6 +36,7 @@ func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.mayGrow(context.largeAnswers, "request one proof at a time")
                 writer.value(report.json)
             }),
+        .asking(RangerAPI.conduct) { await context.conduct() },
     ] + verdictMethods(context)
 }
 
@@ -86,6 +87,30 @@ extension RPCContext {
             let word = try? self.chain.storage(SystemAddress.rangers, Drill.slot(of: block), at: self.chain.headHeight)
             return word.map { !$0.isZero } ?? false
         }
+    }
+
+    /// The account of each member of the council.
+    func conduct() async -> [ValidatorConduct] {
+        let scores: [ValidatorScore] = await node.scores()
+        let records: [FaultRecord] = await node.faults(from: 0, limit: .max).map(\.record)
+        guard !records.isEmpty, let standing = await faultStanding() else {
+            return scores.map { ValidatorConduct($0, proven: nil) }
+        }
+        return scores.map { score in
+            let latest: FaultRecord? = records.last {
+                $0.fault.guilty.contains(score.validator) && !standing($0.fault).isUndone && !mayBeDrill($0)
+            }
+            return ValidatorConduct(score, proven: latest.map(FaultReport.init))
+        }
+    }
+
+    /// Also true while the author of a block with a wrong state root can still disclose it as a drill.
+    private func mayBeDrill(_ record: FaultRecord) -> Bool {
+        guard case .own(let chain) = profile.rules, let economy = chain.rules.economy else { return false }
+        let fault: ProvenFault = record.fault
+        let age: Height = self.chain.headHeight - min(self.chain.headHeight, fault.height)
+        return !fault.isSealed && fault.rule == BlockRule.stateRoot.rawValue && age <= Drill.safety(economy)
+            || isDrill(record) == true
     }
 
     /// Returns a function that reports a fault with what has become of it since it was proven.

@@ -9,11 +9,27 @@ extension ValidatorScore: JSONDocument {
         fields.required("sealsMissed", \.sealsMissed, .quantity, "Certificates without its seal.")
         fields.nullable("lastSealMissed", \.lastSealMissed, .quantity)
         fields.required(
-            "unheard", \.unheard, .quantity, "Heights at which no commit of it arrived, out of heightsHeard.")
+            "unheard", \.unheard, .quantity,
+            "Heights at which no vote or announcement of it arrived, out of heightsHeard.")
         fields.required("heightsHeard", \.heightsHeard, .quantity)
         fields.nullable("lastUnheard", \.lastUnheard, .quantity)
         fields.required("proposalsMissed", \.proposalsMissed, .quantity, "Failed rounds in which it was the proposer.")
         fields.nullable("lastProposalMissed", \.lastProposalMissed, .quantity)
         fields.required("equivocations", \.equivocations, .quantity)
+        fields.defaulted(
+            "observed", \.observed, .array(ConductObservation.format), "Lasting misbehavior that cannot be proven.")
+    }
+}
+
+extension ConductObservation: JSONDocument {
+    package static let format: JSONFormat<Self> = .object("ConductObservation", blank: .init(.silence)) { fields in
+        fields.required("kind", \.kind, .choice)
+        fields.required("blocks", \.blocks, .quantity, "In how many blocks it was seen.")
+        fields.required("since", \.since, .quantity, "The height of the first.")
+        fields.required("last", \.last, .quantity, "The height of the latest.")
+        fields.optional("account", \.account, .address, "The censored sender.")
+        fields.optional("transaction", \.transaction, .hash, "Its latest omitted transaction.")
+        fields.optional("waitedMilliseconds", \.waitedMilliseconds, .quantity, "The longest wait of one of them.")
+        fields.derived("text", .string) { $0.text }
     }
 }

@@ -7,6 +7,7 @@ package import Ranger
 /// Whether a validator or ranger takes part in its network.
 public struct WatchReport: Sendable {
     package var headHeight: Height = 0
+    package var headAgeMilliseconds: UInt64?
     package var condition: NodeCondition = .init()
     package var silentThrough: Height?
     package var silentUntilHeard: [Address] = []
@@ -25,6 +26,9 @@ public struct WatchReport: Sendable {
 
     package static let format: JSONFormat<Self> = .object("CouncilStatus", blank: .init()) { fields in
         fields.required("headHeight", \.headHeight, .quantity)
+        fields.nullable(
+            "headAgeMilliseconds", \.headAgeMilliseconds, .quantity,
+            "By this node's monotonic clock. Null if it has only loaded or fetched the head.")
         fields.inline(\.condition, NodeCondition.format)
         fields.nullable(
             "silentThrough", \.silentThrough, .quantity,

@@ -12,6 +12,10 @@ package enum RangerAPI {
         .optional("start", .quantityArgument), .optional("limit", .quantityArgument), result: "array of faults",
         .array(FaultReport.format))
 
+    package static let conduct: MethodDeclaration<Void, [ValidatorConduct]> = .init(
+        "ranger_conduct", "Returns what this node has proven against each validator, and what it has only observed.",
+        result: "array of objects", .array(ValidatorConduct.format))
+
     package static let fault: MethodDeclaration<Hash32, FaultReport?> = .init(
         "ranger_getFault",
         "Returns a fault with its proof. The evidence field is a file that anyone can verify with the genesis "

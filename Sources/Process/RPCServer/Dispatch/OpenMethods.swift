@@ -84,7 +84,8 @@ package enum OpenMethods {
         ],
         "plasma": ["history", "nodes"],
         "ranger": [
-            "explainFault", "findings", "getBadBlocks", "getFault", "getFaults", "status", "subscribe", "unsubscribe",
+            "conduct", "explainFault", "findings", "getBadBlocks", "getFault", "getFaults", "status", "subscribe",
+            "unsubscribe",
             "verdict",
         ],
         "rpc": ["modules"],

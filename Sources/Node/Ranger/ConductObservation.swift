@@ -1,0 +1,34 @@
+public import Primitives
+
+/// Lasting misbehavior that a node has seen and cannot prove. A slow machine or a broken link can look the same, so it
+/// convicts nobody. The raw values are part of the JSON output.
+public struct ConductObservation: Sendable, Hashable {
+    public enum Kind: String, Sendable, CaseIterable {
+        case silence, failedTurns, censorship
+    }
+
+    public var kind: Kind
+    /// In how many blocks it was seen, and the first and the latest of them.
+    public var blocks: Int = 0
+    public var since: Height = 0
+    public var last: Height = 0
+    /// For censorship: the sender, its latest omitted transaction, and the longest that one of them has waited.
+    public var account: Address?
+    public var transaction: Hash32?
+    public var waitedMilliseconds: UInt64?
+
+    public init(_ kind: Kind) { self.kind = kind }
+
+    mutating func count(_ height: Height) { (since, last, blocks) = (blocks == 0 ? height : since, height, blocks + 1) }
+
+    /// A clause whose subject is the validator.
+    public var text: String {
+        switch kind {
+        case .silence: "has sent no vote for \(blocks.counted("block")), since block \(since)"
+        case .failedTurns: "has made no acceptable proposal in its last \(blocks.counted("turn")), since block \(since)"
+        case .censorship:
+            "left valid transactions of \(account?.hex ?? "an account") out of \(blocks.counted("block")) with room "
+                + "between heights \(since) and \(last), while they waited for up to \((waitedMilliseconds ?? 0).grouped) ms"
+        }
+    }
+}

@@ -1,0 +1,57 @@
+public import Chain
+public import Primitives
+
+/// What this process has received from each validator at the latest heights.
+public struct ParticipationLog: Sendable {
+    /// Votes for a block may still arrive for this long after it is sealed.
+    public static let grace: Duration = .milliseconds(500)
+
+    struct Entry: Sendable {
+        /// The authors of any vote.
+        var voters: Set<Address> = []
+        var preparers: Set<Address> = []
+        var firstRoundPreparers: Set<Address> = []
+        /// An honest validator casts no vote if the quorum is faster than its own execution, but it announces the block.
+        var announcers: Set<Address> = []
+        /// When each validator's proposal for round 0 arrived.
+        var proposals: [Address: Duration] = [:]
+        var sealedAt: Duration?
+    }
+
+    private(set) var entries: [Height: Entry] = [:]
+
+    public init() {}
+
+    /// The caller limits the heights to those that its `VoteArchive` covers.
+    public mutating func add(_ signed: SignedVote, at now: Duration) {
+        let (vote, validator): (Vote, Address) = (signed.vote, signed.validator)
+        entries[vote.height, default: Entry()].voters.insert(validator)
+        if vote.kind == .prepare { entries[vote.height]?.preparers.insert(validator) }
+        guard vote.round == 0 else { return }
+        if vote.kind == .prepare { entries[vote.height]?.firstRoundPreparers.insert(validator) }
+        if vote.kind == .proposal, proposalTime(of: validator, at: vote.height) == nil {
+            entries[vote.height]?.proposals[validator] = now
+        }
+    }
+
+    public mutating func addAnnouncement(of height: Height, by validator: Address) {
+        entries[height]?.announcers.insert(validator)
+    }
+
+    /// - Parameter oldest: The lowest height that is still of interest.
+    mutating func sealed(_ height: Height, at now: Duration, keepingFrom oldest: Height) {
+        entries[height]?.sealedAt = now
+        if entries.count > 2 * RecentSeals.heightsMax { entries = entries.filter { $0.key >= oldest } }
+    }
+
+    public mutating func forget(above height: Height) { entries = entries.filter { $0.key <= height } }
+
+    public func proposalTime(of proposer: Address, at height: Height) -> Duration? {
+        entries[height]?.proposals[proposer]
+    }
+
+    /// Whether the block was voted on while this node listened. A block that it has only fetched comes without prepares.
+    public func hasWitnessed(_ height: Height, quorum: Int = 1) -> Bool {
+        entries[height]?.preparers.count ?? 0 >= quorum
+    }
+}

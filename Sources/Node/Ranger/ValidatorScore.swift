@@ -1,0 +1,126 @@
+public import Chain
+public import Primitives
+
+/// A node's account of one validator over the latest blocks, from what it has received (faults.md).
+public struct ValidatorScore: Sendable, Hashable {
+    public var validator: Address
+    /// Sealed heights whose committee the validator was in.
+    public var heights: Int = 0
+    /// Certificates without its seal. A certificate needs only a quorum, so honest validators miss some.
+    public var sealsMissed: Int = 0
+    public var lastSealMissed: Height?
+    /// Heights without a sign of it, out of `heightsHeard`.
+    public var unheard: Int = 0
+    /// Heights whose voting this node has witnessed, apart from those whose votes may still arrive.
+    public var heightsHeard: Int = 0
+    public var lastUnheard: Height?
+    /// Failed rounds in which it was the proposer, whatever the cause.
+    public var proposalsMissed: Int = 0
+    public var lastProposalMissed: Height?
+    /// Proofs of its conflicting votes.
+    public var equivocations: Int = 0
+    public var observed: [ConductObservation] = []
+
+    package static let blank: ValidatorScore = .init(validator: .zero)
+
+    /// Silence must last this many blocks and turns. Only in its turn does the council wait for a validator.
+    public static let silentBlocksMin: Int = 8
+    public static let silentTurnsMin: Int = 2
+    public static let failedTurnsMin: Int = 3
+}
+
+extension RangerState {
+    /// The scores of `members`, in their order.
+    ///
+    /// - Parameter committee: The committee for the child of a parent.
+    public func scores(
+        of members: [Address], at now: Duration, committee: (_ height: Height, _ parent: Hash32) -> Committee
+    ) -> [ValidatorScore] {
+        var tallies: [Address: ConductTally] = Dictionary(uniqueKeysWithValues: members.map { ($0, ConductTally($0)) })
+        let newest: Height = seals.headers.last?.height ?? 0
+        for sealed in seals.headers {
+            let committee: Committee = committee(sealed.height, sealed.header.parentHash)
+            let entry: ParticipationLog.Entry? = participation.entries[sealed.height]
+            // Honest validators stop voting at an invalid block.
+            let isJudged: Bool =
+                sealed.height < min(newest, frozen?.height ?? .max)
+                && participation.hasWitnessed(sealed.height, quorum: committee.quorum)
+                && entry?.sealedAt.map { now - $0 >= ParticipationLog.grace } == true
+            let signers: Set<Address> = Set(sealed.certificate.signers)
+            for member in committee.members {
+                tallies[member.address]?.add(sealed, signers, of: committee, entry, isJudged: isJudged)
+            }
+        }
+        let scores: [ValidatorScore] = members.compactMap { tallies[$0]?.result }
+        // If round 0 fails for every proposer, the timeout is too short for the network.
+        let isSlow: Bool = members.allSatisfy { tallies[$0]?.hasFailedLatestTurn == true }
+        return scores.map { score in
+            var score: ValidatorScore = score
+            if isSlow { score.observed.removeAll { $0.kind == .failedTurns } }
+            score.equivocations = desk.equivocations(of: score.validator, from: seals.headers.first?.height ?? 0)
+            return score
+        }
+    }
+}
+
+/// Computes one validator's score from its heights, in ascending order.
+private struct ConductTally {
+    private var score: ValidatorScore
+    /// The heights since its latest vote.
+    private var silence: ConductObservation = .init(.silence)
+    private var silentTurns: Int = 0
+    /// Those of them that it has announced. They count as unheard only if the silence lasts.
+    private var announced: Int = 0
+    private var failures: ConductObservation = .init(.failedTurns)
+
+    init(_ validator: Address) { score = ValidatorScore(validator: validator) }
+
+    private var isSilent: Bool {
+        silence.blocks >= ValidatorScore.silentBlocksMin && silentTurns >= ValidatorScore.silentTurnsMin
+    }
+
+    var hasFailedLatestTurn: Bool { failures.blocks > 0 }
+
+    var result: ValidatorScore {
+        var result: ValidatorScore = score
+        result.observed = isSilent ? [silence] : failures.blocks >= ValidatorScore.failedTurnsMin ? [failures] : []
+        return result
+    }
+
+    mutating func add(
+        _ sealed: SealedHeader, _ signers: Set<Address>, of committee: Committee, _ entry: ParticipationLog.Entry?,
+        isJudged: Bool
+    ) {
+        let (validator, height, round): (Address, Height, UInt64) = (
+            score.validator, sealed.height, sealed.certificate.round
+        )
+        func proposes(_ round: UInt64) -> Bool { committee.proposer(height: height, round: round).address == validator }
+        score.heights += 1
+        if !signers.contains(validator) { (score.sealsMissed, score.lastSealMissed) = (score.sealsMissed + 1, height) }
+        if (0..<min(round, UInt64(committee.count))).contains(where: proposes) {
+            (score.proposalsMissed, score.lastProposalMissed) = (score.proposalsMissed + 1, height)
+        }
+        let hasVoted: Bool = signers.contains(validator) || entry?.voters.contains(validator) == true
+        if hasVoted {
+            // It has returned from an outage, which explains the turns that it missed.
+            if isSilent { failures.blocks = 0 }
+            (silence.blocks, silentTurns, announced) = (0, 0, 0)
+        }
+        // Only round 0 counts as a turn: a later proposer depends on the round changes of others. A proposal that other
+        // validators have prepared was acceptable, even if the round failed.
+        let isTurn: Bool = proposes(0)
+        let hasFailed: Bool =
+            isTurn && round > 0
+            && entry?.firstRoundPreparers.count(where: { $0 != validator }) ?? 0 < max(1, committee.faultTolerance)
+        if isTurn, !hasFailed { failures.blocks = 0 }
+        guard isJudged else { return }
+        score.heightsHeard += 1
+        if hasFailed { failures.count(height) }
+        guard !hasVoted else { return }
+        silence.count(height)
+        if isTurn { silentTurns += 1 }
+        guard isSilent || isTurn || entry?.announcers.contains(validator) != true else { return announced += 1 }
+        (score.unheard, score.lastUnheard) = (score.unheard + 1, height)
+        if isSilent { (score.unheard, announced) = (score.unheard + announced, 0) }
+    }
+}
