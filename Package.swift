@@ -134,7 +134,7 @@ let node: [Target] = [
             "Consensus", "Ranger",
         ]),
     // The records and verdicts of injections, and the explanation of a height.
-    pure("Incidents", uses: ["Primitives", "Consensus"]),
+    pure("Incidents", uses: ["Primitives", "Chain", "Ranger"]),
     // Nodes that break the rules on purpose.
     pure(
         "Misconduct",

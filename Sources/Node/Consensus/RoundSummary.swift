@@ -16,8 +16,8 @@ public struct RoundSummary: Sendable, Hashable {
     public var otherCommits: Int = 0
     /// Why this validator has rejected the proposal.
     public var rejection: String?
-
-    package static let sealedVerdict: String = "sealed"
+    /// False if no quorum has asked for this round, so that its proposer was not allowed to propose (R6).
+    fileprivate var hasBegun: Bool = true
 
     public var matchingPrepares: Int { prepares.count - otherPrepares }
     public var matchingCommits: Int { commits.count - otherCommits }
@@ -44,6 +44,7 @@ public struct RoundSummary: Sendable, Hashable {
             commits: authors { $0.kind == .commit && $0.round == round },
             roundChanges: authors { $0.kind == .roundChange && $0.round > round }, quorum: committee.quorum,
             isDecided: isDecided)
+        hasBegun = round == 0 || authors { $0.kind == .roundChange && $0.round >= round }.count >= quorum
         countOthers(among: votes.filter { $0.vote.round == round })
     }
 
@@ -59,7 +60,8 @@ public struct RoundSummary: Sendable, Hashable {
 
     /// One sentence for people.
     public var verdict: String {
-        if isDecided { return Self.sealedVerdict }
+        if isDecided { return "sealed" }
+        if proposed == nil, !hasBegun { return "fewer than \(quorum) validators asked for this round" }
         if proposed == nil { return "no proposal from \(proposer.short) arrived" }
         if let rejection { return "the proposal was rejected: \(rejection)" }
         for (kind, count, others) in [
@@ -87,6 +89,7 @@ extension QBFT {
             commits: keeper.votes(.commit, round: round).map(\.validator).sorted(),
             roundChanges: keeper.roundChanges.filter { $0.round > round }.map(\.validator).sorted(),
             quorum: committee.quorum, isDecided: isDecided)
+        summary.hasBegun = round == 0 || keeper.roundChanges.count { $0.round >= round } >= committee.quorum
         summary.countOthers(among: keeper.votes(.prepare, round: round) + keeper.votes(.commit, round: round))
         return summary
     }

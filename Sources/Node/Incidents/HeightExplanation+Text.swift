@@ -1,20 +1,39 @@
+import Chain
 import Primitives
+import Ranger
 
 extension HeightExplanation {
     /// The rounds of a long stall repeat each other.
     private static let roundsShownMax: Int = 6
 
-    /// How the height ended, then each round, and then the proofs.
+    private static let erasShownMax: Int = 3
+
+    /// How the height ended, each round, the proofs, and then the same for discarded eras.
     public var lines: [String] {
-        var lines: [String] = conclusion + rounds.prefix(Self.roundsShownMax).flatMap(lines(of:))
-        if rounds.count > Self.roundsShownMax, let last = rounds.last {
-            if rounds.count > Self.roundsShownMax + 1 { lines.append("…") }
-            lines += self.lines(of: last)
-        }
+        var lines: [String] = conclusion + lines(of: rounds)
         if !nodesLackingBlobs.isEmpty {
             lines.append(
                 "A blob of the block is unavailable to \(nodesLackingBlobs.enumeration). Withholding cannot be proven.")
         }
+        lines += self.lines(of: proofs, after: rounds)
+        for old in discarded.reversed().prefix(Self.erasShownMax) {
+            lines.append("A rollback has discarded what happened at this height in era \(old.era):")
+            lines += (self.lines(of: old.rounds) + self.lines(of: old.proofs, after: old.rounds)).map { "  " + $0 }
+        }
+        if discarded.count > Self.erasShownMax {
+            lines.append("The JSON output also has \((discarded.count - Self.erasShownMax).counted("earlier era")).")
+        }
+        return lines + (diagnosis?.disturbanceLines ?? [])
+    }
+
+    private func lines(of rounds: [RoundAccount]) -> [String] {
+        let rest: ArraySlice<RoundAccount> = rounds.dropFirst(Self.roundsShownMax)
+        return rounds.prefix(Self.roundsShownMax).flatMap(\.lines) + (rest.count > 1 ? ["…"] : [])
+            + (rest.last?.lines ?? [])
+    }
+
+    private func lines(of proofs: [ProofSummary], after rounds: [RoundAccount]) -> [String] {
+        var lines: [String] = []
         // The conflicting votes of a fork add nothing to its own proof.
         let forks: [ProofSummary] = proofs.filter { $0.rule == "fork" }
         let proofs: [ProofSummary] = forks.isEmpty ? proofs : forks
@@ -24,15 +43,36 @@ extension HeightExplanation {
             guard let proof = proofs.first(where: { $0.headline == headline }) else { continue }
             lines.append("Proof \(proof.id.hex.prefix(10)): \(views.naming(headline)).")
             if !hasValues {
-                lines.append(views.naming("  \(proof.rule): expected \(proof.expected), found \(proof.found)"))
+                lines.append(
+                    Self.spellingOutRules(
+                        views.naming("  \(proof.rule): expected \(proof.expected), found \(proof.found)")))
             }
         }
         return lines
     }
 
+    /// Replaces codes such as E4, whose capital letter no hash or name has.
+    private static func spellingOutRules(_ text: String) -> String {
+        Contradiction.allCases.reduce(text) { text, rule in
+            let name: String =
+                switch rule {
+                case .doubleCommit: "double commit"
+                case .doublePrepare: "double prepare"
+                case .crossVote: "prepare and commit for different blocks"
+                case .amnesia: "amnesia"
+                case .doubleRoundChange: "double round change"
+                case .doubleProposal: "double proposal"
+                }
+            return text.replacing(rule.rawValue, with: name)
+        }
+    }
+
     private var conclusion: [String] {
+        let reason: String = diagnosis?.reason.map { ": \($0)" } ?? ""
         let halted: [String] = views.filter { $0.halt != nil }.map(\.name)
         let stop: String? = halt.map { "\(halted.enumeration) halted after block \($0.lastGood): \($0.reason)." }
+        let unavailable: [String] = diagnosis?.unavailable.map { "\($0.node) (\($0.reason))" } ?? []
+        let absent: [String] = unavailable.isEmpty ? [] : ["Cannot vote: \(unavailable.enumeration)."]
         switch ending {
         case .sealed: return certificates.map { "Block \(height) was sealed in round \($0.round)." }
         case .invalid, .forked: return [stop ?? "Two blocks were sealed at height \(height)."]
@@ -44,47 +84,12 @@ extension HeightExplanation {
             ]
         case .noQuorum:
             return [
-                "Block \(height) cannot be sealed: it needs \((quorum ?? committee.count).counted("vote")) from its "
-                    + "committee (\(committee.joined(separator: ", "))), which is the same in every round.",
-                "Cannot vote: " + unavailable.map { "\($0.node) (\($0.reason))" }.enumeration + ".",
-            ]
-        case .voting: return ["Block \(height) is not sealed yet."]
+                "Block \(height) cannot be sealed\(reason).",
+                "Its committee (\(committee.joined(separator: ", "))) is the same in every round.",
+            ] + absent
+        case .voting: return ["Block \(height) is not sealed yet\(reason)."] + absent
         case .waiting: return ["Block \(height) has not been proposed. The latest block is \(views.currentHeight - 1)."]
         }
     }
 
-    private func lines(of round: Round) -> [String] {
-        let sealed: [HeightView.Certificate] = certificates.filter { $0.round == round.number }
-        let seals: [String] = sealed.map { "  \($0.signers.map(views.name).enumeration) sealed \($0.block.short)." }
-        let title: String = "Round \(round.number):"
-        guard !round.blocks.isEmpty else {
-            let isSilence: Bool = round.isRecorded && sealed.isEmpty
-            let fact: String =
-                isSilence ? "No validator has a proposal from it." : "No validator has the round's messages."
-            return ["\(title) it was \(round.proposer)'s turn. \(fact)"] + seals
-        }
-        var lines: [String] = ["\(title) \(round.proposer) proposed \(round.blocks.map(\.short).enumeration)."]
-        lines += round.rejections.map { "  \($0.nodes.enumeration) rejected it: \($0.reason)" }
-        // The votes of a fork were split between two blocks.
-        guard ending != .forked else { return lines + seals }
-        if round.rejections.isEmpty, sealed.isEmpty,
-            let proof = proofs.first(where: { $0.refutesBlock && round.blocks.contains($0.block) })
-        {
-            // Nodes forget their rejections when they restart.
-            return lines + ["  It is invalid, as proof \(proof.id.hex.prefix(10)) shows."]
-        }
-        let hasPrepared: Bool = !sealed.isEmpty || round.prepares >= quorum ?? 0
-        let (kind, count, missing): (String, Int, [String]) =
-            hasPrepared
-            ? ("commit", round.commits, round.missingCommits) : ("prepare", round.prepares, round.missingPrepares)
-        let silent: [String] = missing.filter { node in !round.rejections.contains { $0.nodes.contains(node) } }
-        if !silent.isEmpty {
-            let start: String = sealed.isEmpty ? "No \(kind) came" : "The quorum was complete without a commit"
-            lines.append("  \(start) from \(silent.enumeration).")
-        }
-        if sealed.isEmpty, let quorum, count < quorum {
-            lines.append("  No validator received more than \(count) of the \(quorum.counted(kind)) that it needs.")
-        }
-        return lines + seals
-    }
 }

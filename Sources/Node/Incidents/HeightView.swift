@@ -1,36 +1,37 @@
-public import Consensus
 public import Primitives
+public import Ranger
 
 /// What one node knows about one height.
 public struct HeightView: Sendable {
-    public struct Certificate: Sendable, Hashable {
-        public let round: UInt64
-        public let block: Hash32
-        public let signers: [Address]
-
-        public init(round: UInt64, block: Hash32, signers: [Address]) {
-            (self.round, self.block, self.signers) = (round, block, signers)
-        }
-    }
 
     public let name: String
     public let address: Address
     /// Why the node was not asked, such as "stopped". The fields below are then empty.
     public var absence: String?
     public var head: Height = 0
-    public var peers: [Address] = []
+    /// Nil if it has not reported them.
+    public var peers: [Address]?
+    /// Why it cannot vote although it runs.
+    public var inability: String?
+    public var disturbances: [ActiveDisturbance] = []
     /// Set if the node has halted at an invalid block or a fork.
     public var halt: (lastGood: Height, isFork: Bool, reason: String)?
     /// In ascending order. Nil if the node does not know the committee of the height.
     public var committee: (members: [Address], quorum: Int)?
-    public var certificate: Certificate?
-    public var rounds: [RoundSummary] = []
+    public var certificate: HeightRecord.Certificate?
+    /// Including those of discarded eras.
+    public var records: [HeightRecord] = []
     /// Of any height.
     public var proofs: [ProofSummary] = []
     /// The sealed blocks, of any height, with a blob that no peer has delivered to the node.
     public var blocksLackingBlobs: [Hash32] = []
 
     public init(name: String, address: Address) { (self.name, self.address) = (name, address) }
+
+    /// Sets `inability`, after `halt`.
+    public mutating func setInability(hasFailed: Bool, hasLostVotes: Bool) {
+        inability = hasFailed || halt != nil ? "halted" : hasLostVotes ? "lost its vote log" : nil
+    }
 }
 
 extension [HeightView] {

@@ -59,6 +59,8 @@ public enum Action: Sendable {
     indirect case record(FaultProof, ProvenFault, isOwn: Bool)
     /// Delete a repetition that has made room for the proof recorded before.
     case dropProof(Hash32)
+    /// Replace the stored record of a faulty height. Nil deletes it.
+    indirect case storeRecord(HeightRecord.Key, HeightRecord?)
     /// Go back on disk to the last block that the chain shares with these decisions, and begin the vote log anew; answer
     /// with `.rolledBack`. Whatever was asked before needs no answer.
     case rollBack(by: Eras)

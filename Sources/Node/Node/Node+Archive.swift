@@ -59,6 +59,7 @@ extension Node {
             voteQueue.addArchived(verified.value, isOwn: isOwn)
             ranger.participation.add(verified.value, at: now)
             let height = verified.value.vote.height
+            noteChange(at: height)
             if forks.hasFork(at: height) { forks.scheduleRevision(at: height) }
         }
         for proof in addition.proofs { verifyOwn(proof) }

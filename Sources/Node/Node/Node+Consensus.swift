@@ -108,6 +108,7 @@ extension Node {
     private mutating func refuse(_ block: Block, hash: Hash32, why: String) {
         let proposal = buffer.proposal(of: hash)
         investigations.record(.init(block, hash: hash, why: why, proposal: proposal?.vote))
+        noteChange(at: consensus.height)
         if let proposal {
             let vote = proposal.vote
             note(.proposalRefused(height: vote.vote.height, round: vote.vote.round, proposer: vote.validator, why: why))
@@ -236,6 +237,8 @@ extension Node {
         heedCouncil(after: tail)
         time.sealed(hash, blockTime: blockTime)
         ranger.sealed(SealedHeader(tail.header, hash: hash, certificate: certificate), at: now)
+        noteChange(at: height)
+        if height.isMultiple(of: FaultyHeights.storingPeriod) { storeRecords() }
         investigations.keep(validated.accessList, of: hash)
         for commit in seals.commits where isUnheard(commit.value) { archive(commit) }
         note(

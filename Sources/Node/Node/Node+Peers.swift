@@ -187,6 +187,7 @@ extension Node {
         reviseRequest()
         for height in forks.heights { reviseFork(at: height) }
         if !runState.isRollingBack { storeVotes() }
+        storeRecords()
         offerProofs(to: table.numbers)
         examineSuspects()
         accuseFurtherSealers()

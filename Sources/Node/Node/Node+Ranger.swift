@@ -66,6 +66,7 @@ extension Node {
                 tell(proof, showing: fault, except: number)
             }
             heed(proof.id, fault, of: proof, from: number)
+            keepRecord(of: proof, dropping: dropped.map(\.fault))
             accuseFurtherSealers()
         case .refused(let why):
             ranger.desk.refuse(proof.id, isFinal: isJudgeable(proof))

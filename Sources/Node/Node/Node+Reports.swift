@@ -47,9 +47,7 @@ extension Node {
         return (0...min(last, Self.roundsToldMax)).map { round in
             var summary: RoundSummary = RoundSummary(
                 height, round: round, votes, of: committee, isDecided: round == sealed)
-            summary.rejection =
-                badBlocks.entries.first { $0.hash == summary.proposed }?.why
-                ?? sidecars.watch.refusal(of: summary.proposed)
+            summary.rejection = rejection(of: summary.proposed)
             return summary
         }
     }

@@ -130,6 +130,7 @@ extension Node {
         prove(with: nil)
         examineSuspects(includingCandidates: true)
         for height in forks.heights { reviseFork(at: height, isLastChance: true) }
+        storeRecords()
         runState.beginRollback(to: eras)
 
         mempool.dropPostponed()

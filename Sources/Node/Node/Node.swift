@@ -35,6 +35,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     var voteQueue = VoteQueue()
     var proofQueue = ProofQueue()
     var forks = ForkTracker()
+    var faultyHeights: FaultyHeights = .init()
     var investigations = BlockInvestigations()
     var suspects: SuspectProposals = SuspectProposals()
     var previousEra: PreviousEra?
@@ -74,6 +75,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         }
         recallStandstill(memory)
         restoreFaults(from: memory)
+        for record in memory.heightRecords { faultyHeights.records[record.key] = record }
         recall(memory.proofs)
         archiveGenuine(memory.archive)
         // These votes come from the disk, so they are neither stored nor relayed again.
@@ -152,6 +154,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         next.ranger = RangerState(
             desk: ranger.desk, seals: RecentSeals(ranger.seals.headers.filter { $0.height <= memory.tail.height }))
         next.ranger.desk.stopWaiting()
+        next.faultyHeights = faultyHeights
         // They explain the failed rounds of the heights that are kept.
         for entry in badBlocks.entries { next.investigations.record(entry) }
         next.ranger.archive = ranger.archive

@@ -85,6 +85,7 @@ public struct NodeMemory: Sendable {
     public var proofs: [(proof: FaultProof, fault: ProvenFault)] = []
     /// The proofs that an earlier release has stored.
     public var pinnedProofs: Set<Hash32> = []
+    public var heightRecords: [HeightRecord] = []
     /// The newest sealed block above a frozen head.
     public var followed: CertifiedBlock?
     /// The latest sealed headers, ascending; at most `RecentSeals.heightsMax` count.

@@ -133,10 +133,7 @@ extension HeightView {
     fileprivate mutating func readStatus(_ client: RPCClient) async throws(ChainError) {
         // This block is on disk, so its certificate can be read.
         head = try await client.result(of: EthAPI.blockNumber())
-        let status: WatchReport = try await client.result(of: CouncilAPI.status())
-        peers = status.peers ?? []
-        blocksLackingBlobs = status.unavailableBlobs.map(\.block)
-        halt = status.stopped.map { ($0.lastGoodHeight, $0.cause == .fork, $0.reason) }
+        read(try await client.result(of: CouncilAPI.status()))
     }
 
     fileprivate mutating func readConsensus(at height: Height, _ client: RPCClient) async throws(ChainError) {
@@ -144,12 +141,15 @@ extension HeightView {
         if height <= head, let sealed = try await client.result(of: CouncilAPI.certificate(block))?.certificate,
             sealed.height == height
         {
-            certificate = Certificate(round: sealed.round, block: sealed.block, signers: sealed.signers)
+            certificate = HeightRecord.Certificate(sealed)
         }
-        guard let council = try await client.result(of: CouncilAPI.members(block)) else { return }
-        committee = (council.committee, council.quorum)
-        let reports: [RoundReport] = try await client.result(of: CouncilAPI.roundSummary(block))?.rounds ?? []
-        rounds = reports.map { $0.summary(at: height, quorum: council.quorum) }
+        let council: CouncilReport? = try await client.result(of: CouncilAPI.members(block))
+        committee = council.map { ($0.committee, $0.quorum) }
+        do throws(ChainError) { records = try await client.result(of: CouncilAPI.heightRecords(block)) } catch {
+            guard error.rejection == .unknownMethod else { throw error }
+            guard let council, let summary = try await client.result(of: CouncilAPI.roundSummary(block)) else { return }
+            records = [HeightRecord(summary, of: council)]
+        }
     }
 
     fileprivate mutating func readProofs(_ client: RPCClient, _ verify: NetworkInquiry.Verification)

@@ -2,6 +2,7 @@ import Chain
 import Consensus
 import Crypto
 import EthRPC
+import Incidents
 import Misconduct
 import Node
 import NodeAPI
@@ -57,6 +58,7 @@ extension Host {
             archivedVotes: node.ranger.archive.count, archivedHeights: node.ranger.archive.heightCount,
             keyClashes: node.keyClashes)
         report.headAgeMilliseconds = node.millisecondsSinceHead
+        report.disturbances = linkDisturbances + byzantine.disturbances(skew: clockSkew)
         if let silence = node.votingSilence {
             (report.silentThrough, report.silentUntilHeard) = (silence.through, silence.waitsFor)
         }

@@ -3,6 +3,7 @@ import Consensus
 import Crypto
 import EthRPC
 import FaultProofs
+import Incidents
 import Logging
 import Misconduct
 import NIOCore
@@ -11,6 +12,7 @@ import Node
 import NodeAPI
 import Primitives
 import RPCServer
+import Ranger
 import Storage
 import Synchronization
 import Validation
@@ -41,6 +43,7 @@ actor Host {
     /// The peers from which injected faults separate this node.
     var cutLinks: [Address] = []
     var hasLinkFaults: Bool = false
+    var linkDisturbances: [ActiveDisturbance] = []
     /// Peers repeat their holds, so one at a time is enough, and the disk's queue stays short.
     var isStoringSnapshotHold: Bool = false
     let replayFile: ReplayFile
@@ -224,7 +227,10 @@ actor Host {
             claim(proof, showing: fault, isOwn: isOwn)
         case .dropProof(let id):
             board.dropFault(id)
-            ledger.dropFault(id) { self.post(.storageFailed($0)) }
+            ledger.update({ try $0.dropFault(id) }, orElse: { self.report($0) })
+        case .storeRecord(let key, let record):
+            ledger.update(
+                { try $0.setRecord(record?.rlp, ofHeight: key.height, inEra: key.era) }, orElse: { self.report($0) })
         case .sidecar(let action): perform(action)
         case .rollBack(let eras): rollBack(by: eras)
         case .setTimer(let timer, let after): set(timer, after: after)

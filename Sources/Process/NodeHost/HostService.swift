@@ -136,6 +136,8 @@ struct HostService: NodeService {
 
     func watchReport() async -> WatchReport { await host.watchReport }
 
+    func records(at height: Height) async -> [HeightRecord] { await host.moment { $0.records(at: height) }.answer }
+
     func scores() async -> [ValidatorScore] { await host.scores }
 
     func explanation(of id: Hash32) async -> FaultExplanation? {

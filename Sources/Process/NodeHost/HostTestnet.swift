@@ -3,6 +3,7 @@ import Chain
 import Coordination
 import EthRPC
 import EthereumChain
+import Incidents
 import Logging
 import Misconduct
 import Network
@@ -158,6 +159,9 @@ extension Host {
     func setLinks(_ rules: [Address: LinkRule], seed: UInt64) -> Int {
         log.warning("network faults are injected on \(rules.count.counted("link"))")
         hasLinkFaults = !rules.isEmpty
+        linkDisturbances = rules.sorted { $0.key < $1.key }.flatMap {
+            ActiveDisturbance.onLink(to: $0, isCut: $1.isCut, delay: $1.delay + $1.jitter, lossPercent: $1.lossPercent)
+        }
         cutLinks = rules.filter {
             countsAsCut(isCut: $1.isCut, delay: $1.delay + $1.jitter, lossPercent: $1.lossPercent)
         }.map(

@@ -201,9 +201,12 @@ actor LedgerWorker {
         }
     }
 
-    nonisolated func dropFault(_ id: Hash32, orElse fail: @escaping @Sendable (String) -> Void) {
+    /// Changes the store after all earlier work. `fail` gets the reason if the disk refuses.
+    nonisolated func update(
+        _ change: @escaping @Sendable (ChainStore) throws -> Void, orElse fail: @escaping @Sendable (String) -> Void
+    ) {
         enqueue { worker in
-            if let reason = worker.attempt({ try worker.store.dropFault(id) }) { fail(reason) }
+            if let reason = worker.attempt({ try change(worker.store) }) { fail(reason) }
         }
     }
 

@@ -62,6 +62,7 @@ package struct NodeDisk {
         memory.councils = councils
         (memory.faults, memory.proofs) = (known.records.map { ($0.id, $0.fault) }, known.proofs)
         memory.pinnedProofs = known.pinned
+        memory.heightRecords = try store.heightRecords().map { try HeightRecord(rlp: $0) }
         memory.frozen = frozenHead(store, memory, chain.eras)
         memory.followed = try followed(store)
         memory.seals = try recentSeals(store)

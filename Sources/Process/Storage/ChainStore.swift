@@ -219,6 +219,15 @@ public final class ChainStore {
         }
     }
 
+    /// Replaces the encoded record of a height with a fault. Nil deletes it, and a rollback does not.
+    public func setRecord(_ record: Bytes?, ofHeight height: Height, inEra era: UInt64) throws(StorageError) {
+        try database.transaction { () throws(StorageError) in
+            try tables.meta.setRecord(record, ofHeight: height, inEra: era)
+        }
+    }
+
+    public func heightRecords() throws(StorageError) -> [Bytes] { try tables.meta.heightRecords() }
+
     /// Keeps signed votes, within the bounds of `VoteTable`. Their signatures are checked already.
     public func archive(_ votes: [SignedVote]) throws(StorageError) {
         try database.transaction { () throws(StorageError) in try tables.votes.insert(votes) }

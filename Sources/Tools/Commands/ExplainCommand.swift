@@ -10,7 +10,7 @@ struct ExplainCommand: ResultCommand {
         commandName: "explain", abstract: "Show what happened at one height, or why the chain has halted or stalled.",
         discussion: """
             For each round, it names the proposer, the validators that rejected the block and why, and the missing votes. \
-            Validators keep the votes of the latest 64 heights.
+            Nodes keep the votes of the latest 64 heights, and of heights with a fault proof.
             """)
 
     @Argument(help: "A block number (default: that of the present halt or stall, or else the latest block).")

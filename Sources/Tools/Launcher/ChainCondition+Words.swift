@@ -1,4 +1,5 @@
 internal import Configuration
+import Incidents
 internal import NodeAPI
 internal import Primitives
 import Ranger
@@ -23,7 +24,7 @@ extension ChainCondition {
         names = [Address: String](
             statuses.map { ($0.node.address, $0.node.name) }, uniquingKeysWith: { first, _ in first })
 
-        let hindrances = words.hindrances
+        let hindrances = words.hindrances + (assembly.diagnosis?.disturbanceLines ?? []).map { WatchFrame.cut($0, 600) }
         guard statuses.contains(where: { $0.state != .stopped }) else {
             (cause, text) = (.down, "No node is running. Run \(words.command("up")) to resume the chain.")
             return
@@ -51,14 +52,7 @@ extension ChainCondition {
                 " since \(System.clockTime(surroundings.now - min(surroundings.now, $0))) (\(Self.text(ofAge: $0)))"
             } ?? ""
         let standing = "The chain has stalled at \(place)\(since)"
-        guard !assembly.canAgree else {
-            cause = words.cause ?? .unknown
-            let round =
-                words.round ?? "enough validators are running; check \(words.command("logs")) for the cause"
-            text = (["\(standing): \(round)."] + hindrances).joined(separator: " ")
-            return
-        }
-        cause = words.cause ?? .partition
+        cause = words.cause ?? (assembly.canAgree ? .unknown : .partition)
         text = (["\(standing): \(words.want)."] + hindrances).joined(separator: " ")
     }
 
@@ -171,23 +165,11 @@ struct ConditionWords {
 
     /// Why no block can be made.
     var want: String {
-        guard let votes = assembly.quorum else { return "no node responds" }
-        let count = assembly.committeeCount
-        let all = votes == 1 ? "the vote of the only validator" : "the votes of all \(votes) validators"
-        let need = votes == count ? all : "\(votes) of \(count.counted("vote"))"
-        guard assembly.sides.count > 1 else {
-            let able = assembly.votes
-            return "a block needs \(need), and \(able == 0 ? "none" : "only \(able)") can vote"
+        guard let diagnosis = assembly.diagnosis else { return "no node responds" }
+        guard let reason = diagnosis.reason else {
+            return "enough validators are running; check \(command("logs")) for the cause"
         }
-        let sides = assembly.sides.map(\.enumeration).joined(separator: " | ")
-        return "a block needs \(need), and the validators that can vote are partitioned: \(sides); \(remedy)"
-    }
-
-    /// What the validators are at, where enough of them are there.
-    var round: String? {
-        guard let (height, report) = statuses.deciding else { return nil }
-        let text = WatchFrame.cut(statuses.map(\.node).naming(report.verdict), 200)
-        return "in round \(report.round) of block \(height), \(text)"
+        return WatchFrame.cut(reason, 600) + (diagnosis.isPartitioned ? "; \(remedy)" : "")
     }
 
     static let outOfReach: String =

@@ -1,4 +1,5 @@
 internal import Configuration
+import Incidents
 internal import JSON
 internal import NodeAPI
 public import Primitives
@@ -129,16 +130,11 @@ enum Hindrance: Hashable {
 struct Assembly {
     /// Why each node that does not do its part does not.
     private(set) var hindrances: [String: Hindrance] = [:]
-    /// Validators that could vote, by who hears whom; the largest side first.
-    private(set) var sides: [[String]] = []
-    /// So many votes make the next block; nil where nobody can say.
-    let quorum: Int?
-    /// Those who vote on it.
-    let committeeCount: Int
+    /// Nil if no node has reported the committee.
+    let diagnosis: StallDiagnosis?
     /// The members of the council that the roster lacks.
     let unlisted: [Address]
-    /// The votes of those of them that are connected to the largest side.
-    private var unlistedVotes: Int = 0
+
     /// Whether the validators that nobody here can reach could be producing blocks among themselves.
     private(set) var mayBeCutOff: Bool = false
 
@@ -151,17 +147,19 @@ struct Assembly {
         let listed: Set<Address> = Set(statuses.map(\.node.address))
         let voters: [Address] = leader?.council?.committee.filter { !listed.contains($0) } ?? []
         unlisted = leader?.council?.members.map(\.address).filter { !listed.contains($0) } ?? []
-        (quorum, committeeCount) = (leader?.council?.quorum, council.count + voters.count)
+        let next: Height = (leader?.height ?? 0) + 1
+        diagnosis = leader?.council.map {
+            StallDiagnosis(at: next, of: ($0.committee, $0.quorum), statuses.map { $0.view(of: next) })
+        }
         for status in statuses { hindrances[status.node.name] = Hindrance(status) }
-        let able = council.filter { hindrances[$0.node.name] == nil }
-        sides = Self.sides(of: able).sorted { $0.count > $1.count }
+
         let largest: [String] = sides.first ?? []
         let linked: [Address] = statuses.filter { largest.isEmpty || largest.contains($0.node.name) }.flatMap {
             $0.watch?.peers ?? []
         }
-        unlistedVotes = voters.count(where: linked.contains)
+
         let lost: Int = council.count { $0.reach == .lost }
-        mayBeCutOff = lost > 0 && lost + voters.count - unlistedVotes >= quorum ?? 0
+        mayBeCutOff = lost > 0 && lost + voters.count(where: { !linked.contains($0) }) >= leader?.council?.quorum ?? 0
         // Without a quorum nobody is more cut off than the others.
         if canAgree { for name in sides.dropFirst().joined() { hindrances[name] = .cutOff } }
         // Where no side makes blocks, a ranger misses none on any of them.
@@ -174,20 +172,9 @@ struct Assembly {
         }
     }
 
-    var votes: Int { (sides.first?.count ?? 0) + unlistedVotes }
-    var canAgree: Bool { quorum.map { votes >= $0 } ?? false }
+    var sides: [[String]] { diagnosis?.sides ?? [] }
 
-    /// Groups in which everybody is connected with everybody, at least by way of others.
-    private static func sides(of statuses: [NodeStatus]) -> [[String]] {
-        var rest = statuses
-        var sides: [[String]] = []
-        while let first = rest.first {
-            let side = reached(from: [first.node.name], among: rest)
-            sides.append(rest.map(\.node.name).filter(side.contains))
-            rest.removeAll { side.contains($0.node.name) }
-        }
-        return sides
-    }
+    var canAgree: Bool { diagnosis?.canAgree == true }
 
     private static func reached(from start: [String], among statuses: [NodeStatus]) -> Set<String> {
         var reached = Set(start)

@@ -3,6 +3,7 @@ internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import Crypto
+import Incidents
 public import JSON
 package import NodeAPI
 public import Primitives
@@ -38,6 +39,8 @@ public struct NodeStatus: Sendable {
     var council: CouncilReport?
     /// The rounds of the next height. Rangers are not asked for them.
     var rounds: HeightSummary?
+    /// The votes of the next height.
+    var records: [HeightRecord]?
     /// Validators are not asked for it.
     var ranger: RangerReport?
     /// Validators are asked for it only if no ranger runs.
@@ -66,6 +69,15 @@ public struct NodeStatus: Sendable {
         case .manual: "a mining call such as evm_mine"
         case .timed, nil: nil
         }
+    }
+
+    func view(of height: Height) -> HeightView {
+        var view: HeightView = .init(name: node.name, address: node.address)
+        if let watch { view.read(watch) }
+        if Hindrance(self)?.cause == .processes { view.absence = state == .running ? "not responding" : state.rawValue }
+        if records == nil, let rounds, let council { view.records = [HeightRecord(rounds, of: council)] }
+        view.records = (records ?? view.records).filter { $0.key.height == height }
+        return view
     }
 
     /// One word or, where the node has stopped, what has happened: for people.
@@ -245,14 +257,17 @@ public final class StatusReader: Sendable {
         let (head, peers, certificate) = (EthAPI.block(.latest), EthAPI.peerCount(), CouncilAPI.certificate(.latest))
         let (watch, council) = (CouncilAPI.status(), CouncilAPI.members(nil))
         let (ranger, rounds) = (RangerAPI.status(), CouncilAPI.roundSummary(nil))
+        let records: RPCRequest<[HeightRecord]> = CouncilAPI.heightRecords(nil)
         let results: BatchResults = try await client.mixedBatch([
             head.raw, peers.raw, certificate.raw, isRanger ? ranger.raw : rounds.raw, watch.raw, council.raw,
+            records.raw,
         ])
         status.head = try results.valueUnlessRefused(of: head).flatMap(\.self)
         status.peers = try results.valueUnlessRefused(of: peers)
         status.certificate = try results.valueUnlessRefused(of: certificate)??.certificate
         status.watch = try results.valueUnlessRefused(of: watch)
         status.council = try results.valueUnlessRefused(of: council).flatMap(\.self)
+        status.records = try results.valueUnlessRefused(of: records)
         if isRanger {
             status.ranger = try results.valueUnlessRefused(of: ranger)
         } else {

@@ -2,6 +2,7 @@ internal import Chain
 internal import ChainAccess
 internal import Configuration
 import Health
+import Incidents
 internal import JSON
 internal import NodeAPI
 internal import Primitives
@@ -39,13 +40,13 @@ package struct WatchFrame {
         return record.nodes.first { $0.rewardAddress == beneficiary }?.name
     }
 
-    /// "deciding 13, round 1: cn2 proposes; only 2 of 3 prepares arrived".
+    /// "deciding 13, round 1: cn2 proposes; round 0 failed, because nothing came from cn1".
     var decidingLine: String? {
         guard let (height, report) = statuses.deciding else { return nil }
         // As long as nothing is late, nobody has missed anything.
-        let verdict = report.round > 0 || !condition.goesOn ? report.verdict : nil
+        let reason: String? = report.round > 0 || !condition.goesOn ? Assembly(statuses).diagnosis?.reason : nil
         return "deciding \(height), round \(report.round): \(record.name(of: report.proposer.hex)) proposes"
-            + (verdict.map { "; \(record.nodes.naming($0))" } ?? "")
+            + (reason.map { "; \($0)" } ?? "")
     }
 
     func flagLine(_ flag: FaultLab.Flag) -> String {

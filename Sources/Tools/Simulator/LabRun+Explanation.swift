@@ -3,6 +3,7 @@ import Consensus
 import FaultProofs
 import Health
 import Incidents
+import Misconduct
 import Node
 import Primitives
 import Ranger
@@ -25,14 +26,22 @@ extension LabRun {
                 return view
             }
             view.head = node.tail.height
-            view.peers = node.peers.filter { !isCut(machine.name, $0.hello?.name ?? "") }.map(\.address)
+            view.peers = node.peers.filter { $0.hello != nil }.map(\.address)
             view.halt = node.standstill.map { ($0.lastGood, $0.1.cause == .fork, $0.1.reason) }
             view.blocksLackingBlobs = node.unavailableBlobs.map(\.block)
+            view.setInability(hasFailed: node.halted != nil, hasLostVotes: node.votingSilence != nil)
+            view.disturbances = machine.byzantine?.disturbances(skew: .milliseconds(machine.clockError)) ?? []
+            for other in indices {
+                guard let link = world.disturbance?[index, other] else { continue }
+                view.disturbances += ActiveDisturbance.onLink(
+                    to: world.machines[other].address, isCut: link.isCut,
+                    delay: .milliseconds(link.delay + link.jitter), lossPercent: link.lossPercent)
+            }
             guard let height else { return view }
             view.committee = node.committee(at: height).map { ($0.members.map(\.address), $0.quorum) }
             view.certificate = machine.chain.map(\.certificate).first { $0.height == height }
-                .map { HeightView.Certificate(round: $0.round, block: $0.block, signers: $0.signers) }
-            view.rounds = node.roundSummaries(at: height)
+                .map(HeightRecord.Certificate.init)
+            view.records = node.records(at: height)
             view.proofs = machine.disk.faults.map { id, fault in
                 var proof: ProofSummary = ProofSummary(
                     id: id, rule: fault.rule, era: fault.era, height: fault.height, block: fault.block,

@@ -35,6 +35,7 @@ public struct SimulatedMachine: Sendable {
         package var faults: [(id: Hash32, fault: ProvenFault)] = []
         var proofs: [(proof: FaultProof, fault: ProvenFault)] = []
         var droppedFaults: Int = 0
+        var heightRecords: [HeightRecord.Key: HeightRecord] = [:]
         /// The forensic archive.
         package var archive: [SignedVote] = []
         /// What clients handed in here, in their envelopes.
@@ -152,6 +153,7 @@ public struct SimulatedMachine: Sendable {
         memory.followed = disk.followed.last
         memory.archive = disk.archive
         memory.proofs = disk.proofs
+        memory.heightRecords = disk.heightRecords.values.sorted { $0.key < $1.key }
         memory.seals = disk.seals
         memory.sidecars = disk.sidecars.inventory
         run(Node(settings: settings.rolledBack(by: disk.eras), scheme: SimulatedScheme(), memory: memory))

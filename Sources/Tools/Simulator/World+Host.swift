@@ -62,6 +62,7 @@ extension World {
             machines[index].disk.faults.remove(at: place)
             machines[index].disk.proofs.remove(at: place)
             machines[index].disk.droppedFaults += 1
+        case .storeRecord(let key, let record): machines[index].disk.heightRecords[key] = record
         case .sidecar(let action): perform(action, of: index)
         case .rollBack(let eras): rollBack(by: eras, at: index)
         case .setTimer(let timer, let after): set(timer, after: after, at: index)

@@ -27,6 +27,7 @@ func councilMethods(_ context: RPCContext) -> [RPCMethod] {
                 throw .internalError("the ABI of a native contract is invalid: \(error)")
             }
         },
+        .asking(CouncilAPI.heightRecords) { await context.node.records(at: context.sealedHeight($0)) },
         .asking(CouncilAPI.roundSummary) { await context.node.rounds(at: context.sealedHeight($0)) },
     ]
 }

@@ -127,6 +127,9 @@ public protocol NodeService: Sendable {
     /// Each validator's performance, in the council's order. It is computed from all recent seals.
     func scores() async -> [ValidatorScore]
 
+    /// Those of discarded eras come first.
+    func records(at height: Height) async -> [HeightRecord]
+
     /// How this node's watching stands.
     func rangerStatus() async -> RangerReport
 
@@ -149,6 +152,8 @@ extension NodeService {
 
     /// For a chain without a council.
     public func scores() async -> [ValidatorScore] { [] }
+
+    public func records(at height: Height) async -> [HeightRecord] { [] }
 
     /// What a node says that judges no blocks.
     public func badBlocks() async -> [BadBlockReport] { [] }

@@ -46,6 +46,11 @@ package enum CouncilAPI {
         "Returns the consensus rounds that this node observed at a height. Defaults to the next height.",
         .optional("block", .block), result: "object or null", .nullable(HeightSummary.format))
 
+    package static let heightRecords: MethodDeclaration<BlockReference?, [HeightRecord]> = .init(
+        "council_heightRecords",
+        "Returns the votes that this node has received at a height, discarded eras first. Defaults to the next height.",
+        .optional("block", .block), result: "array of objects", .array(HeightRecord.format))
+
     package static let certificate: MethodDeclaration<BlockReference, CertificateReport?> = .init(
         "council_certificate", "Returns the commit seals of a block: which validators signed it and which did not.",
         .required("block", .blockOrHash), result: "object or null", .nullable(CertificateReport.format))

@@ -66,14 +66,6 @@ extension RoundReport {
         }
     }
 
-    package func summary(at height: Height, quorum: Int) -> RoundSummary {
-        var summary: RoundSummary = .init(
-            height: height, round: round, proposer: proposer, proposed: proposed, prepares: prepares, commits: commits,
-            roundChanges: roundChanges, quorum: quorum, isDecided: verdict == RoundSummary.sealedVerdict)
-        (summary.otherPrepares, summary.otherCommits) = (otherPrepares ?? 0, otherCommits ?? 0)
-        summary.rejection = rejection
-        return summary
-    }
 }
 
 // The events of `council_subscribe`.

@@ -1,5 +1,6 @@
 package import Chain
 package import Health
+package import Incidents
 package import JSON
 package import Primitives
 package import Ranger
@@ -16,6 +17,7 @@ public struct WatchReport: Sendable {
     package var banned: [Address] = []
     package var clock: ClockReport = .init()
     package var unavailableBlobs: [UnavailableBlobs] = []
+    package var disturbances: [ActiveDisturbance] = []
     /// For the node's own health check; it is not in the document.
     package var isFetchingBlobs: Bool = false
     /// The chain's recovery records, if it can have any. Only the node itself has them; they are not in the document.
@@ -42,6 +44,16 @@ public struct WatchReport: Sendable {
         fields.defaulted(
             "unavailableBlobs", \.unavailableBlobs, .array(unavailableFormat),
             "The sealed blocks with blobs that no peer has delivered, oldest first.")
+        fields.defaulted(
+            "disturbances", \.disturbances, .array(disturbanceFormat), "What is injected into this node and its links.")
+    }
+
+    private static let disturbanceFormat: JSONFormat<ActiveDisturbance> = .object("Disturbance", blank: .init(.fault)) {
+        fields in
+        fields.required("kind", \.kind, .choice)
+        fields.optional("peer", \.peer, .address)
+        fields.optional("amount", \.amount, .integer, "Milliseconds, or percent for a loss.")
+        fields.optional("fault", \.fault, .string)
     }
 
     private static let unavailableFormat: JSONFormat<UnavailableBlobs> = .object(
@@ -62,6 +74,15 @@ extension WatchReport: JSONDocument {
             haltedBecause: haltedBecause, stopped: stopped.map { StopReport($0, head: headHeight) },
             archivedVotes: archivedVotes, archivedHeights: archivedHeights, keyClashes: keyClashes)
         self.init(headHeight: headHeight, condition: condition, peers: [], clock: ClockReport(pendingOffset: 0))
+    }
+}
+
+extension HeightView {
+    package mutating func read(_ status: WatchReport) {
+        (peers, disturbances) = (status.peers, status.disturbances)
+        blocksLackingBlobs = status.unavailableBlobs.map(\.block)
+        halt = status.stopped.map { ($0.lastGoodHeight, $0.cause == .fork, $0.reason) }
+        setInability(hasFailed: status.haltedBecause != nil, hasLostVotes: status.silentThrough != nil)
     }
 }
 

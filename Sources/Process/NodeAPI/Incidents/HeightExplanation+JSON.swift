@@ -8,11 +8,23 @@ extension HeightExplanation: JSONDocument {
         fields.derived("ending", .choice) { $0.ending }
         fields.derived("committee", .array(.string)) { $0.committee }
         fields.derived("quorum", .nullable(.integer)) { $0.quorum }
-        fields.derived("unavailable", .array(unavailableNode)) { $0.unavailable }
-        fields.derived("rounds", .array(Round.format)) { $0.rounds }
+        fields.derived("unavailable", .array(unavailableNode)) { $0.diagnosis?.unavailable ?? [] }
+        fields.derived("rounds", .array(RoundAccount.format)) { $0.rounds }
         fields.derived("proofs", .array(.hash)) { $0.proofs.map(\.id) }
         fields.derived("blobsUnavailableTo", .array(.string)) { $0.nodesLackingBlobs }
+        fields.derived("discarded", .array(discardedEra), "The faulty versions that rollbacks have discarded.") {
+            $0.discarded
+        }
+        fields.derived("disturbances", .array(.string), "The partitions, delays, skews and faults in effect now.") {
+            $0.diagnosis?.disturbances ?? []
+        }
         fields.derived("text", .array(.string)) { $0.lines }
+    }
+
+    private static let discardedEra: JSONFormat<Discarded> = .output("DiscardedHeight") { fields in
+        fields.derived("era", .integer) { $0.era }
+        fields.derived("rounds", .array(RoundAccount.format)) { $0.rounds }
+        fields.derived("proofs", .array(.hash)) { $0.proofs.map(\.id) }
     }
 
     private static let unavailableNode: JSONFormat<(node: String, reason: String)> = .output("UnavailableValidator") {
@@ -22,7 +34,7 @@ extension HeightExplanation: JSONDocument {
     }
 }
 
-extension HeightExplanation.Round {
+extension RoundAccount {
     fileprivate static let format: JSONFormat<Self> = .output("RoundExplanation") { fields in
         fields.derived("round", .integer) { $0.number }
         fields.derived("proposer", .string) { $0.proposer }
@@ -31,6 +43,23 @@ extension HeightExplanation.Round {
         fields.derived("rejections", .array(rejection)) { $0.rejections }
         fields.derived("missingPrepares", .array(.string)) { $0.missingPrepares }
         fields.derived("missingCommits", .array(.string)) { $0.missingCommits }
+        fields.derived("votes", .array(blockVotes), "Only votes that another node has received.") { $0.votes }
+        fields.derived("sealed", .array(blockSeals)) { $0.sealed }
+        fields.derived("roundChanges", .array(.string), "Who asked for this round or a later one.") { $0.roundChanges }
+        fields.derived("missingRoundChanges", .array(.string)) { $0.missingRoundChanges }
+        fields.derived("repeatsPreparedBlock", .bool) { $0.repeatsPreparedBlock }
+        fields.derived("silent", .array(.string), "Whose silence made the round fail.") { $0.silent }
+    }
+
+    private static let blockVotes: JSONFormat<Votes> = .output("BlockVotes") { fields in
+        fields.derived("block", .hash) { $0.block }
+        fields.derived("prepares", .array(.string)) { $0.prepares }
+        fields.derived("commits", .array(.string)) { $0.commits }
+    }
+
+    private static let blockSeals: JSONFormat<(block: Hash32, signers: [String])> = .output("BlockSeals") { fields in
+        fields.derived("block", .hash) { $0.block }
+        fields.derived("signers", .array(.string)) { $0.signers }
     }
 
     private static let rejection: JSONFormat<(nodes: [String], reason: String)> = .output("ProposalRejection") {

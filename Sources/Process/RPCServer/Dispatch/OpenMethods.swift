@@ -20,7 +20,8 @@ package enum OpenMethods {
         ],
         "channel": ["nodes"],
         "council": [
-            "certificate", "children", "contracts", "decision", "genesis", "health", "history", "links",
+            "certificate", "children", "contracts", "decision", "genesis", "health", "heightRecords", "history",
+            "links",
             "members", "nodeHealth", "notices",
             "parent", "position", "proposer", "publicKey", "relay", "roster", "roundSummary", "scores", "sealedBlock",
             "status", "storedFaults",

@@ -34,12 +34,13 @@ final class MetaTable {
     }
 
     private let read: Statement
-    private let write, delete: Statement
+    private let write, delete, readRecords: Statement
     let path: String
 
     init(_ database: Database) {
         path = database.path
         read = database.prepare("SELECT value FROM meta WHERE key = ?1")
+        readRecords = database.prepare("SELECT value FROM meta WHERE key GLOB 'fault_height_*'")
         delete = database.prepare("DELETE FROM meta WHERE key = ?1")
         write = database.prepare("INSERT OR REPLACE INTO meta(key, value) VALUES (?1, ?2)")
     }
@@ -101,6 +102,20 @@ final class MetaTable {
     func removeHistory(ofFault id: Hash32) throws(StorageError) { try delete.bind(1, Self.historyKey(id)).run() }
 
     private static func historyKey(_ id: Hash32) -> String { "fault_history_\(id.hex)" }
+
+    func setRecord(_ record: Bytes?, ofHeight height: Height, inEra era: UInt64) throws(StorageError) {
+        let key: String = "fault_height_\(era)_\(height)"
+        if let record { try write.bind(1, key).bind(2, record).run() } else { try delete.bind(1, key).run() }
+    }
+
+    func heightRecords() throws(StorageError) -> [Bytes] {
+        var records: [Bytes] = []
+        try readRecords.rows { row in
+            records.append(row.bytes(0))
+            return true
+        }
+        return records
+    }
 
     func remove(_ key: Key) throws(StorageError) { try delete.bind(1, key.rawValue).run() }
 
