@@ -110,33 +110,13 @@ struct Comparison {
     }
 
     var unexpectedForks: [String] {
-        let isExpected = scenario.steps.contains { $0.expectations.contains { $0.what == .fork } }
-        guard !isExpected, let fork = firstFork else { return [] }
-        return ["unexpected fork at height \(fork.height): two blocks were sealed, and no step expects \"fork\""]
-    }
-
-    /// The first sight of a second block at some height, or of a proof that there is one: whoever knows of it shows neither
-    /// block, and may know sooner than anybody has looked.
-    var firstFork: (height: Height, at: Duration)? {
-        let proven = seen.flags.first(where: \.showsFork).map { (height: $0.height, at: $0.at) }
-        return [firstRival, proven].compactMap(\.self).min { $0.at < $1.at }
-    }
-
-    private var firstRival: (height: Height, at: Duration)? {
-        var known: [Height: Hash32] = [:]
-        var era = 0
-        for block in seen.blocks {
-            // A rollback replaces blocks, which is not a fork.
-            if block.era != era {
-                (known, era) = (known.filter { $0.key <= seen.rollbacks[block.era - 1].height }, block.era)
+        let expected: [Int] = scenario.steps.indices.filter { step in
+            scenario.steps[step].expectations.contains { $0.what == .fork }
+        }.map(seen.era)
+        return (0...seen.rollbacks.count).filter { !expected.contains($0) }.compactMap { StepView(seen, era: $0).fork }
+            .map {
+                "unexpected fork at height \($0.height): two blocks were sealed, and no step expects \"fork\""
             }
-            if let other = known[block.height] {
-                if other != block.hash { return (block.height, block.at) }
-            } else {
-                known[block.height] = block.hash
-            }
-        }
-        return nil
     }
 
     /// Honest rangers whose faults nobody has asked for since the last disruption: then it is not known that nothing was

@@ -5,9 +5,9 @@ import Primitives
 extension Comparison {
     func nothingFlagged(_ act: Observations.Act, from effect: Duration, for span: Duration) -> Answer {
         // Faults that an earlier step expected do not count, and neither do those that a later step injects.
-        let expected = heightsFlagged(beforeStep: act.step)
+        let isExpected: (Observations.Flag) -> Bool = expectedFlags(beforeStep: act.step)
         let nextFault = seen.acts.first { $0.step > act.step && !$0.culprits.isEmpty }
-        if let flag = seen.flags.first(where: { !expected.contains($0.height) && $0.at <= nextFault?.at ?? $0.at }) {
+        if let flag = seen.flags.first(where: { !isExpected($0) && $0.at <= nextFault?.at ?? $0.at }) {
             return Answer(.failed("\(flag.node) flags \(flag.kind) \(flag.rule)"))
         }
         let stopped = scenario.stopped(afterStep: act.step)
@@ -19,16 +19,27 @@ extension Comparison {
         return Answer(.met)
     }
 
-    /// The heights of the faults that met a `flagged` expectation of an earlier step.
-    private func heightsFlagged(beforeStep step: Int) -> [Height] {
-        var ids: [Hash32] = []
+    /// Tests whether a flag belongs to a fault that met a `flagged` expectation of an earlier step.
+    private func expectedFlags(beforeStep step: Int) -> (Observations.Flag) -> Bool {
+        var met: [(flag: Observations.Flag, fault: Observations.Act)] = []
         for act in seen.acts where act.step < step {
             for expectation in scenario.steps[act.step].expectations {
                 guard case .flagged(let flagging) = expectation.what, let effect = act.effect else { continue }
-                ids += flagged(flagging, act, from: effect, within: expectation.span).flags
+                let ids: [Hash32] = flagged(flagging, act, from: effect, within: expectation.span).flags
+                met += seen.flags.filter { ids.contains($0.id) }.map { ($0, fault(before: act)) }
             }
         }
-        return seen.flags.filter { ids.contains($0.id) }.map(\.height)
+        let turns: [Int: [InjectionOutcome]] = Dictionary(
+            uniqueKeysWithValues: seen.acts.map { ($0.step, seen.outcome(of: $0)?.turns ?? []) })
+        return { flag in
+            let causes: [Int] = seen.acts.map(\.step).filter { turns[$0]?.contains { $0.covers(flag.summary) } == true }
+            return met.contains { known, fault in
+                // The proof of a repetition can be read before the culprit's record of that turn.
+                let isRepetition: Bool = scenario.steps[fault.step].repeats && causes.isEmpty && known.kind == flag.kind
+                return known.era == flag.era
+                    && (known.height == flag.height || causes.contains(fault.step) || isRepetition)
+            }
+        }
     }
 
     func standstill(by scope: Expectation.Scope, from effect: Duration, for span: Duration) -> Answer {
@@ -90,7 +101,7 @@ extension Comparison {
     ) -> Answer {
         var origin = effect
         if flagging.isSinceFork {
-            guard let fork = firstFork else { return late("no fork was seen", from: effect, within: span) }
+            guard let fork = view(of: act).fork else { return late("no fork was seen", from: effect, within: span) }
             origin = fork.at
         }
         var used: [Hash32] = []

@@ -57,13 +57,15 @@ extension Comparison {
         case .progress(let count, let scope):
             let goal = (act.height ?? highest(before: act)) + count
             return awaited(by: scope, from: effect, within: span) { name in
-                let reached = blocks(of: name, act).first { $0.height >= goal && $0.at >= act.at }
-                let head = blocks(of: name, act).map(\.height).max() ?? 0
+                let reached = view(of: act).blocks(of: name).first { $0.height >= goal && $0.at >= act.at }
+                let head = view(of: act).blocks(of: name).map(\.height).max() ?? 0
                 return reached.map { .at($0.at) } ?? .notYet("\(name) is at height \(head), expected \(goal)")
             }
         case .standstill(let scope): return standstill(by: scope, from: effect, for: span)
         case .fork:
-            guard let fork = firstFork else { return late("no fork was seen", from: effect, within: span) }
+            guard let fork = view(of: act).fork, fork.at <= effect + span else {
+                return late("no fork was seen", from: effect, within: span)
+            }
             return Answer(.met, [Finding.Detection(by: "lab", after: max(.zero, fork.at - effect))])
         case .reportRejected(let scope): return rejected(by: scope, act, from: effect, within: span)
         case .score(let score, let subject, let least):
@@ -71,7 +73,7 @@ extension Comparison {
         case .roundChange:
             return awaited(by: .everyRanger, from: effect, within: span) { name in
                 let height = act.height ?? highest(before: act) + 1
-                let changed = blocks(of: name, act).first { $0.height >= height && $0.round > 0 }
+                let changed = view(of: act).blocks(of: name).first { $0.height >= height && $0.round > 0 }
                 return changed.map { .at($0.at) } ?? .notYet("\(name) saw no block sealed after a round change")
             }
         case .dropped, .refused: return turnedAway(expectation.what, act.step, from: effect, within: span)
@@ -162,12 +164,6 @@ extension Comparison {
         var answer = isMet ? Answer(.met) : late(missing[0], from: effect, within: span)
         answer.detections = detections
         return answer
-    }
-
-    /// The blocks that `name` had between the rollbacks around `act`.
-    private func blocks(of name: String, _ act: Observations.Act) -> some Sequence<Observations.Block> {
-        let era = seen.era(atStep: act.step)
-        return seen.blocks.lazy.filter { $0.node == name && $0.era == era }
     }
 
     private func highest(before act: Observations.Act) -> Height { seen.highest(atStep: act.step, until: act.at) }

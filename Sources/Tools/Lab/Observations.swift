@@ -73,6 +73,8 @@ public struct Observations: Sendable, Hashable {
         public let block: Hash32
         public let guilty: [Address]
         public var era: UInt64 = 0
+        /// How many rollbacks of this run came before it was seen.
+        fileprivate(set) var rollbacks: Int = 0
 
         /// Whether its proof holds two sealed blocks of one height.
         var showsFork: Bool { kind == "FORK" }
@@ -301,6 +303,8 @@ extension Observations {
     public mutating func tell(_ flag: Flag) {
         let lifetime = lifetime(of: flag.node)
         guard !isKnown(flags, { $0.node == flag.node && $0.id == flag.id && lifetime.contains($0.at) }) else { return }
+        var flag: Flag = flag
+        flag.rollbacks = rollbacks.count
         add(flag, to: \.flags)
     }
 
@@ -342,11 +346,12 @@ extension Observations {
         add(rejections, to: \.rejections)
     }
 
+    /// Keeps the first of its kind in each step.
     public mutating func tell(_ notice: Notice) {
         let lifetime = lifetime(of: notice.node)
         let isOld = isKnown(notices) {
             $0.node == notice.node && $0.notice == notice.notice && $0.about == notice.about && $0.block == notice.block
-                && lifetime.contains($0.at)
+                && lifetime.contains($0.at) && $0.at > acts.last?.at ?? .seconds(-1)
         }
         guard !isOld else { return }
         add(notice, to: \.notices)

@@ -62,6 +62,8 @@ public struct Scenario: Sendable, Hashable {
         public var edits: [String: String]?
         /// Whether its fault occurs at every turn until a step cancels it.
         public var repeats: Bool = false
+        /// Whether its height is only the earliest, so that a fault that misses its turn is tried again.
+        public var isFlexible: Bool = false
 
         public init(_ moment: Moment, _ disruption: Disruption, expecting expectations: [Expectation]) {
             (self.moment, self.disruption, self.expectations) = (moment, disruption, expectations)

@@ -198,7 +198,11 @@ struct LabHands: Sendable {
         var order = FaultOrder(
             fault: fault, level: level.rawValue, node: nil,
             height: next.isForced ? .earliest(next.height) : .ahead(Observations.faultLead), seed: scenario.seed)
-        if case .height(let height, let round) = moment { (order.height, order.round) = (.absolute(height), round) }
+        if case .height(let height, let round) = moment {
+            (order.height, order.round) = (
+                scenario.steps[act.step].isFlexible ? .earliest(height) : .absolute(height), round
+            )
+        }
         order.repeats = scenario.steps[act.step].repeats
         if case .node(let name) = culprit { order.node = name }
         do {

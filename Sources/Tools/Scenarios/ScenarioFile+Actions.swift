@@ -105,8 +105,8 @@ extension ScenarioOutline {
         let edits: ScenarioKeys<FaultDefinition?> = .optional("edits", .scenarioValue("a fault", read: faultDefinition))
         return .init(
             faultKey.excluding(edits), levelKey, .defaulted("by", .culprit, .proposer), edits,
-            .defaulted("repeat", .bool, false)
-        ) { ownFault, ownLevel, culprit, edits, repeats throws(TermRejection) in
+            .defaulted("repeat", .bool, false), .defaulted("flexible", .bool, false)
+        ) { ownFault, ownLevel, culprit, edits, repeats, isFlexible throws(TermRejection) in
             guard let fault = edits == nil ? ownFault ?? fault : Injection.Fault.custom.rawValue else {
                 throw faultKey.rejection(expected: "the name of a fault, because the scenario has none")
             }
@@ -114,7 +114,7 @@ extension ScenarioOutline {
                 throw levelKey.rejection(expected: "the level of the fault, because the scenario has none")
             }
             var step: Scenario.Step = .init(.inject(fault: fault, level: level, by: culprit))
-            (step.edits, step.repeats) = (edits?.settings, repeats)
+            (step.edits, step.repeats, step.isFlexible) = (edits?.settings, repeats, isFlexible)
             return step
         }
     }

@@ -21,7 +21,7 @@ extension LabRun {
         let named = step.disruption.names.map { index(of: $0) }
         switch step.disruption {
         case .inject(let fault, let level, let culprit):
-            return inject(fault, level, by: culprit, at: step.moment, &act)
+            return inject(fault, level, by: culprit, in: step, &act)
         case .kill: for index in named { kill(index) }
         case .start: for name in step.disruption.names { start(name, byStep: act.step) }
         case .pause: for index in named { world.pause(index) }
@@ -53,7 +53,7 @@ extension LabRun {
             torn.append(named[0])
         case .recover(let keepsValidators):
             if let refusal = recover(keepingValidators: keepsValidators, act.step) { return refusal }
-        case .snapshot: act.head = indices.map { world.machines[$0].disk.store.tail.height }.max()
+        case .snapshot: act.head = head
         case .rewind(let height):
             guard let height = height ?? seen.snapshotHeight else { return "there is no snapshot" }
             if let refusal = rollBack(to: height, by: indices[0], act.step) { return refusal }
@@ -109,6 +109,12 @@ extension LabRun {
     // MARK: Rollbacks
 
     private mutating func recover(keepingValidators: Bool, _ step: Int) -> String? {
+        // Nodes halt a moment after the fault has become visible, and `recover` waits for their proofs too.
+        let deadline: Duration = time + World.proofPatience
+        while time < deadline, !running.contains(where: { world.machines[$0].node?.standstill != nil }) {
+            advance()
+            observe()
+        }
         let stops = indices.compactMap { index in world.machines[index].node?.standstill.map { (index, $0) } }
         guard let (index, (lastGood, stop)) = stops.min(by: { $0.1.lastGood < $1.1.lastGood }) else {
             return "no node has halted because of a fault"
@@ -139,7 +145,7 @@ extension LabRun {
         seen.tellRollback(to: height, byStep: step)
         for place in progress.indices {
             progress[place].blocks = min(progress[place].blocks, Int(height))
-            (progress[place].followed, progress[place].faults) = (0, 0)
+            progress[place].faults = 0
         }
         return nil
     }
@@ -147,11 +153,12 @@ extension LabRun {
     // MARK: Faults inside nodes
 
     private mutating func inject(
-        _ fault: String, _ level: Lab.Level, by culprit: Disruption.Culprit, at moment: Scenario.Moment,
+        _ fault: String, _ level: Lab.Level, by culprit: Disruption.Culprit, in step: Scenario.Step,
         _ act: inout Observations.Act
     ) -> String? {
         var (height, round) = (seen.nextFaultHeight.height, UInt64?.none)
-        if case .height(let given, let givenRound) = moment { (height, round) = (given, givenRound) }
+        if case .height(let given, let givenRound) = step.moment { (height, round) = (given, givenRound) }
+        if step.isFlexible { height = max(height, head + 2) }
         guard let kind = Injection.Fault(rawValue: fault), let place = Injection.Level(rawValue: level.rawValue) else {
             return "\(fault) cannot be injected into a node"
         }
@@ -159,7 +166,7 @@ extension LabRun {
         if case .node(let name) = culprit { actor = world.machines[index(of: name)].address }
         let custom: FaultDefinition?
         do {
-            custom = try scenario.steps[act.step].edits.map {
+            custom = try step.edits.map {
                 try FaultDefinition($0).resolved(
                     among: world.machines.map {
                         (
@@ -172,8 +179,8 @@ extension LabRun {
         var injection = Injection(
             fault: kind, level: place, height: height, round: round, actor: actor, seed: scenario.seed, custom: custom)
         injection.id = UInt64(act.step + 1)
-        let isFlexible: Bool = moment != .height(height, round: round)
-        injection.setTiming(isFlexible: isFlexible, repeats: scenario.steps[act.step].repeats)
+        let isFlexible: Bool = step.isFlexible || step.moment != .height(height, round: round)
+        injection.setTiming(isFlexible: isFlexible, repeats: step.repeats)
         if let refusal = schedule(&injection) { return views(of: nil).naming(refusal) }
         world.order(injection)
         act.arm(
@@ -192,6 +199,8 @@ extension LabRun {
     }
 
     func isCut(_ one: String, _ other: String) -> Bool { sides.count { $0.contains(one) || $0.contains(other) } == 2 }
+
+    var head: Height { indices.map { world.machines[$0].disk.store.tail.height }.max() ?? 0 }
 
     var running: [Int] { indices.filter { world.machines[$0].isOn && !world.paused.contains($0) } }
 

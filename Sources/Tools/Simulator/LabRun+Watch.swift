@@ -30,15 +30,14 @@ extension LabRun {
     private mutating func readBlocks(_ place: Int, _ name: String, _ index: Int) {
         let disk = world.machines[index].disk
         progress[place].blocks = min(progress[place].blocks, disk.blocks.count)
-        progress[place].followed = min(progress[place].followed, disk.followed.count)
-        let new = disk.blocks.dropFirst(progress[place].blocks) + disk.followed.dropFirst(progress[place].followed)
-        for block in new {
+        // As over JSON-RPC, the blocks that a halted node only follows do not count.
+        for block in disk.blocks.dropFirst(progress[place].blocks) {
             seen.tell(
                 Observations.Block(
                     node: name, at: seen.now, height: block.block.number, hash: block.block.hash,
                     round: block.certificate.round, sealers: block.certificate.signers))
         }
-        (progress[place].blocks, progress[place].followed) = (disk.blocks.count, disk.followed.count)
+        progress[place].blocks = disk.blocks.count
     }
 
     // MARK: Flags
@@ -73,16 +72,16 @@ extension LabRun {
             Observations.Rejections(
                 node: name, at: seen.now, reports: node.ranger.desk.refusedCount, peers: progress[place].penalties))
         if node.isRanger { seen.tell(node.scores, of: name) }
-        for clash in node.keyClashes {
-            seen.tell(Observations.Notice(node: name, at: seen.now, notice: .keyClash, about: clash.address))
-        }
+
         if node.halted != nil || node.standstill != nil {
             seen.tell(Observations.Notice(node: name, at: seen.now, notice: .stoppedFollowing))
         }
-        for rejection in node.ranger.rejections {
+        if let rejection = node.ranger.rejections.last, rejection != progress[place].rejection {
+            progress[place].rejection = rejection
             seen.tell(Observations.Notice(node: name, at: seen.now, notice: .tooFewSeals, about: rejection.from))
         }
         if torn.contains(index) {
+            torn.removeAll { $0 == index }
             seen.tell(Observations.Notice(node: name, at: seen.now, notice: .voteLogRepaired))
         }
     }

@@ -7,6 +7,7 @@ public import Lab
 import Misconduct
 import Node
 import Primitives
+import Ranger
 
 /// Why the simulator cannot run a scenario of the lab. Found before anything is started.
 public enum LabRefusal: Error, Hashable, Sendable, CustomStringConvertible {
@@ -78,7 +79,7 @@ struct LabRun {
     /// What was told about one node.
     struct Progress {
         var blocks = 0
-        var followed = 0
+        var rejection: RangerState.Rejection?
         var faults = 0
         var penalties: UInt64 = 0
         var records: [InjectionRecord] = []
