@@ -21,6 +21,8 @@ public struct HeightView: Sendable {
     public var certificate: HeightRecord.Certificate?
     /// Including those of discarded eras.
     public var records: [HeightRecord] = []
+    /// Its account of each validator.
+    public var scores: [ValidatorScore] = []
     /// Of any height.
     public var proofs: [ProofSummary] = []
     /// The sealed blocks, of any height, with a blob that no peer has delivered to the node.

@@ -129,7 +129,9 @@ public struct InjectionOutcome: Sendable, Hashable {
 
     /// Whether the proof is about something that this injection has sent.
     public func covers(_ proof: ProofSummary) -> Bool {
-        guard proof.guilty.isEmpty || proof.guilty.contains(where: culprits.contains) else { return false }
+        guard !injection.isCensorship, proof.guilty.isEmpty || proof.guilty.contains(where: culprits.contains) else {
+            return false
+        }
         if injection.forgesHeights { return hasOccurred && !proof.isDiscarded || injection.era == proof.era }
         guard injection.era ?? proof.era == proof.era, proof.height == injection.height else { return false }
         // A culprit that has crashed, or runs an earlier release, has not reported what it has sent.

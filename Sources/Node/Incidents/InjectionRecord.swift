@@ -53,6 +53,9 @@ public struct InjectionRecord: Sendable, Hashable {
         (self.node, self.fault, self.height, self.status) = (node, fault, height, status)
     }
 
+    /// It is recorded once by each censor, and nothing of it can be proven.
+    var isCensorship: Bool { fault == "censorship" }
+
     public func isOfSameInjection(as other: InjectionRecord) -> Bool {
         guard id == 0, other.id == 0 else { return id == other.id }
         return (fault, height, round) == (other.fault, other.height, other.round) && actor == other.actor

@@ -1,4 +1,5 @@
 import Primitives
+import Ranger
 
 /// The present state of one injection, by node name.
 package struct InjectionSummary: Sendable {
@@ -23,8 +24,13 @@ package struct InjectionSummary: Sendable {
         nodesLackingBlobs =
             outcome.injection.level == "A" && outcome.hasOccurred ? views.lackingBlobs(of: outcome.blocks) : []
         let isUnavailable: Bool = proofs.isEmpty && !nodesLackingBlobs.isEmpty
+        let isReported: Bool =
+            outcome.injection.isCensorship && outcome.hasOccurred && !outcome.isDiscarded
+            && views.flatMap(\.scores).filter { outcome.culprits.contains($0.validator) }.flatMap(\.observed).contains {
+                $0.kind == .censorship && $0.last >= outcome.injection.height
+            }
         (self.outcome, verdict, culprits) = (
-            outcome, outcome.verdict(given: proofs, after: isUnavailable ? .unavailableBlob : nil),
+            outcome, outcome.verdict(given: proofs, after: isUnavailable ? .unavailableBlob : isReported ? .sign : nil),
             (outcome.culprits + occurrences.flatMap(\.culprits)).distinct.map(views.name)
         )
         reason = outcome.miss.map { views.naming("\(views.name(of: $0.node)): \($0.reason)") }
@@ -37,7 +43,8 @@ package struct InjectionSummary: Sendable {
             switch verdict {
             case .armed: "armed"
             case .cancelled, .missed: "did not occur (\(reason ?? verdict.rawValue))"
-            case .occurred, .undetected, .observed: "occurred, without a proof"
+            case .observed: "observed by rangers, without a proof"
+            case .occurred, .undetected: "occurred, without a proof"
             case .unavailable: "blob unavailable to \(nodesLackingBlobs.enumeration)"
             case .harmless: "harmless: the block is valid"
             case .proven: "proven (\(rules))"
@@ -47,7 +54,7 @@ package struct InjectionSummary: Sendable {
         if outcome.needsRecovery { return "\(state); not recovered" }
         if outcome.hasOccurred, outcome.isDiscarded { return "\(state); rolled back" }
         let later: [String] = occurrences.dropFirst().map { "\($0.injection.height)" }
-        return state + (later.isEmpty ? "" : "; again at \(later.enumeration)")
+        return state + (later.isEmpty || outcome.injection.isCensorship ? "" : "; again at \(later.enumeration)")
             + (outcome.injection.repeats && outcome.isArmed ? "; repeats" : "")
     }
 }

@@ -28,7 +28,7 @@ extension ByzantineNode {
             return show(.built(nil, height: request.ancestry.height, round: round))
         }
         buildDrill(besides: request, round: round)
-        perform(.build(request, round: round, by: faultyExecutor(round: round) ?? executor))
+        buildCensored(request, round: round, by: faultyExecutor(round: round) ?? executor)
     }
 
     /// Whether the proposer of `round` stays silent: that is the fault, or it brings a later round about.

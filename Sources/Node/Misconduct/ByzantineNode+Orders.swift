@@ -46,6 +46,7 @@ extension ByzantineNode {
         remark("fault injection scheduled: \(order.fault.rawValue) at height \(order.height)")
         if order.fault == .lyingRanger { return takeRangersPart(in: order) }
         guard !node.isRanger else { return settle(order, .bystander) }
+        if order.fault == .censorship { return beginCensorship(order) }
         guard order.height > node.tail.height else {
             return settle(order, .missed("height \(order.height) was sealed before the injection request arrived"))
         }
@@ -61,6 +62,7 @@ extension ByzantineNode {
 
     /// Whether this node is the initiator, and the block is already being built or voted on.
     public func isTooLateToInitiate(_ order: Injection) -> Bool {
+        if order.fault == .censorship { return false }
         // A vote can also be contradicted afterwards.
         if order.round == 0, order.fault == .doubleCommit || order.fault == .amnesia { return false }
         return node.consensus.height == order.height && node.consensus.round == 0 && node.consensus.isUnderWay
@@ -199,6 +201,7 @@ extension ByzantineNode {
             if order.level == .sealed { laxHeight = nil }
             if order.fault == .silentValidator { silentHeights.removeAll { $0 == order.height } }
         }
+        endCensorship(because: reason, where: isMeant)
         // Message rules can stall their height, so they end even if they have begun.
         for active in activeRules where isMeant(active.injection) {
             report(active.injection, .missed(reason), cause: .cancelled)

@@ -42,7 +42,8 @@ extension ByzantineNode {
     /// The skew of its clock, and the faults in which this node has a part at the next height.
     public func disturbances(skew: Duration) -> [ActiveDisturbance] {
         let staged: [Injection] = stage?.parts.filter { $0.cast?.liars.contains(address) == true }.map(\.order) ?? []
-        let named: [Injection] = orders.ahead.filter { $0.repeats && $0.actor == address }
+        let named: [Injection] =
+            orders.ahead.filter { $0.repeats && $0.actor == address } + censorship.injections.map(\.injection)
         let ruled: [Injection] = activeRules.map(\.injection).filter { $0.height > node.tail.height }
         return (skew == .zero ? [] : [ActiveDisturbance(.skew, amount: skew.milliseconds)])
             + (staged + named + ruled).map { ActiveDisturbance(.fault, fault: $0.custom?.name ?? $0.fault.rawValue) }

@@ -31,6 +31,7 @@ extension ByzantineNode {
             return "a fault that needs a colluding quorum cannot repeat: use level proposal"
         }
         if fault == .custom { return refusalOfFile(order) }
+        if fault == .censorship { return refusalOfCensorship(order) }
         let rules = node.rules
         if fault == .wrongReward, rules.blockReward.isZero, rules.hasFixedBaseFee, rules.rewardToken == nil {
             return "this chain pays no block rewards or fees, so there is no reward to redirect"

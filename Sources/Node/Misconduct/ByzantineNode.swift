@@ -36,6 +36,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
     var drill: DrillOrder?
     public internal(set) var circulated: Header?
     var slander: Slander?
+    var censorship: ActiveCensorship = .init()
     var forgedSidecars: [ForgedSidecar] = []
     /// The edited proposals that this node is validating, with their injections.
     var ownProposals: [SignedVote: Injection] = [:]
@@ -98,7 +99,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
     private var isUpToSomething: Bool {
         !orders.ahead.isEmpty || fork != nil || parted != nil || laxHeight != nil || habit != nil || !early.isEmpty
             || drill != nil || slander != nil || !activeRules.isEmpty || !ownProposals.isEmpty || !missedTurns.isEmpty
-            || !forgedSidecars.isEmpty
+            || !forgedSidecars.isEmpty || !censorship.injections.isEmpty || censorship.delayedBuild != nil
     }
 
     /// Shows the node what has happened, as far as it is to know, and rewrites what it wants done.
@@ -143,6 +144,9 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
         case .verified(_, _, .proven(let fault)):
             return isTooEarly(fault) && postpone(event) ? nil : event
         case .examined(let proposal, let result): return finishExaminingOwn(proposal, result) ? nil : event
+        case .timer(.blockDue):
+            releaseDelayedBuild()
+            return event
         case .timer(.round): return extendsRound() ? nil : event
         case .timer(.maintenance) where !missedTurns.isEmpty:
             show(.survey)

@@ -1,3 +1,4 @@
+import Chain
 public import Primitives
 
 // A quorum that has prepared an invalid block can agree on no other block of that height. If a restart made its
@@ -8,6 +9,7 @@ extension Injection {
 
     /// Stands among the settings of a custom fault, where no path is empty. Files of earlier releases lack it.
     fileprivate static let scheduleKey: String = ""
+    fileprivate static let censorshipKey: String = "censorship"
 }
 
 extension Injection: RLPEncodable, RLPDecodable {
@@ -22,6 +24,11 @@ extension Injection: RLPEncodable, RLPDecodable {
                 for number in [id, slack, UInt64(retriesMax)] { schedule.append(number) }
                 schedule.append(repeats)
                 for validator in absent { schedule.append(validator.bytes) }
+            }
+            if let censorship {
+                list.append(Bytes(Self.censorshipKey.utf8))
+                list.append(censorship.account)
+                list.append(list: censorship.censors)
             }
             for (path, value) in (custom?.settings ?? [:]).sorted(by: { $0.key < $1.key }) {
                 list.append(Bytes(path.utf8))
@@ -42,6 +49,11 @@ extension Injection: RLPEncodable, RLPDecodable {
         var settings: FaultSettings = [:]
         while !list.isAtEnd {
             let path: String = String(decoding: try list.bytes(), as: UTF8.self)
+            if path == Self.censorshipKey {
+                censorship = try CensorshipTarget(
+                    account: list.address(), censors: list.array(of: Address.self, max: Council.memberMax))
+                continue
+            }
             guard path == Self.scheduleKey else {
                 settings[path] = String(decoding: try list.bytes(), as: UTF8.self)
                 continue
@@ -60,10 +72,11 @@ extension Injection: RLPEncodable, RLPDecodable {
 extension ByzantineNode {
     /// The injections that a host keeps on disk.
     public var durableInjections: [Injection] {
-        orders.ahead.filter(\.isDurable).map { order in
-            // A repeating injection resumes with the turn that is under way.
-            let turn: Height? = orders.ahead.first { order.repeats && $0.id == order.id }?.height
-            return order.moved(to: turn ?? order.height)
-        }
+        censorship.injections.map(\.injection)
+            + orders.ahead.filter(\.isDurable).map { order in
+                // A repeating injection resumes with the turn that is under way.
+                let turn: Height? = orders.ahead.first { order.repeats && $0.id == order.id }?.height
+                return order.moved(to: turn ?? order.height)
+            }
     }
 }

@@ -38,12 +38,13 @@ public struct Injection: Sendable, Hashable {
         case unjustifiedProposal = "unjustified-proposal"
         case crossRoundFork = "cross-round-fork"
         case lyingRanger = "lying-ranger"
+        case censorship
         /// What `Injection.custom` defines.
         case custom
 
         public static let builtIn: [Fault] = allCases.filter { $0 != .custom }
         /// Seeds draw from this list, so a new fault must stay out of it, or they would select other runs.
-        public static let withoutBlobs: [Fault] = builtIn.filter { !$0.needsBlobs }
+        public static let withoutBlobs: [Fault] = builtIn.filter { !$0.needsBlobs && $0 != .censorship }
     }
 
     /// How far the fault gets (faults.md).
@@ -75,6 +76,7 @@ public struct Injection: Sendable, Hashable {
     /// Draws whatever is free in the fault: the same seed, the same accounts, amounts and forgeries.
     public let seed: UInt64
     public var custom: FaultDefinition?
+    public var censorship: CensorshipTarget?
     /// Chosen by the client, and the same at every node. Zero if it has not chosen one.
     public var id: UInt64 = 0
     /// The validators that do not get the injection, because they are stopped, paused or cut off.
@@ -117,6 +119,7 @@ public struct Injection: Sendable, Hashable {
 
     /// - Parameter isFlexible: Whether its height is only the earliest one. A named proposer always waits for its turn.
     public mutating func setTiming(isFlexible: Bool, repeats: Bool) {
+        let repeats: Bool = repeats || fault == .censorship
         let waitsForTurn: Bool = id != 0 && actor != nil && fault.isByProposer
         (slack, self.repeats) = (repeats ? .max : isFlexible || waitsForTurn ? Self.slackMax : 0, repeats)
         retriesMax = isFlexible && !repeats && id != 0 ? Self.attemptsMax - 1 : 0

@@ -35,6 +35,7 @@ extension Injection.Fault {
         case .unjustifiedProposal: "C10"
         case .crossRoundFork: "C22"
         case .lyingRanger: "C23"
+        case .censorship: "C16"
         case .custom: "custom"
         }
     }
@@ -52,7 +53,7 @@ extension Injection.Fault {
         case .custom: [.sealed, .proposal, .conduct]
         case .fork, .crossRoundFork: [.fork]
         case .equivocatingProposer, .doubleCommit, .amnesia, .silentValidator, .silentProposer, .unjustifiedProposal,
-            .lyingRanger:
+            .lyingRanger, .censorship:
             [.conduct]
         }
     }
@@ -76,6 +77,7 @@ extension Injection.Fault {
         switch self {
         // Neither belongs to a round: the one lasts as long as its height, the other is no part of consensus.
         case .silentValidator, .lyingRanger: 0...0
+        case .censorship: 0...0
         // In round 0 there is nothing to justify.
         case .unjustifiedProposal: 1...Injection.roundMax
         default: 0...Injection.roundMax
@@ -95,7 +97,7 @@ extension Injection.Fault {
 
     public var deed: Author {
         switch self {
-        case .silentValidator, .doubleCommit, .amnesia, .tooFewSeals, .wrongProposer: .validator
+        case .silentValidator, .doubleCommit, .amnesia, .tooFewSeals, .wrongProposer, .censorship: .validator
         case .fork, .crossRoundFork: .liars
         case .lyingRanger: .ranger
         default: .proposer
@@ -150,7 +152,9 @@ extension Injection.Fault {
         case .doubleCommit: [ProofSort(.pair, "E1", "E3")]
         case .amnesia: [ProofSort(.pair, "E4")]
         case .unjustifiedProposal: [ProofSort(.justification, "justification")]
-        case .tooFewSeals, .silentValidator, .silentProposer, .lyingRanger, .unsignedWrongBlob, .withheldBlob: []
+        case .tooFewSeals, .silentValidator, .silentProposer, .lyingRanger, .unsignedWrongBlob, .withheldBlob,
+            .censorship:
+            []
         case .custom: FaultProof.Kind.allCases.map { ProofSort($0, rules: ProvenFault.rules) }
         }
     }
@@ -188,6 +192,7 @@ extension Injection.Fault {
         case .unjustifiedProposal: "a validator proposes in a later round without a quorum of round changes"
         case .crossRoundFork: "colluding validators seal a block, deny it, and seal another in a later round"
         case .lyingRanger: "a ranger accuses honest validators with false proofs"
+        case .censorship: "validators leave an account's transactions out of their blocks until it is cancelled"
         case .custom: "block edits and message rules from --file and --set"
         }
     }
@@ -219,6 +224,7 @@ extension Injection.Fault {
         case .unjustifiedProposal: "JUSTIFICATION against the proposer; no round change"
         case .crossRoundFork: "FORK with E4 pairs against the colluding validators, and certificates from two rounds"
         case .lyingRanger: "every node rejects the report and disconnects the ranger; no validator is accused"
+        case .censorship: "rangers report each censor after about four of its turns; no validator is convicted"
         case .custom: "what a dry run reports"
         }
     }

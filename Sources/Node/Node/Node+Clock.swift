@@ -177,7 +177,7 @@ extension Node {
     }
 
     /// The least time between two blocks.
-    var blockTime: Duration {
+    package var blockTime: Duration {
         switch clock.rhythm {
         case .configured: settings.blockTime
         case .onDemand, .byHand: .zero

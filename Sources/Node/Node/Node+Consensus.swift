@@ -224,6 +224,7 @@ extension Node {
         do {
             let sealed: SealedBlock = try .init(validated, seals: seals)
             includeSidecars(of: validated.block, sealedBy: certificate)
+            checkInclusion(in: validated, round: certificate.round)
             emit(.append(sealed))
         } catch {
             return halt(because: "a commit certificate does not match its block: \(error)")
@@ -250,6 +251,7 @@ extension Node {
         if pool.blobCount > 0 { updateBlobBaseFee() }
         if validated.block.header.blobGasUsed > 0 { advanceSidecars() }
         noteUnreadablePool(after: validated.block)
+        deliverWatchedTransactions()
         endPrecedence()
         let wasFull = sync.isFull
         sync.headMoved(to: tail.height)

@@ -45,6 +45,7 @@ extension Node {
         }
         guard isAnyTaken else { return }
         announce(ready)
+        deliverWatchedTransactions()
         endIdleness()
     }
 

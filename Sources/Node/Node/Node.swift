@@ -36,6 +36,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     var proofQueue = ProofQueue()
     var forks = ForkTracker()
     var faultyHeights: FaultyHeights = .init()
+    var inclusion: InclusionTrials = .init()
     var investigations = BlockInvestigations()
     var suspects: SuspectProposals = SuspectProposals()
     var previousEra: PreviousEra?
@@ -110,6 +111,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
             admitted(entries, from: source)
             if case .peer = source, overrideGossip.admissionEnded() { endIdleness() }
         case .validated(let purpose, let block, let outcome): validated(purpose, block: block, outcome)
+        case .built(let block, let height, InclusionTrials.round): endInclusionTrial(with: block, at: height)
         case .built(let block, let height, let round): built(block, height: height, round: round)
         case .durable(let records): perform(consensus.durable(records))
         case .signed(let vote): signed(vote)

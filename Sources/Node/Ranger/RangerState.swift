@@ -37,6 +37,7 @@ public struct RangerState: Sendable {
     public var seals: RecentSeals
     public var desk: FaultDesk
     public var participation: ParticipationLog = .init()
+    public var censorship: CensorshipWatch = .init()
     /// The lowest height at which the chain was proven wrong: nothing is trusted from there on.
     public private(set) var frozen: Standstill?
     /// The newest sealed block seen, validated or not.

@@ -57,6 +57,7 @@ extension RangerState {
         return scores.map { score in
             var score: ValidatorScore = score
             if isSlow { score.observed.removeAll { $0.kind == .failedTurns } }
+            score.observed += censorship.observations(of: score.validator, head: newest, validators: members.count)
             score.equivocations = desk.equivocations(of: score.validator, from: seals.headers.first?.height ?? 0)
             return score
         }

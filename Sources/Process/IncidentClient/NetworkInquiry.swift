@@ -59,6 +59,7 @@ package struct NetworkInquiry: Sendable {
             try await answer.view.readProofs(client, verify)
             answer.records = try await client.injectionRecords(of: answer.view.address)
             try await answer.view.readStatus(client)
+            answer.view.scores = try await client.result(of: CouncilAPI.scores())
         }
         return InjectionOutcome.all(in: answers.flatMap(\.records)).map { InjectionSummary($0, answers.map(\.view)) }
     }

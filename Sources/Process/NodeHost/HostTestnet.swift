@@ -114,6 +114,10 @@ extension Injection {
         self.init(
             fault: fault, level: request.level.map(Level.init) ?? custom?.level ?? fault.levels[0],
             height: height, round: request.round, actor: request.actor, seed: request.seed, custom: custom)
+        guard fault == .censorship || request.account == nil && request.censors.isEmpty else {
+            throw FaultRefusal("only censorship takes an account and censors")
+        }
+        censorship = request.account.map { CensorshipTarget(account: $0, censors: request.censors) }
         (id, absent) = (request.id, request.absent)
         setTiming(isFlexible: request.isFlexible, repeats: request.repeats)
     }

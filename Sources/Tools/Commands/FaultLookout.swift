@@ -23,14 +23,20 @@ struct FaultLookout {
         guard !(watchmen.watching.isEmpty && watchmen.standing.isEmpty) else {
             rangers = []
             caution =
-                "no ranger is running, so only validators can detect the fault; \(network.command("logs")) shows "
-                + "what they reject"
+                fault == .censorship
+                ? "no ranger is running, so nobody will report it"
+                : "no ranger is running, so only validators can detect the fault; \(network.command("logs")) shows "
+                    + "what they reject"
             return
         }
         // Whoever has stopped executes no block any more, but still sees who votes twice.
+
         let isInBlock = [Injection.Level.sealed, .proposal, .availability].map(\.rawValue).contains(level)
-        guard let first = watchmen.standing.first, isInBlock || watchmen.isForked else {
-            (rangers, caution) = (watchmen.watching + watchmen.standing.map(\.name), nil)
+        guard let first = watchmen.standing.first, isInBlock || watchmen.isForked || fault == .censorship else {
+            rangers = watchmen.watching + watchmen.standing.map(\.name)
+            caution = watchmen.standing.first.map {
+                "the honest nodes have halted, because \($0.reason); only a validator that still votes can misbehave"
+            }
             return
         }
         let names = watchmen.standing.map(\.name).joined(separator: ", ")
@@ -53,12 +59,13 @@ struct FaultLookout {
             // Rangers fetch only the blobs of sealed blocks.
             let isHidden: Bool = fault.withholdsBlob && !fault.isProvable && isProposal
             let ofRangers = rangers.isEmpty || isHidden ? [] : [FaultTrial.Observers(rangers, signs: [sign])]
-            guard fault != .tooFewSeals else {
+            guard fault != .tooFewSeals, fault != .censorship else {
                 guard ofRangers.isEmpty else { return ofRangers }
                 throw .operation(
                     "no node would detect \(fault.rawValue)",
                     reason:
-                        "such a block is sent only to rangers, and none is running; start them with "
+                        "\(fault == .censorship ? "only rangers report it" : "such a block is sent only to rangers"), "
+                        + "and none is running; start them with "
                         + network.command("up"))
             }
             let validators = network.record.council.filter { network.isRunning($0) }.map(\.name)
@@ -82,6 +89,7 @@ struct FaultLookout {
         case .unsignedWrongBlob: .notice(.blobRejected, by: isProposal ? .someone : .everyRanger, about: .culprits)
         case .silentValidator: .score(.unheard, of: .culprits, atLeast: 1)
         case .silentProposer: .score(.missedProposals, of: .culprits, atLeast: 1)
+        case .censorship: .score(.censorship, of: .culprits, atLeast: 1)
         case .lyingRanger: .reportRejected(by: .everyHonestNode)
         case .custom where custom?.hasOverrides == true && custom?.expectedRule == nil:
             .notice(.unrequestedOverride, by: .everyRanger, about: .anybody)

@@ -29,9 +29,17 @@ struct InjectCommand: AsyncParsableCommand {
     @Argument(help: "The name of the fault (see --list), custom, or random.", completion: .faults)
     var fault: String?
     @Option(
-        help: ArgumentHelp("The faulty node (default: the proposer of the block).", valueName: "name"),
+        help: ArgumentHelp(
+            "The faulty node (default: the proposer of the block). "
+                + "Censorship takes a list such as cn1,cn2 (default: all).", valueName: "name"),
         completion: .processes)
     var node: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "For censorship: an address, or the number of a development account. "
+                + "Without it, account 1 is censored, and --wait sends transfers from it.", valueName: "account"))
+    var account: AccountArgument?
     @Option(help: "A block number, or +N for the Nth block from now (default: +2).")
     var height: HeightArgument?
     @Option(help: "The fault level, by name or by code (default: the first level that --list shows for the fault).")
@@ -92,6 +100,9 @@ struct InjectCommand: AsyncParsableCommand {
             throw ValidationError("--wait: expected more than 0")
         }
 
+        guard account == nil || name == Injection.Fault.censorship.rawValue else {
+            throw ValidationError("--account is only for censorship")
+        }
         guard require == nil || wait != nil else { throw ValidationError("--require needs --wait") }
         guard name != nil || !repeats else { throw ValidationError("--repeat requires a fault name") }
         guard name != nil || wait == nil else { throw ValidationError("--wait requires a fault name") }
@@ -177,6 +188,13 @@ struct InjectCommand: AsyncParsableCommand {
             return sayJSON(receipt.json)
         }
         say(Self.announcement(fault, order.custom, scheduled))
+        if let account = order.censorship?.account {
+            say("transactions from \(account.checksummed) are left out until \(network.command("inject --cancel"))")
+            return say(
+                lookout.caution
+                    ?? "once they have waited through about four turns of a censor, \(network.command("status")) names it"
+            )
+        }
         if repeats { say("it repeats at every turn until \(network.command("inject --cancel"))") }
         if isIdle, !scheduled.isAtOnce { say("this chain reaches that block only with transactions or evm_mine") }
         let proof =
@@ -228,6 +246,14 @@ struct InjectCommand: AsyncParsableCommand {
             fault: fault.rawValue, level: custom?.level.rawValue ?? levelCode, node: node,
             height: height?.wish ?? custom?.height.flatMap(HeightWish.init) ?? .ahead(2), round: round, seed: seed)
         (order.custom, order.repeats) = (custom, repeats)
+        guard fault == .censorship else { return order }
+        let victim: Address?
+        do { victim = try account?.address(in: network) } catch {
+            throw .operation("invalid --account", reason: error.readableDescription)
+        }
+        let names: [String] = node == "all" ? [] : node?.split { $0 == "," || $0 == " " }.map(String.init) ?? []
+        try order.censor(victim, by: names, in: network)
+        if height == nil { order.height = .ahead(1) }
         return order
     }
 
@@ -265,10 +291,11 @@ struct InjectCommand: AsyncParsableCommand {
                     reason: "the network has no ranger; add one with \(network.command("add ranger"))")
             }
             try await lookout.checkThatChainGoesOn()
-            let trial = FaultTrial(
+            var trial = FaultTrial(
                 order, observers: try lookout.observers, requirement: requirement, patience: patience)
+            if fault == .censorship { trial.allowForCensorship(in: network, sendingTransfers: account == nil) }
             let isQuiet = json
-            let result = await untilInterrupted { () async -> Result<FaultAnswer, TestnetError> in
+            let result = await untilInterrupted { [trial] () async -> Result<FaultAnswer, TestnetError> in
                 do throws(TestnetError) {
                     return .success(
                         try await trial.run(in: network) { scheduled in

@@ -71,6 +71,7 @@ public enum Catalogue {
         CatalogueFault("twin", "C17", "C"),
         CatalogueFault("cross-round-fork", "C22", "F"),
         CatalogueFault("lying-ranger", "C23", "C"),
+        CatalogueFault("censorship", "C16", "C"),
         CatalogueFault("partition-majority", "N1", "N"),
         CatalogueFault("partition-halves", "N2", "N"),
         CatalogueFault("delay", "N4", "N"),

@@ -81,6 +81,8 @@ public struct Expectation: Sendable, Hashable {
         case unheard
         /// Rounds that it should have led and that led to nothing.
         case missedProposals = "missed-proposals"
+        /// Its blocks that had room for a waiting transaction, once there are enough for a report.
+        case censorship
     }
 
     /// What nodes say of themselves and of others, in the log or by JSON-RPC.

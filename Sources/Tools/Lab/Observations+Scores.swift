@@ -18,6 +18,8 @@ extension ValidatorScore {
         case .missingSeals: (sealsMissed, lastSealMissed)
         case .unheard: (unheard, lastUnheard)
         case .missedProposals: (proposalsMissed, lastProposalMissed)
+        case .censorship:
+            observed.filter { $0.kind == .censorship }.reduce((0, nil)) { ($0.0 + $1.blocks, max($0.1 ?? 0, $1.last)) }
         }
     }
 }

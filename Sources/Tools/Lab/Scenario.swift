@@ -64,6 +64,8 @@ public struct Scenario: Sendable, Hashable {
         public var repeats: Bool = false
         /// Whether its height is only the earliest, so that a fault that misses its turn is tried again.
         public var isFlexible: Bool = false
+        /// For censorship: the validators that take part, or none for all. Nil for other steps.
+        public var censors: [String]?
 
         public init(_ moment: Moment, _ disruption: Disruption, expecting expectations: [Expectation]) {
             (self.moment, self.disruption, self.expectations) = (moment, disruption, expectations)
@@ -111,6 +113,8 @@ public struct Scenario: Sendable, Hashable {
         }
         return stopped
     }
+
+    public var hasCensorship: Bool { steps.contains { $0.censors != nil } }
 
     /// The row of its fault in faults.md.
     public var faultID: String? { fault.flatMap(Catalogue.fault)?.id }

@@ -87,6 +87,9 @@ public struct FaultAnswer: Sendable {
             absence = nil
         } else if isStuck {
             absence = "no new block was sealed" + (seen.blocks.map(\.height).max().map { " after \($0)" } ?? "")
+        } else if let account = trial.order.censorship?.account, outcome?.isArmed == true, !hasOccurred, !isInterrupted
+        {
+            absence = "no transaction from \(account.checksummed) was waiting in a censor's turn"
         } else {
             let unreported: String? =
                 isInterrupted
@@ -156,6 +159,10 @@ public struct FaultAnswer: Sendable {
             lines.append("Convicted: \(convicted.enumeration). \(show) explains it.")
         } else {
             lines += signs.compactMap { $0.trace(of: culprits.enumeration) }
+        }
+        if hasOccurred, fault == Injection.Fault.censorship.rawValue {
+            lines.append(
+                "It lasts until \(network.command("inject --cancel")). \(network.command("status")) shows the reports.")
         }
         if hasOccurred, scheduled.level == Level.availability.rawValue {
             lines.append("The chain stays live. \(network.command("inject --cancel")) releases the real blob.")
@@ -230,6 +237,8 @@ extension Expectation.What {
             "The blob is unavailable. Withholding cannot be proven, so nobody is accused."
         case .notice(.blobRejected, _, _):
             "There is no fault proof, because nobody signed the wrong blob: the nodes disconnected its sender."
+        case .score(.censorship, _, _):
+            "There is no fault proof, because censorship cannot be proven: the rangers report \(culprits)."
         case .score:
             "There is no fault proof, because silence cannot be proven: it counts against the score of \(culprits)."
         case .reportRejected:

@@ -5,6 +5,7 @@ public import Lab
 public import Launcher
 internal import Misconduct
 internal import Primitives
+import Ranger
 internal import Waiting
 
 /// A fault that is committed in a network that runs already, and who notices it: what `inject --wait` does, with the
@@ -24,13 +25,25 @@ public struct FaultTrial: Sendable {
     let observers: [Observers]
     let requirement: DetectionRequirement
     /// How long after the fault somebody may notice it.
-    let patience: Duration
+    private(set) var patience: Duration
+    /// Whether the trial sends the transactions that are to be censored.
+    private var sendsTransfers: Bool = false
 
     /// - Precondition: `observers` is not empty.
     public init(_ order: FaultOrder, observers: [Observers], requirement: DetectionRequirement, patience: Duration) {
         precondition(!observers.isEmpty, "a trial needs observers")
         (self.order, self.observers, self.requirement, self.patience) = (order, observers, requirement, patience)
     }
+
+    /// Adds the time of the turns that a report of censorship needs.
+    package mutating func allowForCensorship(in network: any NetworkView, sendingTransfers: Bool) {
+        let blocks: Int = (CensorshipWatch.omissionsMin + 1) * network.record.council.count
+        patience += max(network.record.blockTime, Self.censoredBlockInterval) * blocks
+        sendsTransfers = sendingTransfers
+    }
+
+    /// On a chain that mines on request, a transaction needs this long to reach the proposer and count as waiting.
+    private static let censoredBlockInterval: Duration = .milliseconds(600)
 
     /// Without a new block for so long the fault is not going to happen. The last round that can be ordered begins
     /// after half a minute.
@@ -70,10 +83,20 @@ public struct FaultTrial: Sendable {
                 let isIdle = try await network.waitsForTransactions()
                 let scheduled = try await commit(in: network, notebook)
                 ordered(scheduled)
+                if sendsTransfers {
+                    group.addTask {
+                        await LabTraffic(
+                            network: network, kind: .transfers, notebook: notebook,
+                            onlySender: order.censorship?.account
+                        ).run()
+                    }
+                }
                 if isIdle {
                     // A recovery would mine the blocks again that were requested after a sealed fault.
                     group.addTask {
-                        await network.keepMining { notebook.observations.needsMoreBlocks }
+                        await network.keepMining(every: order.censorship == nil ? .zero : Self.censoredBlockInterval) {
+                            notebook.observations.needsMoreBlocks
+                        }
                     }
                 }
                 let isStuck = await watch(scenario(scheduled, seenBy: observers[0]), network, notebook)
@@ -140,6 +163,8 @@ public struct FaultTrial: Sendable {
             }
             let isDown = !seen.nodes.contains { network.exists($0.name) }
             if seen.act(of: 0)?.effect == nil {
+                // Censorship occurs only if the account sends something.
+                if order.censorship != nil, seen.now > patience { return true }
                 let head = seen.blocks.map(\.height).max().map { "\($0)" }
                 isStuck = isDown || progress.isOver(head, at: .now)
             }
@@ -147,6 +172,7 @@ public struct FaultTrial: Sendable {
         }
         // A proof can arrive before the culprits have reported their parts.
         await wait(notebook, atMost: Self.readingDeadline) { seen in
+            if order.censorship != nil { return true }
             guard !isStuck, let outcome = seen.trialOutcome else { return isStuck }
             return seen.nodes.allSatisfy { !outcome.awaitsReport(of: $0.address) || !network.exists($0.name) }
         }

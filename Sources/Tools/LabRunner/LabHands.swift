@@ -205,6 +205,7 @@ struct LabHands: Sendable {
         }
         order.repeats = scenario.steps[act.step].repeats
         if case .node(let name) = culprit { order.node = name }
+        if let censors = scenario.steps[act.step].censors { try order.censor(nil, by: censors, in: network) }
         do {
             order.custom = try scenario.steps[act.step].edits.map { try FaultDefinition($0).resolved(in: network) }
         } catch {

@@ -15,6 +15,8 @@ struct LabTraffic: Sendable {
     let network: any NetworkView
     let kind: Scenario.Traffic
     let notebook: LabNotebook
+    /// Nil for several development accounts.
+    var onlySender: Address?
 
     /// From each of these development accounts one transaction a turn.
     private static let senders = 4
@@ -37,7 +39,9 @@ struct LabTraffic: Sendable {
 
     private func send() async throws(TestnetError) {
         let setup = network.chainClient()
-        let keys = try await Faucet(network, on: setup).usableKeys().dropFirst().prefix(Self.senders)
+        let keys = try await Faucet(network, on: setup).usableKeys().dropFirst().prefix(Self.senders).filter {
+            $0.address == onlySender ?? $0.address
+        }
         var token: LoadToken?
         if kind == .token {
             token = try await LoadToken.deploy(

@@ -55,7 +55,8 @@ extension FaultLab {
     /// Leaves out the nodes that are cut off, unless the fault needs them. It then occurs if the partition ends in time.
     private func avoidingPartition(_ plan: InjectionPlan) async throws(TestnetError) -> InjectionPlan {
         let cut: [Links.Edge: Links.Disturbance] = Links(network).cut
-        guard !cut.isEmpty, plan.id != 0, plan.order.custom?.messages.isEmpty != false else { return plan }
+        guard !cut.isEmpty, plan.id != 0, plan.order.censorship == nil, plan.order.custom?.messages.isEmpty != false
+        else { return plan }
         let side: [String] = largestSide(of: plan.nodes.filter { $0.role == .council }.map(\.name)) {
             cut[Links.Edge($0, $1)] != nil
         }

@@ -24,6 +24,7 @@ public struct FaultOrder: Sendable {
     package var custom: FaultDefinition?
     /// Whether it occurs at every turn until it is cancelled.
     public var repeats: Bool = false
+    package var censorship: CensorshipTarget?
 
     public init(
         fault: String, level: String?, node: String?, height: HeightWish, round: UInt64? = nil, seed: UInt64

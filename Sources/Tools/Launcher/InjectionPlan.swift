@@ -31,6 +31,7 @@ struct InjectionPlan: Sendable {
         request.round = order.round ?? order.custom.map { $0.round ?? 0 }
         let own: [String] = ["height", "level", "round"]
         request.edits = order.custom?.settings.filter { !own.contains($0.key.lowercased()) } ?? [:]
+        (request.account, request.censors) = (order.censorship?.account, order.censorship?.censors ?? [])
         guard id != 0 else { return request }
         (request.id, request.isFlexible, request.repeats) = (id, order.height.isFlexible, order.repeats)
         request.absent = all.filter { !nodes.contains($0) }.map(\.address)

@@ -102,11 +102,12 @@ extension ScenarioOutline {
     private var injection: ScenarioKeys<Scenario.Step> {
         let faultKey: ScenarioKeys<String?> = .optional("fault", .string)
         let levelKey: ScenarioKeys<Level?> = .optional("level", .keyword)
+        let nodes: ScenarioKeys<[String]?> = .optional("nodes", .nodeNames)
         let edits: ScenarioKeys<FaultDefinition?> = .optional("edits", .scenarioValue("a fault", read: faultDefinition))
         return .init(
             faultKey.excluding(edits), levelKey, .defaulted("by", .culprit, .proposer), edits,
-            .defaulted("repeat", .bool, false), .defaulted("flexible", .bool, false)
-        ) { ownFault, ownLevel, culprit, edits, repeats, isFlexible throws(TermRejection) in
+            .defaulted("repeat", .bool, false), .defaulted("flexible", .bool, false), nodes
+        ) { ownFault, ownLevel, culprit, edits, repeats, isFlexible, censors throws(TermRejection) in
             guard let fault = edits == nil ? ownFault ?? fault : Injection.Fault.custom.rawValue else {
                 throw faultKey.rejection(expected: "the name of a fault, because the scenario has none")
             }
@@ -115,6 +116,10 @@ extension ScenarioOutline {
             }
             var step: Scenario.Step = .init(.inject(fault: fault, level: level, by: culprit))
             (step.edits, step.repeats, step.isFlexible) = (edits?.settings, repeats, isFlexible)
+            if fault == Injection.Fault.censorship.rawValue { step.censors = step.disruption.names + (censors ?? []) }
+            guard censors == nil || step.censors?.allSatisfy(validators.contains) == true else {
+                throw nodes.rejection(expected: "the names of validators, and only for censorship")
+            }
             return step
         }
     }

@@ -26,9 +26,9 @@ extension World {
     static var inclusionPatience: Duration { .seconds(100) }
 
     /// One wallet sends a little to another, or calls a contract, through some machine that is up.
-    package mutating func transfer() {
+    package mutating func transfer(from sender: Int? = nil) {
         let index = Int(generator.pick(0...UInt64(scenario.council + scenario.rangers - 1)))
-        let wallet = Int(generator.pick(0...UInt64(SimulatedNetwork.walletCount - 1)))
+        let wallet = sender ?? Int(generator.pick(0...UInt64(SimulatedNetwork.walletCount - 1)))
         guard let rules = machines[index].node?.rules else { return }
         var transaction = SimulatedNetwork.transfer(from: wallet, nonce: nonces[wallet])
         var sidecar: BlobSidecar?

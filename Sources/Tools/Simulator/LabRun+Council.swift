@@ -25,13 +25,17 @@ extension LabRun {
             guard case .inject(let fault, _, _) = step.disruption else { return false }
             return Injection.Fault(rawValue: fault)?.needsBlobs == true
         }
-        guard needsBlobs || scenario.settings != nil || scenario.steps.contains(where: { $0.disruption.motion != nil })
+        guard
+            needsBlobs || scenario.hasCensorship || scenario.settings != nil
+                || scenario.steps.contains(where: { $0.disruption.motion != nil })
         else {
             return nil
         }
         let settings: NetworkSettings = scenario.settings ?? .init(manifest: [])
         var rules: ChainRules = SimulatedNetwork.treeRules(
             chainID: SimulatedNetwork.chainID, root: nil, features: [.klaytnTransactions])
+        // As on processes, rangers then get copies of pending transactions.
+        rules.isForDevelopment = scenario.hasCensorship
         rules.committeeSizeMax = settings.committeeSizeMax ?? rules.committeeSizeMax
         rules.blockReward = settings.blockReward ?? rules.blockReward
         rules.rewardSplit = settings.rewardSplit ?? rules.rewardSplit

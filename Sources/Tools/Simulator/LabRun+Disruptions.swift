@@ -179,6 +179,11 @@ extension LabRun {
         var injection = Injection(
             fault: kind, level: place, height: height, round: round, actor: actor, seed: scenario.seed, custom: custom)
         injection.id = UInt64(act.step + 1)
+        injection.censorship = step.censors.map { names in
+            CensorshipTarget(
+                account: SimulatedNetwork.wallet(Self.censoredWallet).address,
+                censors: names.map { world.machines[index(of: $0)].address })
+        }
         let isFlexible: Bool = step.isFlexible || step.moment != .height(height, round: round)
         injection.setTiming(isFlexible: isFlexible, repeats: step.repeats)
         if let refusal = schedule(&injection) { return views(of: nil).naming(refusal) }
@@ -211,7 +216,9 @@ extension LabRun {
         let side: [String] = largestSide(of: running.filter { !world.isRanger($0) }.map(world.name), isCut: isCut)
         let preferred: [Int] = running.filter { world.isRanger($0) || side.contains(world.name($0)) }
         var refusal: String? = "the selected node is not running"
-        for chosen in injection.custom?.messages.isEmpty == false ? [running] : [preferred, running] {
+        for chosen in injection.custom?.messages.isEmpty == false || injection.censorship != nil
+            ? [running] : [preferred, running]
+        {
             let nodes: [ByzantineNode<SimulatedScheme>] = chosen.compactMap { world.machines[$0].byzantine }
             injection.absent = indices.filter { !chosen.contains($0) }.map { world.machines[$0].address }
             guard let first = nodes.first, injection.actor.map(injection.absent.contains) != true else { continue }

@@ -60,6 +60,8 @@ struct LabRun {
     /// The network is up once everybody has a block, and must be so by then.
     static let startPatience = Duration.seconds(20)
 
+    static let censoredWallet: Int = 1
+
     let scenario: Scenario
     var world: World
     var seen: Observations
@@ -202,6 +204,7 @@ struct LabRun {
         if scenario.traffic != .none, time >= nextTransfer {
             nextTransfer = time + max(scenario.blockTime / 3, .milliseconds(50))
             world.transfer()
+            if scenario.hasCensorship { world.transfer(from: Self.censoredWallet) }
         }
         _ = world.run(until: time)
         world.now = max(world.now, time)

@@ -31,7 +31,8 @@ private struct AcceptedCommands: Sendable {
     ]
     /// Other options name files, programs or other networks.
     private static let options: [String] = [
-        "--node", "--height", "--level", "--round", "--seed", "--jitter", "--tps", "--kind", "--duration", "--set",
+        "--node", "--account", "--height", "--level", "--round", "--seed", "--jitter", "--tps", "--kind", "--duration",
+        "--set",
         "--json", "--repeat", "--cancel",
     ]
     private static let wordsMax: Int = 256

@@ -53,6 +53,8 @@ public struct FaultRequest: Sendable, Hashable {
     public var absent: [Address] = []
     public var isFlexible: Bool = false
     public var repeats: Bool = false
+    public var account: Address?
+    public var censors: [Address] = []
 
     public init(fault: String) { self.fault = fault }
 }
@@ -78,6 +80,10 @@ extension FaultRequest: JSONDocument {
         fields.sparse(absentKey, \.absent, .array(.addressArgument, max: LinkOrder.ordersMax))
         fields.sparse("flexible", \.isFlexible, .flagArgument, "Whether the fault may move to a later height.")
         fields.sparse("repeat", \.repeats, .flagArgument)
+        fields.optional("account", \.account, .addressArgument, "For censorship: the sender that is left out.")
+        fields.sparse(
+            "censors", \.censors, .array(.addressArgument, max: LinkOrder.ordersMax),
+            "For censorship: the validators. Defaults to node, or else to all.")
         fields.inline(.dictionary(.string, .string)) { $0.edits }
         fields.check { [keys = fields.keys] request, reader throws(JSONMismatch) in
             request.edits = JSONValue.object(reader.fields).valuesByPath.filter {
