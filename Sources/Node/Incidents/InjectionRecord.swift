@@ -22,6 +22,8 @@ public struct InjectionRecord: Sendable, Hashable {
     /// The same at every node. Zero if the client has not chosen one.
     public var id: UInt64 = 0
     public var fault: String
+    /// The name in the file of a custom fault.
+    public var name: String?
     /// "P", "S", "F", "G", "C" or "A".
     public var level: String = ""
     /// Nil if the node runs a release that does not report it.

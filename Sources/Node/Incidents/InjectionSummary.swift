@@ -37,6 +37,8 @@ package struct InjectionSummary: Sendable {
         holders = views.filter { $0.proofs.contains(where: covers) }.map(\.name)
     }
 
+    package var name: String { outcome.injection.name ?? outcome.injection.fault }
+
     package var text: String {
         let rules: String = proofs.map(\.rule).distinct.enumeration
         let state: String =
@@ -46,7 +48,8 @@ package struct InjectionSummary: Sendable {
             case .observed: "observed by rangers, without a proof"
             case .occurred, .undetected: "occurred, without a proof"
             case .unavailable: "blob unavailable to \(nodesLackingBlobs.enumeration)"
-            case .harmless: "harmless: the block is valid"
+            case .harmless:
+                outcome.injection.level == "C" ? "harmless: nothing invalid was sent" : "harmless: the block is valid"
             case .proven: "proven (\(rules))"
             case .provenOtherwise: "proven (\(rules)), but not as expected"
             }

@@ -108,6 +108,7 @@ extension ByzantineNode {
             return report(order, .missed("the faulty block could not be built: see the node's log"), cause: .impossible)
         }
         stage?.remember(spoiled: block.hash)
+        stage?.spoiledTimestamp = block.block.extension.timestampMilliseconds
         forgeSidecar(of: block.block, for: order)
     }
 

@@ -30,6 +30,8 @@ struct Stage: Sendable {
     /// Whether this node has sent a proposal for one of `spoiled`.
     var hasProposedSpoiled: Bool = false
     var ignoredTimeouts: Int = 0
+    /// That of the faulty block that this node has built, in milliseconds.
+    var spoiledTimestamp: UInt64?
 
     mutating func remember(spoiled block: Hash32) {
         if !spoiled.contains(block), spoiled.count < Self.spoiledMax { spoiled.append(block) }
@@ -278,6 +280,13 @@ extension ByzantineNode {
             default: order.level.needsQuorum && stage?.spoiled.contains(block.hash) == true
             }
         guard isDone else {
+            // The sealed block was built later, so its timestamp should be the higher one.
+            if let own = stage?.spoiledTimestamp,
+                case let lead = own - min(own, block.block.extension.timestampMilliseconds),
+                lead > node.rules.timestampDriftMilliseconds / 2
+            {
+                return .missed("the timestamp of its block was \(lead.grouped) ms ahead of the next proposer's clock")
+            }
             let other = round == order.round ? "" : ", not in round \(order.round),"
             return .missed(
                 "height \(order.height) was sealed in round \(round)\(other) without this node's participation")

@@ -35,6 +35,7 @@ extension ByzantineNode {
             (record.forgesHeights, record.expectedRule) = (
                 injection.custom?.forgesHeights == true, injection.custom?.expectedRule
             )
+            record.name = injection.custom?.name
             return record
         }
     }
@@ -65,7 +66,7 @@ extension ByzantineNode {
     mutating func examineOwn(_ proposal: Proposal) {
         guard stage?.spoiled.contains(proposal.block.hash) == true, ownProposals[proposal.vote] == nil,
             let injection = blockEdit(in: proposal.vote.vote.round), injection.id != 0, !injection.fault.withholdsBlob,
-            injection.custom?.hasOverrides != true, injection.custom?.messages.isEmpty != false,
+            injection.custom?.hasOverrides != true, injection.custom?.forgesMessages != true,
             node.objection(to: proposal.block) == nil, (try? Block(rlp: proposal.block.rlp)) != nil
         else { return }
         ownProposals[proposal.vote] = injection

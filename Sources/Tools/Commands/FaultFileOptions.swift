@@ -45,7 +45,7 @@ struct FaultFileOptions: ParsableArguments {
     }
 
     private static func settings(named name: String?, seed: UInt64) throws(FaultFileError) -> FaultSettings {
-        if name == "random" { return FaultDefinition(drawnFrom: seed).settings }
+        if name == "random" { return FaultDefinition(drawnFrom: seed).tolerantSettings }
         guard let fault = name.flatMap(Injection.Fault.init), fault != .custom else { return [:] }
         guard var settings = Injection(fault: fault, level: fault.levels[0], height: 1, seed: seed).definition?.settings
         else {

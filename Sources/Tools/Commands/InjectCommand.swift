@@ -1,4 +1,5 @@
 import ArgumentParser
+import ChainClient
 import Configuration
 import FaultProofs
 import IncidentClient
@@ -152,7 +153,9 @@ struct InjectCommand: AsyncParsableCommand {
         for summary in injections {
             let injection: InjectionRecord = summary.outcome.injection
             let culprits: String = summary.culprits.isEmpty ? "-" : summary.culprits.joined(separator: ", ")
-            table.add(injection.fault, injection.level, "\(injection.height)", culprits, summary.text)
+            table.add(
+                WatchFrame.cut(summary.name, Self.valueLengthMax), injection.level, "\(injection.height)", culprits,
+                summary.text)
         }
         for line in table.lines { say(line) }
     }
@@ -189,7 +192,7 @@ struct InjectCommand: AsyncParsableCommand {
         }
         say(Self.announcement(fault, order.custom, scheduled))
         if let account = order.censorship?.account {
-            say("transactions from \(account.checksummed) are left out until \(network.command("inject --cancel"))")
+            say("transactions from \(account.hex) are left out until \(network.command("inject --cancel"))")
             return say(
                 lookout.caution
                     ?? "once they have waited through about four turns of a censor, \(network.command("status")) names it"
@@ -214,8 +217,10 @@ struct InjectCommand: AsyncParsableCommand {
             scheduled.isAtOnce
             ? "now" : "at block \(scheduled.height)\(scheduled.mayMove ? " or later" : ""), round \(scheduled.round)"
         // A fault without a summary, such as a random one, is described by its edits and rules.
-        let edits: [String] = (custom?.settings ?? [:]).filter { $0.key.contains(".") && !$0.key.hasPrefix("expect.") }
-            .map { "\($0.key)=\(WatchFrame.cut($0.value, valueLengthMax))" }.sorted()
+        let edits: [String] = (custom?.settings ?? [:]).filter {
+            $0.key.contains(".") && !$0.key.hasPrefix("expect.") && !$0.key.hasSuffix(".optional")
+        }
+        .map { "\($0.key)=\(WatchFrame.cut($0.value, valueLengthMax))" }.sorted()
         let summary: String = custom?.summary ?? (edits.isEmpty ? fault.summary : edits.joined(separator: " "))
         return WatchFrame.cut("\(custom?.name ?? fault.rawValue) \(place): \(summary)", .max)
     }

@@ -67,7 +67,10 @@ public struct FaultAnswer: Sendable {
         accused = ownFlags.flatMap(\.guilty).compactMap(seen.name).distinct.sorted()
         unmatchedRules = act.map(seen.unmatchedRules) ?? []
         (expectsNothing, hasOccurred) = (
-            trial.order.custom?.expectedRule == "none", act?.isConfirmed == true && !isStuck && !isInterrupted
+            trial.order.custom?.expectedRule == "none"
+                || trial.order.custom?.mayBeHarmless == true && trial.order.custom?.expectedRule == nil
+                    && outcome?.isHarmless == true,
+            act?.isConfirmed == true && !isStuck && !isInterrupted
         )
         var firsts: [Finding.Detection] = []
         for detection in assessment.findings.flatMap(\.detections).sorted(by: { $0.after < $1.after })
@@ -89,7 +92,7 @@ public struct FaultAnswer: Sendable {
             absence = "no new block was sealed" + (seen.blocks.map(\.height).max().map { " after \($0)" } ?? "")
         } else if let account = trial.order.censorship?.account, outcome?.isArmed == true, !hasOccurred, !isInterrupted
         {
-            absence = "no transaction from \(account.checksummed) was waiting in a censor's turn"
+            absence = "no transaction from \(account.hex) was waiting in a censor's turn"
         } else {
             let unreported: String? =
                 isInterrupted
@@ -185,6 +188,8 @@ public struct FaultAnswer: Sendable {
                 ? lines + ["It is still armed; cancel it with \(network.command("inject --cancel"))."] : lines
         }
         switch verdict {
+        case .harmless where scheduled.level == Level.conduct.rawValue:
+            return ["The rules were harmless: nothing invalid was sent, so there was nothing to detect."]
         case .harmless: return ["The edit was harmless: block \(height) is valid, so there was nothing to detect."]
         case .provenOtherwise:
             let proofs: [String] = ownFlags.map { Reports.proofName(kind: $0.kind, rule: $0.rule) }.distinct

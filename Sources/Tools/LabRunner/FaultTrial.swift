@@ -215,7 +215,9 @@ extension Observations {
     /// Whether the fault will not occur, or its block is valid and in the chain.
     fileprivate var hasNothingToDetect: Bool {
         guard let outcome = trialOutcome else { return false }
-        let isAccepted: Bool = outcome.isHarmless && blocks.contains { outcome.blocks.contains($0.hash) }
+        let isAccepted: Bool =
+            outcome.isHarmless && outcome.injection.level != Level.conduct.rawValue
+            && blocks.contains { outcome.blocks.contains($0.hash) }
         // A file that expects no accusation asks to watch for one.
         return outcome.miss != nil || isAccepted && outcome.injection.expectedRule != "none"
     }

@@ -28,7 +28,7 @@ extension ByzantineNode {
         activeRules.append(
             ActiveRules(
                 injection: injection, committee: committee, rules: own,
-                matches: Dictionary(uniqueKeysWithValues: own.map { ($0.path, 0) })))
+                matches: Dictionary(uniqueKeysWithValues: own.filter { !$0.isOptional }.map { ($0.path, 0) })))
     }
 
     func peers(among selectors: [NodePattern], for injection: Injection, in committee: Committee) -> [PeerNumber] {
@@ -90,6 +90,16 @@ extension ByzantineNode {
         }
     }
 
+    /// Optional rules alone are harmless unless a forgery has matched. Only the forger knows that.
+    private mutating func noteIfHarmless(_ active: ActiveRules) {
+        guard active.injection.custom?.mayBeHarmless == true, let report = orders.report(of: active.injection),
+            !report.isHarmless,
+            report.culprits?.allSatisfy({ $0 == address }) == true,
+            !active.rules.contains(where: { $0.isForgery && active.matches[$0.path] ?? 0 > 0 })
+        else { return }
+        orders.update(active.injection) { $0.isHarmless = true }
+    }
+
     /// Releases the messages that are due, and reports the injections whose result is known.
     mutating func reviewRules() {
         for (index, active) in activeRules.enumerated() {
@@ -105,7 +115,8 @@ extension ByzantineNode {
                         injection, .missed("the rule \(unmatched.path) never matched at \(node.name)"),
                         cause: .impossible)
                 }
-            } else if active.isLastPart {
+            } else if active.isLastPart, isSealed || !active.matches.isEmpty {
+                if isSealed { noteIfHarmless(active) }
                 report(injection, .applied(height: injection.height, round: injection.round))
             }
         }

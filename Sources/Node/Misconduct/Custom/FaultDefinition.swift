@@ -99,6 +99,11 @@ public struct FaultDefinition: Hashable, Sendable {
         !(usesPool && transactions.isEmpty && header.isEmpty && !editsResults && conduct == Conduct())
     }
 
+    var forgesMessages: Bool { messages.contains(where: \.isForgery) }
+
+    /// Whether it is no failure if the fault turns out to send nothing invalid.
+    public var mayBeHarmless: Bool { !editsBlock && messages.allSatisfy(\.isOptional) }
+
     public var forgesHeights: Bool {
         messages.contains { if case .alter(let fields, _, _) = $0.effect { fields["height"] != nil } else { false } }
     }

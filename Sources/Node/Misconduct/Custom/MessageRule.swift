@@ -22,6 +22,8 @@ public struct MessageRule: Hashable, Sendable {
     /// Empty for all.
     let recipients: [NodePattern]
     let effect: Effect
+    /// Whether the fault also counts as injected if this rule matches nothing.
+    let isOptional: Bool
     private let kind: String?
     private let round: Int?
 
@@ -33,6 +35,7 @@ public struct MessageRule: Hashable, Sendable {
         )
         kind = try reader.choice("\(path).when.kind", among: Self.kinds.map { ($0, $0) })
         round = try reader.count("\(path).when.round", max: 1_000)
+        isOptional = try reader.flag("\(path).optional") ?? false
         var effects: [Effect?] = try [
             reader.choice("\(path).do", among: [("drop", .drop), ("hold", .hold(untilRound: .max))]),
             reader.flag("\(path).do.drop") == true ? .drop : nil,

@@ -20,6 +20,14 @@ extension FaultDefinition {
         do { try self.init(settings) } catch { preconditionFailure("seed \(seed) draws an invalid fault: \(error)") }
     }
 
+    /// The settings for injecting a drawn fault. Its rules may name rounds that never come, and lost messages accuse nobody.
+    public var tolerantSettings: FaultSettings {
+        var result: FaultSettings = settings
+        for rule in messages { result["\(rule.path).optional"] = "true" }
+        if !editsBlock, !forgesMessages { result["expect.rule"] = "none" }
+        return result
+    }
+
     /// The valid faults that lack one edit or rule of this one.
     public var reductions: [FaultDefinition] {
         func part(of path: String) -> String { path.split(separator: ".").prefix(2).joined(separator: ".") }

@@ -20,6 +20,7 @@ extension InjectionRecord {
     ) { fields in
         fields.defaulted("id", \.id, .quantity)
         fields.required("fault", \.fault, .string)
+        fields.optional("name", \.name, .string, "The name in a fault file.")
         fields.defaulted("level", \.level, .string)
         fields.nullable("era", \.era, .quantity)
         fields.required("height", \.height, .quantity)
@@ -63,6 +64,7 @@ extension InjectionSummary: JSONDocument {
     package static let format: JSONFormat<Self> = .output("InjectionSummary") { fields in
         fields.derived("id", .integer) { $0.outcome.injection.id }
         fields.derived("fault", .string) { $0.outcome.injection.fault }
+        fields.derived("name", .string, "The name in the fault file, or else the fault.") { $0.name }
         fields.derived("level", .string) { $0.outcome.injection.level }
         fields.derived("era", .nullable(.integer)) { $0.outcome.injection.era }
         fields.derived("height", .integer) { $0.outcome.injection.height }
