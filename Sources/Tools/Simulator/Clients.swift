@@ -128,7 +128,7 @@ extension World {
         deliver(.admitted(entries, from: .journal), to: index)
     }
 
-    private func nextNonce(of wallet: Int, at index: Int) -> UInt64 {
+    func nextNonce(of wallet: Int, at index: Int) -> UInt64 {
         let address = SimulatedNetwork.wallet(wallet).address
         do {
             return try machines[index].ledger.account(address)?.nonce ?? 0

@@ -17,7 +17,7 @@ extension LabRun {
     }
 
     /// - Returns: Why it could not be done, or nil.
-    private mutating func perform(_ step: Scenario.Step, _ act: inout Observations.Act) -> String? {
+    mutating func perform(_ step: Scenario.Step, _ act: inout Observations.Act) -> String? {
         let named = step.disruption.names.map { index(of: $0) }
         switch step.disruption {
         case .inject(let fault, let level, let culprit):
@@ -124,7 +124,7 @@ extension LabRun {
     }
 
     /// Runs the network until every node has the first new block.
-    private mutating func rollBack(
+    mutating func rollBack(
         to height: Height, by index: Int, without guilty: [Address] = [], keepsTransactions: Bool = false, _ step: Int
     ) -> String? {
         let head = world.machines[index].disk.store.tail.height

@@ -154,7 +154,7 @@ struct LabRun {
         return assessment
     }
 
-    private mutating func begin() -> Bool {
+    mutating func begin() -> Bool {
         while time < Self.startPatience {
             advance()
             if world.machines.allSatisfy({ ($0.node?.tail.height ?? 0) >= 1 }) {

@@ -13,6 +13,8 @@ extension Oracle {
         case unnoticed(height: Height, by: String)
         /// Provable misbehavior has reached an honest machine, and a ranger has no proof of it.
         case undetected(height: Height, by: String)
+        /// A report blames an honest validator, or misses a lasting fault.
+        case wrongVerdict(String)
         /// The votes that honest machines received convict too few of those who made a fork.
         case impunity(height: Height, convicted: [Address], wanted: Int)
         /// A ranger that could have known better has convicted too few of them.
@@ -93,6 +95,7 @@ extension Oracle {
             case .invalidBlock(let height, let why): "validity: block \(height): \(why)"
             case .unchecked(let height): "validity: block \(height) could not be checked"
             case .unnoticed(let height, let machine): "detection: \(machine) did not detect the invalid block \(height)"
+            case .wrongVerdict(let reason): "verdicts: \(reason)"
             case .undetected(let height, let machine):
                 "detection: \(machine) has no proof of the misbehavior at height \(height)"
             case .impunity(let height, let convicted, let wanted):
