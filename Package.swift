@@ -360,11 +360,11 @@ let tools: [Target] = [
         uses: [
             "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Compression", "Crypto", "Trie", "JSON",
             "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs", "ChainAccess",
-            "NativeCalls", "Governance", "SystemContracts", "Coordination", "Node", "Incidents", "Misconduct",
-            "Storage", "Page", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "DebugRPC", "ChainRPC",
-            "Configuration", "ChainClient", "Follower", "IncidentClient", "NodeHost", "ServiceHost", "Lab", "Simulator",
-            "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging,
-            .arguments,
+            "NativeCalls", "Governance", "SystemContracts", "Coordination", "Consensus", "Node", "Incidents",
+            "Misconduct", "Storage", "Page", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC",
+            "DebugRPC", "ChainRPC", "Configuration", "ChainClient", "Follower", "IncidentClient", "NodeHost",
+            "ServiceHost", "Lab", "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner",
+            "Examples", .nio, .nioPosix, .logging, .arguments,
         ]),
 ]
 

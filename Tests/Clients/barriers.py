@@ -57,6 +57,12 @@ class Nodes(Case):
         self.expect_balance(self.nodes, 10**18)
         self.assertIsNotNone(self.nodes[-1].pay(STRANGER))
 
+    def test_a_delay_that_can_stall_the_chain_causes_a_warning(self):
+        for words, warns in ("all 4s", False), ("rn1 6s", False), ("all 5s", True), ("all 4s --jitter 2s", True):
+            process = self.network.start("delay", *words.split())
+            _, errors = process.communicate()
+            self.assertEqual((process.returncode, bool(errors)), (0, warns), words)
+
     def test_commands_avoid_a_node_behind_very_slow_links(self):
         self.network.run("delay", "cn1", "10s")
         self.nodes[1]("anvil_setBalance", STRANGER, 5)

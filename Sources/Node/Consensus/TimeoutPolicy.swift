@@ -27,6 +27,10 @@ public struct TimeoutPolicy: Sendable, Hashable {
     /// A validator ahead of the others waits for them so many more timeouts: not for ever, since their messages may be lost.
     public static let roundsAwaited = 3
 
+    /// The link delay from which even the longest round times out. A proposal and then its prepare votes must arrive
+    /// within the round, whereas commits also count later.
+    public var stallingDelay: Duration { cap / 2 }
+
     /// `base` doubled with each round, up to `cap`; more where `work` needs it.
     ///
     /// - Parameter work: How long building or executing a block has taken lately: a round has to fit both.

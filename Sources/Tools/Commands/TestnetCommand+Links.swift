@@ -1,5 +1,7 @@
 import ArgumentParser
 import ChainClient
+import Configuration
+import Consensus
 import Coordination
 import JSON
 import Launcher
@@ -87,7 +89,19 @@ struct DelayCommand: ResultCommand {
         say(
             "messages on \(names) are delayed by \(delay)\(more); \(network.command("heal")) "
                 + "removes the delay")
+        warnOfStall(on: edges, in: network.record)
         return result
+    }
+
+    private func warnOfStall(on edges: [Links.Edge], in record: NetworkRecord) {
+        let timeouts: TimeoutPolicy = TimeoutPolicy(blockTime: record.blockTime)
+        let validators: [String] = record.council.map(\.name)
+        guard delay.duration + jitter.duration >= timeouts.stallingDelay,
+            edges.contains(where: { validators.contains($0.low) && validators.contains($0.high) })
+        else { return }
+        warn(
+            "consensus rounds time out after at most \(timeouts.cap.text), so the chain stalls if a quorum of the "
+                + "validators depends on links with a delay of \(timeouts.stallingDelay.text) or more")
     }
 }
 
