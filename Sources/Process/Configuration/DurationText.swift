@@ -4,7 +4,7 @@ extension Duration {
     /// Longer durations in settings are typing errors: one day.
     public static let settingMax = Duration.seconds(86_400)
 
-    /// Reads a whole number and its unit: "250ms", "1s", "2m"; "0" needs no unit.
+    /// Reads a whole number and its unit: "250ms", "1s", "2m", "3h", "1d"; "0" needs no unit.
     ///
     /// - Returns: nil for anything else, and beyond `settingMax`.
     public init?(text: String) {
@@ -19,6 +19,8 @@ extension Duration {
         case "ms": duration = .milliseconds(count)
         case "s": duration = .seconds(count)
         case "m": duration = .seconds(60 * count)
+        case "h": duration = .seconds(3_600 * count)
+        case "d": duration = .seconds(86_400 * count)
         default: return nil
         }
         guard duration <= Self.settingMax else { return nil }

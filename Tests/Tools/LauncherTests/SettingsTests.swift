@@ -9,13 +9,14 @@ import Testing
 struct `Settings` {
     @Test(arguments: [
         ("0", Duration.zero), ("1s", .seconds(1)), ("250ms", .milliseconds(250)), ("2m", .seconds(120)),
+        ("1h", .seconds(3_600)), ("1d", .seconds(86_400)),
     ])
     func `a duration reads back as it was written`(text: String, duration: Duration) {
         #expect(Duration(text: text) == duration)
         #expect(Duration(text: duration.text) == duration)
     }
 
-    @Test(arguments: ["", "1", "s", "-1s", "1.5s", "1h", " 1s", "99999999999s", "86401s"])
+    @Test(arguments: ["", "1", "s", "-1s", "1.5s", "1w", "25h", "2d", "86400000d", " 1s", "99999999999s", "86401s"])
     func `a text that is no duration is refused`(text: String) {
         #expect(Duration(text: text) == nil)
     }

@@ -80,7 +80,7 @@ package enum AccountArgument: ExpressibleByArgument, Sendable {
 
 /// The argument parser calls a value invalid without a reason. This adds one, by the name of the value.
 enum ValueHint {
-    private static let time: String = "a time with its unit, such as 2s or 250ms"
+    private static let time: String = "a time with its unit, such as 2s or 250ms (ms, s, m, h or d; at most 1d)"
     private static let expectations: [String: String] = [
         "time": time, "KLAY": "an amount, such as 500, 0.25, 1ether or '5 peb'",
         "seconds": "a number of seconds without a unit, such as 2",
