@@ -58,6 +58,20 @@ class BlobFaults(unittest.TestCase):
             self.assertEqual({entry["verdict"] for entry in network.json("inject", "--status")}, {"occurred"})
             self.assertEqual(network.faults(), [])
 
+    def test_a_rollback_that_keeps_transactions_releases_a_discarded_blob(self):
+        with Network(rangers=1) as network:
+            validator, *_, ranger = network.clients
+            kept = self.withhold(network)
+            # Empty blocks lower the base fee and are not replayed, so the replay has a higher one.
+            network.run("mine", 3)
+            [withheld] = validator("eth_getBlockByNumber", hex(self.withhold(network)), True)["transactions"]
+            later = validator("eth_sendTransactionSync", {"from": withheld["from"], "to": STRANGER})["transactionHash"]
+            network.run("rollback", kept, "--keep-transactions")
+            wait_until("the later transaction runs again", lambda: ranger("eth_getTransactionReceipt", later))
+            self.assertEqual(ranger("eth_getTransactionReceipt", withheld["hash"])["blockNumber"], hex(kept + 1))
+            self.assertEqual(len(ranger("anvil_getBlobByHash", withheld["blobVersionedHashes"][0])), 2 + 2 * 131_072)
+            self.assertEqual(unavailable(ranger), [kept])
+
     def test_only_a_signed_wrong_blob_convicts_its_proposer(self):
         with Network(rangers=1) as network:
             for fault, level in ("withheld-blob", "P"), ("unsigned-wrong-blob", "A"):

@@ -12,6 +12,9 @@ struct BlobExecutor: BlockExecutor {
     /// False if the other transactions are not in a pool, and would be lost.
     let mayDisplaceOthers: Bool
 
+    /// Added to both fee caps, in peb per gas, because a rollback may replay the transaction at higher base fees.
+    private static let feeMargin: UInt256 = 1_000_000_000_000
+
     var isRepeatable: Bool { true }
 
     func validate<Ledger: LedgerReader>(
@@ -37,22 +40,28 @@ struct BlobExecutor: BlockExecutor {
         }
         // In a full block the others make room. The sponsor's own transactions stay, or one would lose its nonce.
         let own: [SentTransaction] = all.filter { $0.sender == sponsor.address }
-        let added: Transaction = transaction(
-            nonce: nonce &+ UInt64(own.count), in: honest.block.header, under: chain.rules)
+        // The sponsor may be unable to afford the margin.
+        let variants: [Transaction] = [Self.feeMargin, 0].map { (margin: UInt256) -> Transaction in
+            transaction(nonce: nonce &+ UInt64(own.count), margin: margin, in: honest.block.header, under: chain.rules)
+        }
         for others in mayDisplaceOthers ? [all, own] : [all] {
-            var request: BuildRequest = request
-            (request.candidates, request.timeMax) = (others + [SentTransaction(added, from: sponsor.address)], nil)
-            let built: ValidatedBlock = try RuleExecutor().build(request, reading: ledger, on: chain, elapsed: elapsed)
-            if built.block.transactions.last == added { return built }
+            for added in variants {
+                var request: BuildRequest = request
+                (request.candidates, request.timeMax) = (others + [SentTransaction(added, from: sponsor.address)], nil)
+                let built: ValidatedBlock = try RuleExecutor().build(
+                    request, reading: ledger, on: chain, elapsed: elapsed)
+                if built.block.transactions.last == added { return built }
+            }
         }
         throw BuildFailure(
             "the block has no room for a blob, or the development account \(sponsor.address) cannot send one")
     }
 
-    private func transaction(nonce: UInt64, in header: Header, under rules: ChainRules) -> Transaction {
+    private func transaction(nonce: UInt64, margin: UInt256, in header: Header, under rules: ChainRules) -> Transaction
+    {
         var content: Transaction.Content = .init(
-            chainID: rules.chainID, nonce: nonce, maxPriorityFeePerGas: 0, maxFeePerGas: header.baseFeePerGas,
-            to: Address(lastBytesOf: versionedHashes[0]), maxFeePerBlobGas: rules.blobBaseFee(of: header),
+            chainID: rules.chainID, nonce: nonce, maxPriorityFeePerGas: 0, maxFeePerGas: header.baseFeePerGas &+ margin,
+            to: Address(lastBytesOf: versionedHashes[0]), maxFeePerBlobGas: rules.blobBaseFee(of: header) &+ margin,
             blobVersionedHashes: versionedHashes)
         content.kind = .blob
         return .signed(content, by: sponsor)

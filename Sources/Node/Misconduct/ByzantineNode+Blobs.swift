@@ -1,5 +1,5 @@
 import Blobs
-import Chain
+public import Chain
 import Crypto
 import FaultProofs
 public import Node
@@ -77,6 +77,21 @@ extension ByzantineNode {
             guard sidecar.versionedHashes == missing.versionedHashes else { return nil }
             return OfferedSidecar(
                 sidecar: sidecar, transaction: missing.transaction, versionedHashes: missing.versionedHashes, peer: nil)
+        }
+    }
+
+    /// The real sidecars that injections have kept out of these blocks. Call it before the node leaves their era.
+    public func sidecarsWithheld(from blocks: [Block]) -> [OfferedSidecar] {
+        blocks.compactMap { (block: Block) -> OfferedSidecar? in
+            // The recipient identifies a transaction of `BlobExecutor` without computing a commitment.
+            guard let transaction = block.transactions.last, let hash = transaction.blobVersionedHashes.first,
+                transaction.to == Address(lastBytesOf: hash)
+            else { return nil }
+            if case .held = node.sidecarStatus(of: transaction, at: block.number) { return nil }
+            let sidecar: BlobSidecar = injectedSidecar(at: block.number)
+            guard sidecar.versionedHashes == transaction.blobVersionedHashes else { return nil }
+            return OfferedSidecar(
+                sidecar: sidecar, transaction: transaction.hash, versionedHashes: sidecar.versionedHashes, peer: nil)
         }
     }
 

@@ -57,6 +57,8 @@ extension Host {
     /// The orders that this node was given to misbehave are forgotten with the blocks.
     private func rolledBack(after end: RolledBackChain) {
         forgetMisconduct()
+        // A kept transaction cannot run again without its blob, and would leave a gap in its sender's nonces.
+        storeOwnSidecars(byzantine.sidecarsWithheld(from: end.blocksWithBlobs))
         staking?.rollBack()
         // What was in blocks comes first: what waited may follow on its nonces.
         let waiting = end.transactions + node.transactionsToKeep
@@ -86,12 +88,15 @@ struct RolledBackChain: Sendable {
     private(set) var replay: ReplayQueue = ReplayQueue()
     /// Accounts that had code in the discarded blocks.
     private(set) var contracts: Set<Address> = []
+    /// The discarded blocks that have blobs. Empty unless transactions are kept.
+    private(set) var blocksWithBlobs: [Block] = []
 
     init(head: ChainHead, councils: ProvenCouncils) { (self.head, self.councils) = (head, councils) }
 
     mutating func keep(_ discarded: ChainStore.DiscardedBlocks, sender: (Transaction) -> Address?) {
         transactions = Array(discarded.blocks.lazy.flatMap(\.transactions).prefix(ReplayQueue.transactionsMax))
         contracts = discarded.contracts
+        blocksWithBlobs = (discarded.blocks + discarded.followed).filter { $0.header.blobGasUsed > 0 }
         // Without their state, only the transactions show which accounts were contracts.
         var assumed: Set<Address> = contracts
         for transaction in discarded.followed.lazy.flatMap(\.transactions).prefix(ReplayQueue.transactionsMax)

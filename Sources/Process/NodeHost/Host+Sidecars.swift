@@ -33,6 +33,18 @@ extension Host {
         }
     }
 
+    /// Stores sidecars that this node has computed itself. It blocks, so that the node holds them before its next event.
+    func storeOwnSidecars(_ offers: [OfferedSidecar]) {
+        for offer in offers {
+            do throws(StorageError) {
+                let held: HeldSidecar = try write(offer.sidecar, of: offer.transaction)
+                handle(.sidecar(.stored(held)))
+            } catch {
+                handle(.sidecar(.notStored(offer, why: "\(error)")))
+            }
+        }
+    }
+
     private nonisolated func accept(_ offer: OfferedSidecar) -> SidecarEvent {
         do { try offer.sidecar.verify(against: offer.versionedHashes) } catch {
             return .invalid(offer, why: error)
