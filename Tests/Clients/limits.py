@@ -92,6 +92,11 @@ class LikeGeth(SixNodes):
         self.assertLess(self.rpc.head("baseFeePerGas"), GWEI)
         self.assertEqual(self.status(self.send(to=STRANGER)), 1)
 
+    def test_a_vote_succeeds_although_the_last_voter_cannot_pay_the_new_base_fee(self):
+        self.network.run("vote", "kip71.lowerboundbasefee", 10**24)
+        self.rpc("evm_mine")
+        self.assertEqual(self.rpc.head("baseFeePerGas"), 10**24)
+
     def test_the_chain_continues_at_the_bounds_of_each_vote(self):
         for name, inside, outside in (
                 ("block.gaslimit", 5_000_000, 4_999_999), ("block.gaslimit", 2**28, 2**28 + 1),

@@ -45,9 +45,16 @@ struct Ballot: Sendable {
         var voters: [TransactionSender] = []
         var lastVote = Height(0)
         while try await !isDecided(decision) {
-            try await follow(&voters)
-            let voted = Set(voters.map(\.account))
-            let new = try await vote(for: decision, by: keys.filter { !voted.contains($0.key) })
+            var new: [TransactionSender] = []
+            do throws(TestnetError) {
+                try await follow(&voters)
+                let voted = Set(voters.map(\.account))
+                new = try await vote(for: decision, by: keys.filter { !voted.contains($0.key) })
+            } catch {
+                // The decision itself can make the remaining votes fail, for example by raising the base fee.
+                guard try await isDecided(decision) else { throw error }
+                break
+            }
             let height = try await head()
             if !new.isEmpty || lastVote == 0 { lastVote = height }
             voters += new
