@@ -20,6 +20,10 @@ def unavailable(node):
     return [int(entry["height"], 16) for entry in node("council_status")["unavailableBlobs"]]
 
 
+def verdicts(network):
+    return {entry["height"]: entry["verdict"] for entry in network.json("inject", "--status")}
+
+
 class BlobFaults(unittest.TestCase):
     def withhold(self, network):
         answer = inject(network, "withheld-blob", "--level", "sealed", "--require", "every-ranger")
@@ -71,6 +75,15 @@ class BlobFaults(unittest.TestCase):
             self.assertEqual(ranger("eth_getTransactionReceipt", withheld["hash"])["blockNumber"], hex(kept + 1))
             self.assertEqual(len(ranger("anvil_getBlobByHash", withheld["blobVersionedHashes"][0])), 2 + 2 * 131_072)
             self.assertEqual(unavailable(ranger), [kept])
+
+    def test_a_restored_snapshot_has_the_records_of_injections(self):
+        with Network(council=1, rangers=1) as network:
+            height = self.withhold(network)
+            network.run("inject", "withheld-blob", "--height", 50)
+            network.run("snapshot", "save", "withheld")
+            network.run("snapshot", "restore", "withheld")
+            wait_until("the ranger reports the blob", lambda: unavailable(network.clients[-1]) == [height])
+            self.assertEqual(verdicts(network), {height: "unavailable", 50: "cancelled"})
 
     def test_only_a_signed_wrong_blob_convicts_its_proposer(self):
         with Network(rangers=1) as network:

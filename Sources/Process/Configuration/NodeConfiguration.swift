@@ -35,6 +35,8 @@ public struct NodeConfiguration: Hashable, Sendable {
     public static let neverVotedMark = "never-voted"
     /// The file in the data directory that holds the pending overrides.
     public static let overridesFile = "overrides.log"
+    /// The file in the data directory that records the node's part in each injection.
+    public static let injectionRecordsFile: String = "injections.json"
     /// Where the node waits for other nodes.
     public var listen: Endpoint
     /// Where other nodes reach it, if that is not where it listens: a container or a pod listens on all its addresses

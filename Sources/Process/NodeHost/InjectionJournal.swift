@@ -21,7 +21,9 @@ struct InjectionJournal: Sendable {
     /// Changes with every record, also across rollbacks and restarts.
     var version: UInt64 = WallClock.milliseconds
 
-    init(in directory: String) { (file, recordsPath) = (InjectionFile(in: directory), directory + "/injections.json") }
+    init(in directory: String) {
+        (file, recordsPath) = (InjectionFile(in: directory), "\(directory)/\(NodeConfiguration.injectionRecordsFile)")
+    }
 
     /// - Parameter resumed: The injections that the new process takes up again.
     mutating func load(for node: Address, resuming resumed: [Injection]) throws {

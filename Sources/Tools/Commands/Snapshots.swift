@@ -148,20 +148,24 @@ struct Snapshots {
         try files.copyItem(atPath: settings.keyPath, toPath: "\(target)/key")
         try files.copyItem(atPath: folder.configPath(of: node), toPath: "\(target)/config.json")
         // Before the chain: an override that is no longer in the file is then in one of its blocks.
-        let overrides = "\(settings.dataDirectory)/\(NodeConfiguration.overridesFile)"
-        if files.fileExists(atPath: overrides) {
-            try SettingsFile.write(
-                Bytes(try Data(contentsOf: URL(filePath: overrides))),
-                to: "\(target)/data/\(NodeConfiguration.overridesFile)")
-        }
+        try copyDataFile(NodeConfiguration.overridesFile, of: settings, to: target)
         let height = try ChainStore.copy(
             "\(settings.dataDirectory)/chain.sqlite", to: "\(target)/data/chain.sqlite")
         // After the chain, so that the copy knows the blob transactions of all its blocks.
         try SidecarStore(in: settings.dataDirectory).copy(to: "\(target)/data")
+        // After the chain, so that the copy has the records of all faults in its blocks.
+        try copyDataFile(NodeConfiguration.injectionRecordsFile, of: settings, to: target)
         // After the chain: it must not know of blocks that these votes do not.
         let votes = "\(settings.dataDirectory)/votes.log"
         if files.fileExists(atPath: votes) { try files.copyItem(atPath: votes, toPath: "\(target)/data/votes.log") }
         return height
+    }
+
+    /// Copies an optional file that the running node may replace at any time.
+    private func copyDataFile(_ name: String, of settings: NodeConfiguration, to target: String) throws {
+        let source: String = "\(settings.dataDirectory)/\(name)"
+        guard files.fileExists(atPath: source) else { return }
+        try SettingsFile.write(Bytes(try Data(contentsOf: URL(filePath: source))), to: "\(target)/data/\(name)")
     }
 
     /// The oldest first.
