@@ -85,6 +85,14 @@ class BlobFaults(unittest.TestCase):
             wait_until("the ranger reports the blob", lambda: unavailable(network.clients[-1]) == [height])
             self.assertEqual(verdicts(network), {height: "unavailable", 50: "cancelled"})
 
+    def test_a_resynced_validator_keeps_the_records_of_injections(self):
+        with Network(council=1, rangers=1) as network:
+            height = self.withhold(network)
+            network.run("inject", "--cancel")
+            wait_until("the blob arrives", lambda: verdicts(network) == {height: "occurred"})
+            network.run("resync", "cn1")
+            self.assertEqual(verdicts(network), {height: "occurred"})
+
     def test_only_a_signed_wrong_blob_convicts_its_proposer(self):
         with Network(rangers=1) as network:
             for fault, level in ("withheld-blob", "P"), ("unsigned-wrong-blob", "A"):

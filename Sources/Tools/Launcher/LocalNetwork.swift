@@ -71,7 +71,10 @@ public struct LocalNetwork: Sendable {
         let data = try dataDirectory(of: node)
         report(try await process(node).stop().text(node.name))
         try process(node).requireStopped()
-        for name in System.names(in: data) { try System.removeTree("\(data)/\(name)") }
+        // Peers cannot supply these records, and without them this node's finished injections would appear armed.
+        for name in System.names(in: data) where name != NodeConfiguration.injectionRecordsFile {
+            try System.removeTree("\(data)/\(name)")
+        }
         report("deleted the data of \(node.name)")
         _ = try await startLocked(node, executable: executable, within: deadline, report)
     }
