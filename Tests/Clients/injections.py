@@ -150,6 +150,17 @@ class Occurrence(Case):
         # A node that saw the fork before either block still has the request to mine, and a recovery keeps that.
         self.assertIn(self.head(), (kept, kept + 1))
 
+    def test_a_recovery_without_a_quorum_names_the_command_that_completes_it(self):
+        self.start()
+        [honest] = set(VALIDATORS) - set(self.inject("hidden-mint")["culprits"])
+        self.network.run("stop", honest)
+        process = self.network.start("recover")
+        _, errors = process.communicate()
+        self.assertEqual((process.returncode, re.findall(r"`[^`\n]* start (cn\d)", errors)), (1, [honest]))
+        self.network.run("start", honest)
+        self.mine(1)
+        self.assertEqual(self.network.json("explain", self.head())["committee"], [honest])
+
     def test_a_culprit_is_voted_in_again_before_any_new_block(self):
         self.start()
         self.network.run("fund", STRANGER, 1)

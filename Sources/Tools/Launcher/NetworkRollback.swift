@@ -150,6 +150,9 @@ public struct NetworkRollback: Sendable {
                 transactions: (discarded.count, try await chain.countKnown(discarded)), absent: absent)
         } catch {
             guard case .rejected(let rejection) = error else { throw TestnetError(error) }
+            if rejection.data == "incomplete", let advice = await quorumAdvice(on: chain, reaching: running) {
+                throw .operation("the rollback to block \(height) is incomplete", reason: advice)
+            }
             guard rejection.kind == .unknownMethod else {
                 throw .operation(
                     rejection.data == "incomplete" ? "the rollback is incomplete" : "cannot roll back",
@@ -160,6 +163,31 @@ public struct NetworkRollback: Sendable {
                 reason: "its nodes have no key to sign a recovery record. Run \(network.command("down")) and "
                     + "\(network.command("up")) to create one; this requires that the manifest allows fault injection")
         }
+    }
+
+    /// Explains how to restore the quorum after a rollback. Nil if `reachable` has one.
+    private func quorumAdvice(on chain: ChainClient, reaching reachable: [NodeRecord]) async -> String? {
+        let council: Council
+        do { council = try await chain.council(sealing: .pending) } catch {
+            return "the new council cannot be read: \(error)"
+        }
+        let members: [NodeRecord] = network.record.validators(council.members.map(\.address))
+        let missing: [NodeRecord] = members.filter { !reachable.contains($0) }
+        let available: Int = members.count - missing.count
+        guard available < council.whole.quorum else { return nil }
+        let remedies: [String] = missing.map { (node: NodeRecord) -> String in
+            switch network.presence(of: node) {
+            case .stopped: return "\(node.name) is stopped: run \(network.command("start \(node.name)"))"
+            case .paused: return "\(node.name) is paused: run \(network.command("resume \(node.name)"))"
+            case .running: return "\(node.name) is partitioned: run \(network.command("heal"))"
+            case .unreachable: return "\(node.name) is not responding: see \(network.command("status"))"
+            }
+        }
+        return """
+            the remaining council has no quorum (validators needed: \(council.whole.quorum), available: \(available)).
+            \(remedies.joined(separator: "\n"))
+            The rollback then completes automatically, so you need not repeat this command.
+            """
     }
 
     private func wait(for node: NodeRecord, above height: Height) async throws(ChainError) {
