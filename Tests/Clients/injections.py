@@ -161,6 +161,19 @@ class Occurrence(Case):
         self.mine(1)
         self.assertEqual(self.network.json("explain", self.head())["committee"], [honest])
 
+    def test_a_recovery_does_not_repeat_the_empty_blocks_above_an_invalid_one(self):
+        self.start()
+        fault = self.inject("hidden-mint")
+        culprit = self.network.clients[VALIDATORS.index(fault["culprits"][0])]
+        for _ in range(3):
+            culprit("evm_mine")
+        last = {culprit("eth_blockNumber")}
+        wait_until("all nodes have the branch", lambda: {node("ranger_status")["followedHeight"] for node in self.network.clients} == last)
+        self.network.run("recover", "--keep")
+        # Requests to mine are served in order, so this block follows any that are repeated.
+        self.mine(1)
+        self.assertEqual(self.head(), fault["height"] + 1)
+
     def test_a_culprit_is_voted_in_again_before_any_new_block(self):
         self.start()
         self.network.run("fund", STRANGER, 1)

@@ -33,6 +33,8 @@ public struct ReplayQueue: Sendable {
     private(set) var contracts: Set<Address> = []
     /// They become pending when the replay begins. They are not encoded, because the host stores pending overrides.
     private(set) var overrides: [Override] = []
+    /// The ids of requests to mine that the discarded branch has served. A halted node still has them as pending.
+    private var servedRequests: Set<UInt64> = []
 
     public init() {}
 
@@ -51,6 +53,10 @@ public struct ReplayQueue: Sendable {
     /// - Parameter sender: Nil for a transaction with an invalid signature.
     public init(_ discarded: [Block], contracts: Set<Address>, sender: (Transaction) -> Address?) {
         self.contracts = contracts
+        // The request for the invalid block itself was pending when the chain halted, and is kept (rollback-rules.md).
+        for block in discarded.dropFirst() {
+            for entry in block.extension.cheats.overrides where entry.isMining { servedRequests.insert(entry.id) }
+        }
         var (room, last): (Int, UInt64) = (Self.transactionsMax, 0)
         for block in discarded {
             let kept: [Override] = block.extension.cheats.overrides.filter { !$0.isMining }
@@ -68,7 +74,8 @@ public struct ReplayQueue: Sendable {
     /// Adds what was still pending at the rollback: the rest of an earlier replay, and overrides.
     public func followed(by earlier: ReplayQueue, _ pending: [Override]) -> ReplayQueue {
         var queue: ReplayQueue = self
-        (queue.batches, queue.overrides) = (batches + earlier.batches, overrides + pending)
+        let unserved: [Override] = pending.filter { !servedRequests.contains($0.id) }
+        (queue.batches, queue.overrides) = (batches + earlier.batches, overrides + unserved)
         if !earlier.isEmpty { queue.contracts.formUnion(earlier.contracts) }
         return queue
     }
