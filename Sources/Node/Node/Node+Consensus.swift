@@ -341,6 +341,10 @@ extension Node {
             archiveGenuine(change.prepared?.prepares ?? [])
             perform(consensus.receive(verified))
             settle(with: change.prepared?.block, from: number)
+            // A validator that was still syncing has dropped our round change, and would time out in each round to get here.
+            if let number, signed.vote.round < consensus.round {
+                for case .roundChange(let own) in consensus.said { send(.roundChange(own), to: [number]) }
+            }
         }
     }
 
