@@ -135,8 +135,8 @@ def command_reference(program: pathlib.Path) -> Iterator[str]:
 
 
 @functools.cache
-def discover(program: pathlib.Path) -> list[Declaration]:
-    """The methods of a node's OpenRPC document."""
+def discover(program: pathlib.Path) -> tuple[list[Declaration], str]:
+    """The methods of a node's OpenRPC document, and its metrics."""
     with tempfile.TemporaryDirectory(prefix="firetower-references-") as temporary:
         directory = pathlib.Path(temporary, "network")
         try:
@@ -146,7 +146,9 @@ def discover(program: pathlib.Path) -> list[Declaration]:
             request = urllib.request.Request(url, body, {"Content-Type": "application/json"})
             direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
             with direct.open(request, timeout=TIMEOUT_SECONDS) as response:
-                return list(json.load(response)["result"]["methods"])
+                methods = list(json.load(response)["result"]["methods"])
+            with direct.open(f"{url}/metrics", timeout=TIMEOUT_SECONDS) as response:
+                return methods, response.read().decode()
         finally:
             if (directory / "network.json").exists():
                 run(program, "reset", "--force", "--dir", str(directory))
@@ -186,10 +188,10 @@ def documents(value: object) -> Iterator[Declaration]:
 
 def document_reference(program: pathlib.Path) -> Iterator[str]:
     by_title: dict[str, Declaration] = {}
-    for document in documents(discover(program)):
+    for document in documents(discover(program)[0]):
         if by_title.setdefault(document["title"], document)["properties"] != document["properties"]:
             sys.exit(f"two different documents have the title {document['title']}")
-    users = {method["name"]: {document["title"] for document in documents(method)} for method in discover(program)}
+    users = {method["name"]: {document["title"] for document in documents(method)} for method in discover(program)[0]}
     for title, document in sorted(by_title.items()):
         yield f"## {title}"
         yield "Used by " + ", ".join(f"`{name}`" for name in sorted(users) if title in users[name]) + "."
@@ -211,7 +213,7 @@ def parameter_text(parameter: Declaration) -> str:
 
 
 def method_reference(program: pathlib.Path) -> Iterator[str]:
-    methods = {method["name"]: method for method in discover(program)}
+    methods = {method["name"]: method for method in discover(program)[0]}
     # Methods that differ only in their names share a row.
     sections: dict[str, dict[tuple[str, ...], list[str]]] = {one: defaultdict(list) for one in [*SECTIONS, OTHER_SECTION]}
     for name, method in sorted(methods.items()):
@@ -239,6 +241,11 @@ def setting_tables(program: pathlib.Path) -> Iterator[str]:
     yield table(["Key of `config.json`", "Description"], [[", ".join(keys), text] for text, keys in rows.items()])
 
 
+def metric_table(program: pathlib.Path) -> Iterator[str]:
+    metrics = re.findall(r"^# HELP (\w+) (.*)\n# TYPE \1 (\w+)$", discover(program)[1], re.MULTILINE)
+    yield table(["Metric", "Type", "Meaning"], [[f"`{name}`", kind, inline(text)] for name, text, kind in sorted(metrics)])
+
+
 def rewritten(name: str, old: str, blocks: list[str]) -> str:
     """The blocks replace either the rest of the page or one marked table each."""
     introduction, marker, _ = old.partition(MARKER)
@@ -262,7 +269,7 @@ def main() -> None:
     differences: list[str] = []
     pages = {
         "commands.md": command_reference, "json-rpc.md": method_reference, DOCUMENTS_PAGE: document_reference,
-        "configuration.md": setting_tables,
+        "configuration.md": setting_tables, "health.md": metric_table,
     }
     for name, generate in pages.items():
         page = REPOSITORY / "docs/reference" / name
