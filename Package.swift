@@ -724,14 +724,14 @@ let toolsTests: [Target] = [
         uses: [
             "Primitives", "Crypto", "ABI", "EVM", "Chain", "Blobs", "Validation", "FaultProofs", "ChainAccess",
             "EconomyAgents", "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Consensus", "Ranger",
-            "Node", "Incidents", "Misconduct", "Configuration", "Lab", "Simulator", "ChannelSimulator",
+            "Node", "Incidents", "Misconduct", "Configuration", "Lab", "Simulator", "Scenarios", "ChannelSimulator",
             "ShardSimulator", "ChildChainSimulator",
         ]),
     tests(
         "LauncherTests",
         uses: [
             "COpenSSL", "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "FaultProofs",
-            "ChainAccess", "NativeCalls", "Node", "Incidents", "Network", "RPCServer", "NodeAPI", "EthJSON",
+            "ChainAccess", "NativeCalls", "Ranger", "Node", "Incidents", "Network", "RPCServer", "NodeAPI", "EthJSON",
             "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio, .nioPosix, .nioHTTP1,
         ]),
     tests(

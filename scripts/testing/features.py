@@ -59,7 +59,8 @@ FEATURES = {
         "FaultProofsTests", "MisconductTests", "LabTests", "ProcessTests.Processes/`A fault`",
         "ProcessTests.Processes/`An answer for a test`", "ProcessTests.Processes/`A proof file on an empty machine`",
         "ProcessTests.Processes/LabTests", "SimulatorTests.MutationTests", "custom-faults", "random-faults",
-        "SimulatorTests.InjectionScenarioTests", "injections", "remote-faults",
+        "SimulatorTests.InjectionScenarioTests", "injections", "remote-faults", "conduct", "every-fault",
+        "SimulatorTests.VerdictTests", "SimulatorTests.ControlScenarioTests",
     ],
     "follow": [
         "FollowerTests", "SealsTests", "ProcessTests.FollowProgramTests",

@@ -273,6 +273,8 @@ class Plan:
             client("upkeep", *with_program("Tests/Clients/upkeep.py")),
             client("custom-faults", *with_program("Tests/Clients/custom_faults.py")),
             client("injections", *with_program("Tests/Clients/injections.py")),
+            client("conduct", *with_program("Tests/Clients/conduct.py"), "Evidence", "Observations"),
+            client("every-fault", *with_program("Tests/Clients/conduct.py"), "EveryFault"),
             client("remote-commands", *with_program("Tests/Clients/remote_commands.py"), "OneChain"),
             client("remote-features", *with_program("Tests/Clients/remote_commands.py"), "Features"),
             client("remote-health", *with_program("Tests/Clients/remote_health.py"), installs=["chromium"]),

@@ -31,5 +31,5 @@ ONLY_WITH_ALL: list[str] = [
     "gateway-chaos", "random-faults", "soak-step", "child-chain-clients", "economy-clients", "court-dogecoin", "bridge-contracts",
     "bridge-deployment", "fork-origins", "fork-recordings", "incident-scenarios", "dead-links", "url-walk", "remote-features",
     "transcripts-guides", "transcripts-features", "transcripts-other", "dogecoin-council", "dogecoin-real-headers",
-    "anvil-large-state",
+    "anvil-large-state", "every-fault",
 ]

@@ -5,6 +5,10 @@ import Testing
 
 @testable import FaultProofs
 
+private func entry(_ id: Hash32, _ fault: ProvenFault, bytes: Int = 0) -> ProofRetention.Entry {
+    .init(id, fault, bytes: bytes, validator: fault.guilty.first, isOfKnownEra: true)
+}
+
 /// One deed is one fault, however many proofs show it.
 @Suite struct FaultDeskTests {
     private func address(_ number: UInt8) -> Address { Address(lastBytesOf: keccak256([number])) }
@@ -23,9 +27,12 @@ import Testing
     private final class Desk {
         var inner: FaultDesk
         init(_ inner: FaultDesk = FaultDesk()) { self.inner = inner }
-        var count: Int { inner.count }
+        var count: Int { inner.retention.entries.count }
+        var heights: [Height] { inner.retention.entries.map(\.fault.height) }
         var refusedCount: UInt64 { inner.refusedCount }
-        func accept(_ id: Hash32, showing fault: ProvenFault) -> Bool { inner.accept(id, showing: fault) }
+        func accept(_ id: Hash32, showing fault: ProvenFault, bytes: Int = 0) -> Bool {
+            inner.accept(entry(id, fault, bytes: bytes), haltsChain: \.isSealed) != nil
+        }
         func admit(_ id: Hash32, isOwn: Bool = false) -> FaultDesk.Admission { inner.admit(id, isOwn: isOwn) }
         func refuse(_ id: Hash32) { inner.refuse(id) }
         func equivocations(of address: Address, from height: Height) -> Int {
@@ -65,12 +72,43 @@ import Testing
         #expect(desk.equivocations(of: address(1), from: 5) == 3 && desk.equivocations(of: address(1), from: 6) == 0)
     }
 
-    @Test func `a liar cannot fill the desk with its own faults`() {
-        let desk = Desk()
-        for number in 0..<FaultDesk.faultsPerValidatorMax + 50 {
-            let shown = fault(.pair, rule: "E1", height: Height(number), guilty: [1], isSealed: false)
-            #expect(desk.accept(id(number), showing: shown) == (number < FaultDesk.faultsPerValidatorMax))
+    private func repetition(_ height: Int, rule: String = "E1") -> ProvenFault {
+        fault(.pair, rule: rule, height: Height(height), guilty: [1], isSealed: false)
+    }
+
+    @Test func `proofs of an earlier release stay, and use up no room`() {
+        var old = (0..<256).map { entry(id($0), repetition($0)) }
+        for index in old.indices { old[index].isPinned = true }
+        let desk = Desk(FaultDesk(ProofRetention(old)))
+        for number in 256..<520 { #expect(desk.accept(id(number), showing: repetition(number))) }
+        #expect(desk.heights == Array(0...256) + Array(265..<520))
+    }
+
+    @Test(arguments: [false, true])
+    func `large proofs make room by their size, unless a claim needs them`(keepsClaims: Bool) {
+        let desk = Desk(FaultDesk(ProofRetention(keepsClaims: keepsClaims)))
+        for number in 0..<70 { #expect(desk.accept(id(number), showing: repetition(number), bytes: 16 << 20)) }
+        #expect(desk.heights == [0] + Array((keepsClaims ? 5 : 67)..<70))
+    }
+
+    @Test func `the limit on all proofs spares those that halt the chain`() {
+        let sealed = (0..<ProofRetention.proofsMax - 3).map {
+            entry(id(100 + $0), fault(.execution, height: Height(100 + $0), guilty: [2], isSealed: true))
         }
+        let desk = Desk(FaultDesk(ProofRetention(sealed)))
+        for number in 0..<5 { #expect(desk.accept(id(number), showing: repetition(number))) }
+        #expect(desk.count == ProofRetention.proofsMax && desk.heights.suffix(3) == [0, 3, 4])
+    }
+
+    @Test func `repetitions make room, and are not taken back`() {
+        let desk = Desk()
+        for number in 0..<306 {
+            #expect(desk.accept(id(number), showing: repetition(number, rule: number < 3 ? "E4" : "E1")))
+        }
+        #expect(desk.heights == [0, 1, 2, 3] + Array(54..<306))
+        #expect(!Desk(FaultDesk(desk.inner.retention)).accept(id(20), showing: repetition(20)))
+        #expect(desk.accept(id(899), showing: fault(.execution, guilty: [1], isSealed: false)))
+        #expect(desk.count == ProofRetention.proofsPerValidatorMax)
         #expect(desk.accept(id(900), showing: fault(.pair, rule: "E1", guilty: [2], isSealed: false)))
         #expect(desk.accept(id(901), showing: fault(.execution, guilty: [1, 2, 3], isSealed: true)))
     }
@@ -87,7 +125,7 @@ import Testing
 
     @Test func `what was known before a restart is known after it`() {
         let known = fault(.execution, guilty: [1, 2, 3], isSealed: true)
-        let desk = Desk(FaultDesk(known: [(id(1), known)]))
+        let desk = Desk(FaultDesk(ProofRetention([entry(id(1), known)])))
         #expect(desk.admit(id(1)) == .known && !desk.accept(id(2), showing: known) && desk.count == 1)
     }
 }

@@ -105,12 +105,15 @@ import Testing
 
     @Test func `proofs of made-up eras and large proofs cannot push out those against others`() throws {
         var desk = FaultDesk()
-        let known = try (Height(1)...5).map(doubleCommit)
-        let origins: [FaultDesk.Origin] = [.strangers, .strangers, .chain, .otherEra, .chain]
-        let accepted = zip(known, origins).map {
-            desk.accept($0.proof.id, showing: $0.fault, bytes: FaultDesk.bytesPerValidatorMax, from: $1)
+        let known = try (Height(1)...6).map(doubleCommit)
+        let dropped = known.enumerated().map { index, one in
+            desk.accept(
+                .init(
+                    one.proof.id, one.fault, bytes: index < 3 ? 1 : ProofRetention.bytesPerValidatorMax,
+                    validator: index < 3 ? one.fault.guilty[0] : nil, isOfKnownEra: index < 3)
+            ) { _ in false }?.map(\.fault.height)
         }
-        #expect(accepted == [true, false, true, false, false])
+        #expect(dropped == [[], [], [], [], [], [5]])
     }
 
     @Test func `derived blocks do not age a vote`() {

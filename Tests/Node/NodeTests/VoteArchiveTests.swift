@@ -114,7 +114,8 @@ import Testing
             _ = archive.add(try signed(.commit(height: 5, round: round, block: block(1))), head: 4)
         }
         #expect(archive.count == VoteArchive.votesPerValidatorMax + 1)
-        #expect(archive.hasCommit(by: council.members[1].address, to: block(9), at: 5) == true)
+        #expect(
+            archive.votes(at: 5).contains { $0.validator == council.members[1].address && $0.vote.block == block(9) })
         // The double vote in a low round is still seen.
         let proofs = archive.add(try signed(.commit(height: 5, round: 0, block: block(2))), head: 4).proofs
         #expect(!proofs.isEmpty)

@@ -1,10 +1,11 @@
 import Chain
 import Consensus
 import JSON
-import NodeAPI
 import Primitives
 import Ranger
 import Testing
+
+@testable import NodeAPI
 
 struct `A node's documents` {
     @Test(arguments: [ChainClock.Rhythm.configured, .onDemand, .byHand, .every(500)], [Int64.min, -1, 0, .max])
@@ -26,12 +27,16 @@ struct `A node's documents` {
     }
 
     @Test(arguments: [false, true])
-    func `a round is rebuilt from its report and the quorum`(isDecided: Bool) throws {
+    func `the rounds of an earlier release become a record`(isDecided: Bool) throws {
         var round: RoundSummary = .init(
             height: 4, round: 1, proposer: .zero, proposed: .zero, prepares: [.zero], quorum: 3, isDecided: isDecided)
         round.otherPrepares = 1
         let read: HeightSummary = try .init(json: HeightSummary(height: 4, isSealed: isDecided, rounds: [round]).json)
-        #expect(read.rounds.map { $0.summary(at: 4, quorum: 3) } == [round])
+        var council = CouncilReport()
+        (council.committee, council.quorum) = ([.zero], 3)
+        let record = HeightRecord(read, of: council)
+        #expect(read.isSealed == isDecided && read.rounds.map(\.otherPrepares) == [1])
+        #expect(record.round == 1 && record.votes.map(\.kind) == [.proposal, .prepare])
     }
 
     @Test func `a stored finding keeps its slot, which is written in full`() throws {

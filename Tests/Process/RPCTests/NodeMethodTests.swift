@@ -156,6 +156,7 @@ import Testing
                 status.names == [
                     "validatedHeight", "followedHeight", "faults", "rejectedReports", "penalisedPeers", "halted",
                     "stopped", "archivedVotes", "archivedHeights", "keyClashes", "scores", "pendingEvidence",
+                    "droppedFaults",
                 ])
         }
     }

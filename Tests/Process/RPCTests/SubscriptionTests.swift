@@ -125,7 +125,7 @@ import Testing
 
             world.events.publish(.fault(record))
             let listed = try await world.result("ranger_getFaults").array?.first
-            #expect(try await client.news(of: faults, in: "ranger") == listed)
+            #expect(try await client.news(of: faults, in: "ranger").setting(["position": "0x0"]) == listed)
             world.events.publish(.verdict(verdict))
             let asked = try await world.result("ranger_verdict", #"["0x4"]"#)
             #expect(try await client.news(of: verdicts, in: "ranger") == asked)

@@ -212,7 +212,7 @@ struct `A view of a chain on disk` {
         #expect(try PastLedger(view: store.view, height: 6, undoneChangesMax: 5).stateRoot == chain.ledger.stateRoot)
     }
 
-    @Test func `makes room for a fault by forgetting one about votes, never one that stops a node`() throws {
+    @Test func `a dropped fault leaves a gap, and the faults of earlier releases are pinned`() throws {
         var chain = try TestChain(seed: 16)
         let store = try fill(&chain, blocks: 1, flushed: 0)
         func fault(_ kind: String, _ proof: Bytes) -> StoredFault {
@@ -221,17 +221,15 @@ struct `A view of a chain on disk` {
                 expected: "", found: "", origin: "self", firstSeenMilliseconds: 7)
         }
         let (stop, oldest, newest) = (fault("EXEC", [1]), fault("PAIR", [2]), fault("PAIR", [3]))
-        #expect(try store.store(stop, proof: [1]))
+        #expect(try store.tables.reports.insert(stop, proof: [1]))
+        #expect(try store.view.faultCounts() == (1, 0, 1))
         #expect(try store.store(oldest, proof: [2]))
-        try store.database.execute(
-            """
-            WITH RECURSIVE numbers(n) AS (SELECT 3 UNION ALL SELECT n + 1 FROM numbers WHERE n < \(ChainStore.faultsMax))
-            INSERT INTO faults SELECT randomblob(32), 'PAIR', 'E1', n, 0, zeroblob(32), x'', '', '', '', 0, x'' FROM numbers
-            """)
         #expect(try store.store(newest, proof: [3]))
+        try store.dropFault(oldest.id)
         #expect(try store.view.fault(oldest.id) == nil)
         #expect(try store.view.faults(kind: "EXEC") == [stop])
-        #expect(try store.view.newestFaults(countMax: 1) == [newest])
+        #expect(try store.view.newestFaults(countMax: 9).map(\.position) == [0, 2])
+        #expect(try store.view.faultCounts() == (3, 1, 1))
     }
 
     @Test func `keeps faults and followed blocks`() throws {

@@ -152,7 +152,7 @@ final class SampleNode: NodeService, TestnetService {
     }
 
     func rounds(at height: Height) async -> HeightSummary? { nil }
-    func faults(from start: Int, limit: Int) async -> [FaultRecord] { [] }
+    func faults(from start: Int, limit: Int) async -> [(position: Int, record: FaultRecord)] { [] }
     func fault(_ id: Hash32) async -> FaultRecord? { nil }
 
     func verdict(at height: Height) async -> VerdictReport {

@@ -4,6 +4,7 @@ import Configuration
 import Health
 import JSON
 import Primitives
+import Ranger
 import Testing
 
 @testable import Launcher
@@ -275,12 +276,20 @@ struct `The condition of a chain` {
 
     @Test func `is late where nobody is missing and no block comes`() {
         let (condition, _) = condition(after: 200) { statuses in
-            let proposer = statuses[1].node.address
-            statuses[0].rounds = HeightSummary(
-                height: 13, round: 4, proposer: proposer, verdict: "no proposal from \(proposer.short) arrived")
+            let committee = statuses.prefix(4).map(\.node.address)
+            var record = HeightRecord(.init(era: 0, height: 13), committee: committee, quorum: 3)
+            record.round = 4
+            record.add([0, 3].map { .init(.roundChange, by: committee[$0], round: 4, block: .zero) })
+            statuses[0].records = [record]
         }
         #expect(!condition.goesOn && condition.cause == .unknown)
-        #expect(condition.text.contains("(3 min): in round 4 of block 13, no proposal from cn2 arrived."))
+        #expect(condition.text.contains("(3 min): round 1 needs 3 round changes, and none came from cn2 and cn3."))
+    }
+
+    @Test func `takes the age of the head from the monotonic clock, whatever its timestamp`() {
+        let (young, _) = condition(after: 200) { $0[0].watch?.headAgeMilliseconds = 300 }
+        let (old, _) = condition { $0[0].watch?.headAgeMilliseconds = 200_000 }
+        #expect(young.goesOn && !old.goesOn)
     }
 
     @Test func `says how to start a network that is down`() {

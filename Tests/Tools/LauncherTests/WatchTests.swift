@@ -4,6 +4,7 @@ import Crypto
 import FaultProofs
 import JSON
 import Primitives
+import Ranger
 import Testing
 
 @testable import Launcher
@@ -37,6 +38,9 @@ struct `The live view` {
             if node.role == .ranger {
                 status.ranger = RangerReport(
                     validatedHeight: 11, followedHeight: 11, faultCount: flags, rejectedReports: 0, penalisedPeers: 0)
+                var score = ValidatorScore.blank
+                score.validator = addresses[0]
+                status.conduct = [ValidatorConduct(score, proven: flags > 0 ? FaultReport() : nil)]
             }
             return status
         }
@@ -47,7 +51,7 @@ struct `The live view` {
             record: record, statuses: statuses,
             condition: ChainCondition(
                 statuses, in: ChainSurroundings(blockPeriod: .seconds(1), isParted: false, now: 0)),
-            flags: (0..<flags).map { _ in FaultLab.Flag(ranger: "rn1", fault: fault) })
+            incidents: Reports.incidents((0..<flags).map { _ in FaultLab.Flag(ranger: "rn1", fault: fault) }, of: []))
     }
 
     @Test
@@ -55,8 +59,9 @@ struct `The live view` {
         #expect(Self.frame().headLine == "block 12 in round 1 by cn1, sealed by cn1 cn2")
         // What has not come yet in a first round is not missing.
         #expect(Self.frame(verdict: "no proposal").decidingLine == "deciding 13, round 0: cn2 proposes")
-        let late = Self.frame(round: 1, verdict: "no proposal")
-        #expect(late.decidingLine == "deciding 13, round 1: cn2 proposes; no proposal")
+        let late = Self.frame(round: 2)
+        #expect(
+            late.decidingLine == "deciding 13, round 2: cn2 proposes; round 0 failed, because nothing came from cn2")
     }
 
     @Test
@@ -133,6 +138,7 @@ struct `The live view` {
         #expect(mode.lines(first, fresh: []) == [first.headLine])
         #expect(mode.lines(first, fresh: []).isEmpty)
         let flagged = Self.frame(height: 13, flags: 1)
-        #expect(mode.lines(flagged, fresh: flagged.flags).count == 2)
+        // The conviction of cn1, the block and the flag.
+        #expect(mode.lines(flagged, fresh: flagged.incidents.flatMap(\.self)).count == 3)
     }
 }

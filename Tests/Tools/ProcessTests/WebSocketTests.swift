@@ -138,9 +138,12 @@ extension Processes {
                         for (subscription, flag) in zip(subscriptions, flags) {
                             let (ear, faults, verdicts) = subscription
                             try await until("\(ear.node.name) tells of the fault") {
-                                // Only a query says whether the fault is sealed and still stands.
+                                // Only a query says whether the fault is sealed and still stands, and where it is listed.
                                 try ear.news(of: faults, in: "ranger").contains { news in
-                                    news.setting(["undone": false, "discarded": false, "sealed": true]) == flag
+                                    news.setting([
+                                        "undone": false, "discarded": false, "sealed": true,
+                                        "position": flag["position"] ?? .null,
+                                    ]) == flag
                                 }
                             }
                             let told = try ear.news(of: faults, in: "ranger")

@@ -45,7 +45,7 @@ import Testing
         case .doubleCommit: "committed to two blocks"
         case .amnesia: "committed to a block and omitted it from a later round change"
         case .unjustifiedProposal: "without a valid justification"
-        case .tooFewSeals, .silentValidator, .silentProposer, .lyingRanger, .custom: nil
+        case .tooFewSeals, .silentValidator, .silentProposer, .lyingRanger, .censorship, .custom: nil
         // These need another chain, so `BlobFaultTests` has them.
         case .wrongBlobGas, .wrongExcessBlobGas, .tooManyBlobs, .lowBlobFeeCap, .unpaidBlobFee, .wrongBlob,
             .unsignedWrongBlob, .withheldBlob:

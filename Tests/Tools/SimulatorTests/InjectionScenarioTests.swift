@@ -78,7 +78,8 @@ struct InjectionScenarioTests {
             Self.overspend(level, at: isFlexible ? .afterwards() : .height(4), expecting: []),
             Self.then(.pause(["cn1"])),
             .init(.height(12), .resume(["cn1"]), expecting: []),
-            .init(.height(20), .nothing, expecting: [Self.progress]),
+            // The ranger halts at a sealed fault.
+            .init(.height(20), .nothing, expecting: [.init(.progress(blocks: 2, by: .someone), within: .seconds(15))]),
         ])
         let outcome = try #require(run.seen.outcome(of: run.seen.acts[0]))
         #expect(outcome.missedAttempts.map(\.injection.height) == (isFlexible ? [4] : []))
@@ -112,7 +113,7 @@ struct InjectionScenarioTests {
             Self.then(outage, .init(.progress(blocks: 3, by: .everyRanger), within: .seconds(2)))
         ])
         let explanation = run.explanation(of: nil)
-        #expect(explanation.ending == .noQuorum && explanation.unavailable.map(\.node) == ["cn3", "cn4"])
+        #expect(explanation.ending == .noQuorum && explanation.diagnosis?.unavailable.map(\.node) == ["cn3", "cn4"])
         #expect(result.explanation == explanation.lines)
     }
 }

@@ -128,8 +128,8 @@ final class TestNode: NodeService, TestnetService {
 
     func rounds(at height: Height) async -> HeightSummary? { get { $0.rounds[height] } }
 
-    func faults(from start: Int, limit: Int) async -> [FaultRecord] {
-        get { contents in Array(contents.faults.dropFirst(start).prefix(limit)) }
+    func faults(from start: Int, limit: Int) async -> [(position: Int, record: FaultRecord)] {
+        get { contents in contents.faults.enumerated().dropFirst(start).prefix(limit).map { ($0, $1) } }
     }
 
     func fault(_ id: Hash32) async -> FaultRecord? {

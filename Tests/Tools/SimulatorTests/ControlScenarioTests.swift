@@ -1,0 +1,62 @@
+import Configuration
+import Lab
+import Scenarios
+import Testing
+
+@testable import Simulator
+
+/// An expectation that is also met without its fault shows nothing.
+struct ControlScenarioTests {
+    /// Any culprit and any number of guilty validators will do, so that no record of an injection is needed.
+    private static func detections(in scenario: Scenario) -> [Lab.Expectation] {
+        scenario.steps.flatMap(\.expectations).flatMap { expectation in
+            let loosened: [Lab.Expectation.What] =
+                switch expectation.what {
+                case .flagged(let flagging): [.flagged(.init(kinds: flagging.kinds, guilty: .together(1)))]
+                case .score(let score, _, let least):
+                    scenario.councilNames.prefix(scenario.council).map { .score(score, of: .node($0), atLeast: least) }
+                // These need processes.
+                case .dropped, .refused, .notice(.keyClash, _, _), .notice(.unrequestedOverride, _, _), .feature: []
+                case .notice(let notice, _, _): [.notice(notice, by: .someone, about: .anybody)]
+                case .reportRejected: [.reportRejected(by: .someone)]
+                case .fork, .roundChange, .standstill: [expectation.what]
+                case .nothingFlagged, .progress, .alive: []
+                }
+            return loosened.map { Lab.Expectation($0, within: expectation.span) }
+        }
+    }
+
+    /// Scenarios that differ only in their fault have the same control.
+    private static func controls() throws -> Set<Scenario> {
+        let incidents = try ShippedFile.all.filter { $0.directory.hasSuffix("incidents") }.map {
+            try Scenario(at: $0.name)
+        }
+        try #require(incidents.contains { $0.name == "committee-down" })
+        return Set(
+            try (Scenario.shipped() + incidents).filter { !detections(in: $0).isEmpty }.map { scenario in
+                var control = scenario
+                (control.name, control.summary, control.fault, control.level) = ("control", "", nil, nil)
+                control.steps = [.init(.height(2), .nothing, expecting: detections(in: scenario))]
+                control.steps[0].censors = scenario.hasCensorship ? [] : nil
+                return control
+            })
+    }
+
+    @Test(arguments: UInt64(1)...20)
+    func `no built-in expectation of a detection is met without its fault`(seed: UInt64) throws {
+        for var control in try Self.controls() {
+            control.seed = seed
+            var run = try LabRun(control)
+            let findings = run.runSteps().findings
+            #expect(run.seen.troubles == [] && run.seen.acts.first?.effect != nil)
+            for finding in findings { #expect(finding.outcome != .met && !finding.isOpen, "\(finding.expectation)") }
+        }
+    }
+
+    @Test(arguments: UInt64(1)...4)
+    func `a restarted validator joins the round of a stalled committee`(seed: UInt64) throws {
+        var scenario = try Scenario(at: "committee-down")
+        scenario.seed = seed
+        #expect(try Simulation.run(scenario).reasons == [])
+    }
+}
