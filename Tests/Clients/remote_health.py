@@ -129,7 +129,8 @@ class OnePort(unittest.TestCase):
             page.act("inject wrong-reward")
             page.go("")
             page.act("recover --keep-validators")
-            page.wait("all nodes run again", lambda: page.nodes_in("running") == set(network.nodes))
+            page.wait("all nodes run again",
+                      lambda: page.nodes_in("running") | page.nodes_in("convicted") == set(network.nodes))
             machines.stop("rn1")
             page.wait("the ranger is missed", lambda: "rn1" not in page.nodes_in("running"))
             asked = page.run("performance.getEntriesByType('resource').map((entry) => new URL(entry.name).origin)")

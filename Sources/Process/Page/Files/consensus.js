@@ -2,13 +2,13 @@
 
 import { drawBlockStrip } from "./block-strip.js";
 import { load, notFound, whenLoaded } from "./cache.js";
+import { drawConduct } from "./conduct.js";
 import { card, el, heading, hint, link, table } from "./dom.js";
 import { register } from "./extensions.js";
 import { faultComparison, faultGroups, faultIncident } from "./fault-incidents.js";
 import { grouped, hex, list, now, number, unique } from "./format.js";
 import { blockLink, nodeLink, nodeName, withNames } from "./names.js";
 import { network, respondingNodes } from "./network.js";
-import { drawParticipation } from "./participation.js";
 import { ask } from "./rpc.js";
 import { drawSequence } from "./sequence.js";
 
@@ -140,7 +140,7 @@ function drawConsensus([argument], situation) {
         : link(`#/consensus/${shown}`, "Stay at this height"),
     ),
     whenLoaded(record, drawRecord),
-    drawParticipation(situation),
+    drawConduct(situation),
   ];
 }
 

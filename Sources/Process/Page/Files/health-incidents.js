@@ -4,7 +4,7 @@ import { commandAction } from "./actions.js";
 import { comparison } from "./dom.js";
 import { register } from "./extensions.js";
 import { grouped, list, listWithVerb, now, plural, sentence, unique } from "./format.js";
-import { outage } from "./health.js";
+import { observations, outage } from "./health.js";
 import { withNames } from "./names.js";
 import { network, nodeNamed, respondingNodes } from "./network.js";
 
@@ -169,6 +169,31 @@ function unavailableBlobs(health) {
   ];
 }
 
+/**
+ * One incident for each kind of observation. A conviction needs none, because its fault is an incident already.
+ * @param {Health} health @returns {Problem[]}
+ */
+const observedConduct = (health) =>
+  Object.entries(observations).flatMap(([code, caption]) => {
+    const findings = health.findings.filter((finding) => finding.code === code);
+    if (!findings.length) return [];
+    const [{ subject, message, advice }] = findings;
+    const names = unique(findings.map((finding) => finding.subject));
+    return {
+      id: code,
+      kind: code,
+      severity: "notice",
+      isBlameless: true,
+      isMinor: true,
+      ending: `No validator is reported as ${caption} any more`,
+      href: "#/consensus",
+      title: `${listWithVerb(names)} reported as ${caption}`,
+      detail: `${subject}: ${sentence(withNames(message))}`,
+      parties: [{ label: "Observed", names }],
+      advice: advice ?? `See \`firetower logs ${subject}\`.`,
+    };
+  });
+
 /** @param {import("./health.js").Finding} finding @returns {Problem} */
 function otherProblem({ code, severity, subject, message, advice }) {
   const shared = { id: `${code} ${subject}`, kind: code, severity, isMinor: true };
@@ -212,6 +237,7 @@ function problems(health) {
     ...outages(health, isStalled),
     ...subjects(health, /^ranger\.banned$/).map(ban),
     ...unavailableBlobs(health),
+    ...observedConduct(health),
   ];
   const isStallExplained = isAtFault || explained.some(({ severity }) => severity === "critical");
   const others = health.findings.filter(

@@ -18,6 +18,16 @@ import { call, callAt, connection, surveyTimeout } from "./rpc.js";
 /** A report makes every node run its checks, so a healthy network in which nothing changes is asked only this often. */
 const healthySeconds = 3;
 
+/**
+ * By code, a caption for each finding about conduct that is observed but cannot be proven.
+ * @type {Record<string, string>}
+ */
+export const observations = {
+  "validator.silent": "silent",
+  "validator.censoring": "censoring",
+  "validator.failingTurns": "failing turns",
+};
+
 /** @param {string} inconclusive @returns {Health} */
 const unknown = (inconclusive) => ({ status: "unknown", findings: [], inconclusive, groups: [] });
 

@@ -2,7 +2,7 @@
 
 import { el, svg } from "./dom.js";
 import { ago, grouped, number, plural } from "./format.js";
-import { outage } from "./health.js";
+import { observations, outage } from "./health.js";
 import { haltReport, network } from "./network.js";
 import { faultKinds } from "./timeline.js";
 import { latestSeal } from "./votes.js";
@@ -21,6 +21,8 @@ const states = {
   faulty: { symbol: "✕", legend: "proven faulty" },
   halted: { symbol: "■", legend: "rejected an invalid block and halted" },
   impaired: { symbol: "!", legend: "cut off, banned or lagging" },
+  convicted: { symbol: "§", legend: "convicted by a proof, and still in the council" },
+  observed: { symbol: "?", legend: "misconduct observed, but not proven" },
   down: { symbol: "–", legend: "down" },
   observer: { symbol: "○", legend: "not in the council" },
 };
@@ -36,6 +38,10 @@ const captions = {
 
 /** A ranger that is at most this many blocks behind is shown as up to date. */
 const lagBlocksMax = 2;
+
+/** @param {NetworkNode} node */
+export const isUpToDate = (node) =>
+  network.nodes.every(({ isReached, height }) => !isReached || height - node.height <= lagBlocksMax);
 
 /**
  * Whether either node lists the other as a peer.
@@ -69,19 +75,19 @@ export function nodeState(node, { health, entries }) {
   if (node.status?.stopped) {
     return { state: "halted", caption: `halted at ${number(node.status.stopped.lastGoodHeight)}` };
   }
-  const codes = health.findings.filter(({ subject }) => subject === node.name).map(({ code }) => code.split(".")[1]);
-  const problem = Object.keys(captions).find((code) => codes.includes(code));
+  const codes = health.findings.filter(({ subject }) => subject === node.name).map(({ code }) => code);
+  const problem = Object.keys(captions).find((name) => codes.some((code) => code.endsWith(`.${name}`)));
   if (problem) return { state: "impaired", caption: captions[problem] };
   if (node.role === "council" && !network.council.has(node.address)) {
     return { state: "observer", caption: "not in council" };
   }
+  if (codes.includes("validator.convicted")) return { state: "convicted", caption: "convicted" };
+  const observed = Object.keys(observations).find((code) => codes.includes(code));
+  if (observed) return { state: "observed", caption: observations[observed] };
   if (isRanger(node)) {
-    const isCurrent = network.nodes.every(
-      ({ isReached, height }) => !isReached || height - node.height <= lagBlocksMax,
-    );
     return {
       state: "running",
-      caption: !node.isReached ? "" : isCurrent ? "up to date" : `at block ${grouped(node.height)}`,
+      caption: !node.isReached ? "" : isUpToDate(node) ? "up to date" : `at block ${grouped(node.height)}`,
     };
   }
   return { state: "running", caption: isProposer(node, health) ? "proposer" : "" };
