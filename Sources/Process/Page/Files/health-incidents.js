@@ -37,10 +37,20 @@ const quorumRule = () =>
 
 /** @param {number} available */
 const quorumFigure = (available) => () =>
+  available < network.quorum &&
   comparison(
     { label: "Quorum", value: plural(network.quorum, "validator") },
     { label: "Largest group", value: plural(available, "validator"), tone: "wrong" },
   );
+
+/**
+ * Why the chain has stalled, in the words of `firetower status`.
+ * @param {Health} health
+ */
+function diagnosis({ findings }) {
+  const stall = findings.find(({ code }) => code === "chain.stalled");
+  return stall && withNames(stall.advice ?? sentence(stall.message));
+}
 
 /** @param {Health} health @param {boolean} isStalled @returns {Problem[]} */
 function partition(health, isStalled) {
@@ -62,8 +72,9 @@ function partition(health, isStalled) {
         ...shared,
         severity: "critical",
         figure: quorumFigure(groups[0].length),
-        title: `A partition has stalled the chain: ${list(groups[0])} cannot reach ${list(groups.slice(1).flat())}`,
-        detail: `${quorumRule()}, and no group has that many. No validator is at fault, and nothing is lost.`,
+        title: `The chain has stalled; ${list(groups[0])} cannot reach ${list(groups.slice(1).flat())}`,
+        detail: diagnosis(health),
+        href: "#/consensus",
         parties: groups.slice(0, 4).map((names, index) => ({ label: `Group ${index + 1}`, names })),
       },
     ];
@@ -101,10 +112,10 @@ function outages(health, isStalled) {
     .map((state) => `${listWithVerb(namesOf(nodes.filter((node) => outage(node) === state)))} ${state}`)
     .join(", and ");
   const voters = nodes.filter(({ address }) => network.committee.includes(address));
-  const isCause = isStalled && voters.length > 0;
+  const isCritical = isStalled && voters.length > 0;
   const rangersLeft = network.nodes.filter((node) => node.role === "ranger" && !outage(node)).length;
   const checkers = rangersLeft ? plural(rangersLeft, "ranger still checks", "rangers still check") : "No ranger checks";
-  const effect = voters.length ? `${quorumRule()}, so the chain is still live.` : `${checkers} the blocks.`;
+  const effect = voters.length ? `${quorumRule()}.` : `${checkers} the blocks.`;
   const actions = nodes
     .filter(({ process }) => process === "paused" || process === "stopped")
     .map(({ name, process }) =>
@@ -116,15 +127,15 @@ function outages(health, isStalled) {
     {
       id: "outage",
       kind: "outage",
-      severity: isCause ? "critical" : "warning",
+      severity: isCritical ? "critical" : "warning",
       ending: "All nodes are running again",
-      title: isCause ? `The chain has stalled because ${states}` : states,
+      title: isCritical ? `The chain has stalled; ${states}` : states,
       href: `#/node/${nodes[0].name}`,
-      detail: isCause ? `${quorumRule()}. The chain resumes when a quorum is back.` : effect,
+      detail: isCritical ? diagnosis(health) : effect,
       parties: [{ label: "Down", names: namesOf(nodes) }],
       actions: actions.slice(0, 3),
       advice: actions.length ? "Bring the nodes back." : `See \`firetower logs ${nodes[0].name}\`.`,
-      figure: isCause ? quorumFigure(health.groups[0]?.length ?? 0) : undefined,
+      figure: isCritical ? quorumFigure(health.groups[0]?.length ?? 0) : undefined,
     },
   ];
 }

@@ -109,7 +109,7 @@ export function incidentCard(entry, isLinked = true) {
         ` · ${entry.state === "active" ? "began " : ""}${ago(entry.time)}`,
       ),
       el("h1", {}, entry.title),
-      el("p", {}, entry.detail, " ", isLinked && entry.href && link(entry.href, "Details →")),
+      el("p", {}, withCommands(entry.detail ?? ""), " ", isLinked && entry.href && link(entry.href, "Details →")),
       el("p", { class: "parties" }, parties(entry)),
     ),
     el("div", { class: "figure" }, entry.figure?.()),
