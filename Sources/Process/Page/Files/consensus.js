@@ -3,105 +3,75 @@
 import { drawBlockStrip } from "./block-strip.js";
 import { load, notFound, whenLoaded } from "./cache.js";
 import { drawConduct } from "./conduct.js";
-import { card, el, heading, hint, link, table } from "./dom.js";
+import { card, chip, el, heading, hint, link, table } from "./dom.js";
 import { register } from "./extensions.js";
 import { faultComparison, faultGroups, faultIncident } from "./fault-incidents.js";
-import { grouped, hex, list, now, number, unique } from "./format.js";
+import { grouped, list, now, number, short, unique } from "./format.js";
+import { drawExplanation } from "./height-explanation.js";
+import { blockMark, isFaultOf, readHeightRecords, sendersOf, votesByBlock } from "./height-record.js";
 import { blockLink, nodeLink, nodeName, withNames } from "./names.js";
 import { network, respondingNodes } from "./network.js";
-import { ask } from "./rpc.js";
 import { drawSequence } from "./sequence.js";
 
-/** @typedef {import("./sequence.js").HeightRecord} HeightRecord */
+/** @typedef {import("./height-record.js").HeightRecord} HeightRecord */
 
-const roundsMax = 4;
 /** While following the chain, a height is shown for this many seconds. */
 const followSeconds = 2;
 /** If no block arrives for this long, the height that is being voted on is the interesting one. */
 const stuckSeconds = 3;
 
-/**
- * Asks every validator what it has received.
- * @param {number} height @returns {Promise<HeightRecord>}
- */
-async function readRecord(height) {
-  const nodes = respondingNodes();
-  const answers = await Promise.all(
-    nodes.map(({ url }) =>
-      ask(url, ["council_roundSummary", hex(height)], ["council_members", hex(height)]).catch(() => []),
-    ),
-  );
-  const council = answers.find(([, members]) => members)?.[1];
-  /** @type {string[]} */
-  const committee = council?.committee ?? network.committee;
-  /** @type {Map<number, import("./sequence.js").Round>} */
-  const rounds = new Map();
-  nodes.forEach(({ address }, index) => {
-    for (const summary of (committee.includes(address) && answers[index][0]?.rounds) || []) {
-      const round = number(summary.round);
-      const known = rounds.get(round) ?? { round, proposer: summary.proposer, seenBy: new Map() };
-      rounds.set(round, { ...known, seenBy: known.seenBy.set(address, summary) });
-    }
-  });
-  const order = network.nodes.map(({ address }) => address);
-  return {
-    height,
-    quorum: number(council?.quorum ?? network.quorum),
-    validators: [...committee].sort((one, other) => order.indexOf(one) - order.indexOf(other)),
-    rounds: [...rounds.values()].sort((one, other) => one.round - other.round).slice(-roundsMax),
-  };
+/** @param {HeightRecord} record @param {string} block @param {string} text */
+function aboutBlock(record, block, text) {
+  const { letter, tone } = blockMark(record, block);
+  return el("p", { "data-block": block || null, title: block || null }, letter && [chip(tone, letter), " "], text);
 }
 
-/** @param {import("./sequence.js").Round} round */
-function roundRow({ round, proposer, seenBy }) {
-  const summaries = [...seenBy.values()];
-  /** @param {string} key */
-  const senders = (key) => list(unique(summaries.flatMap((summary) => summary[key])).map(nodeName)) || "none";
-  // Nodes can differ, for example if one was cut off.
-  const verdicts = unique(summaries.map(({ verdict }) => verdict)).map((verdict, _, all) => {
-    const nodes = [...seenBy].filter(([, summary]) => summary.verdict === verdict).map(([node]) => nodeName(node));
-    return (all.length > 1 ? `at ${list(nodes)}: ` : "") + withNames(verdict);
+/** @param {HeightRecord} record @param {import("./height-record.js").Round} round */
+function roundRow(record, round) {
+  /** @param {string[]} nodes */
+  const names = (nodes) =>
+    list(nodes.map(nodeName).sort((one, other) => one.localeCompare(other, "en", { numeric: true })));
+  const cells = ["proposal", "prepare", "commit", "roundChange"].map((kind) =>
+    votesByBlock(record, round, kind).map(({ block, votes }) =>
+      aboutBlock(record, block, kind === "proposal" ? short(block) : names(sendersOf(votes))),
+    ),
+  );
+  const rejections = record.blocks.flatMap((block) => {
+    const all = round.rejections.filter((rejection) => rejection.block === block);
+    return unique(all.map(({ reason }) => reason)).map((reason) => {
+      const nodes = all.filter((rejection) => rejection.reason === reason).map(({ node }) => node);
+      const text = withNames(reason.replace(/0x[0-9a-f]{64}/g, short));
+      return aboutBlock(record, block, `rejected by ${names(nodes)}: ${text}`);
+    });
   });
+  const seals = round.sealed.map(({ block, signers }) => aboutBlock(record, block, `sealed by ${names(signers)}`));
   return [
-    round,
-    nodeLink(proposer),
-    senders("preparesFrom"),
-    senders("commitsFrom"),
-    senders("roundChangesFrom"),
-    verdicts.join("; "),
+    round.round,
+    nodeLink(round.proposer),
+    ...cells.map((lines) => (lines.length ? lines : "none")),
+    seals.length || rejections.length ? [seals, rejections] : "not sealed",
   ];
 }
 
 /** @param {HeightRecord} record */
 function drawRecord(record) {
-  const { height, quorum, rounds } = record;
-  const title = [
-    `Height ${grouped(height)}`,
-    el("small", {}, height <= network.height && ["block ", blockLink(height)]),
-  ];
-  if (!rounds.length) {
-    return card(
-      "sequence",
-      title,
-      hint(
-        "No validator has a record of this height. Validators keep the rounds of recent " +
-          "heights only, and none of a block that they have synced or that a cheat code has added.",
-      ),
-    );
-  }
+  const { height, era, isDiscarded, quorum, rounds } = record;
+  const note = isDiscarded
+    ? `era ${era}, discarded by a rollback`
+    : height <= network.height && ["block ", blockLink(height)];
   return [
     card(
       "sequence",
-      title,
+      [`Height ${grouped(height)}`, el("small", { "data-height": height, "data-discarded": isDiscarded }, note)],
       drawSequence(record),
       hint(
-        "Time runs from left to right. A dot is a message that a validator has sent, and lines lead to those that " +
-          `received it. A box counts what a validator has received, and is filled at the quorum of ${quorum}. ` +
-          "Times tell when the message reached this dashboard.",
+        "Time runs from left to right, and each block has its own color. A dot is a message that another node has " +
+          "received, and lines lead to the validators that have it. A box counts a validator's received votes for one " +
+          `block, and is filled at the quorum of ${quorum}. Times tell when the message reached this dashboard.`,
       ),
     ),
     faultGroups()
-      .filter(([fault]) => number(fault.height) === height)
+      .filter(([fault]) => isFaultOf(record, fault))
       .map((group) => {
         const incident = faultIncident(group);
         return card(incident.id, link(incident.href ?? "", incident.title), faultComparison(group[0]));
@@ -109,20 +79,51 @@ function drawRecord(record) {
     card(
       "rounds",
       "Rounds",
-      table(["Round", "Proposer", "Prepares", "Commits", "Round changes", "Result"], rounds.map(roundRow)),
+      table(
+        ["Round", "Proposer", "Proposed", "Prepares", "Commits", "Round changes", "Result"],
+        rounds.map((round) => roundRow(record, round)),
+      ),
     ),
   ];
 }
 
+/** @param {{height: number, records: HeightRecord[]}} loaded @param {string} [era] Selects a discarded record. */
+function drawHeight({ height, records }, era) {
+  const discarded = records.filter(({ isDiscarded }) => isDiscarded);
+  const selected = era ? discarded.find((record) => record.era === number(era)) : undefined;
+  const shown = selected ?? records.find(({ isDiscarded }) => !isDiscarded);
+  /** @param {HeightRecord} [record] */
+  function eraLink(record) {
+    const text = record ? `Discarded era ${record.era}` : "Current chain";
+    const href = `#/consensus/${height}${record ? `/${record.era}` : ""}`;
+    return record === selected ? el("strong", { "aria-current": "true" }, text) : link(href, text);
+  }
+  return [
+    discarded.length > 0 &&
+      el("nav", { id: "eras", class: "pager", "aria-label": "Eras" }, eraLink(), discarded.map(eraLink)),
+    shown
+      ? drawRecord(shown)
+      : card(
+          "sequence",
+          [`Height ${grouped(height)}`, el("small", {}, height <= network.height && ["block ", blockLink(height)])],
+          hint(
+            "No node has a record of this height on the current chain. Nodes keep the rounds of recent heights and of " +
+              "those with a fault proof, but none of a block that they have synced or that a cheat code has added.",
+          ),
+        ),
+  ];
+}
+
 /** @param {string[]} parts @param {import("./extensions.js").Situation} situation */
-function drawConsensus([argument], situation) {
+function drawConsensus([argument, era], situation) {
   if (argument && !/^\d{1,15}$/.test(argument)) return notFound("Invalid height", "A height is a block number.");
   const { height: latest, seenAt } = network.latest;
   const isStuck = now() - seenAt > stuckSeconds && respondingNodes()[0]?.status?.clock.blocks === "configured";
   const height = argument ? Number(argument) : latest + Number(isStuck);
   // Votes can still arrive after a block is sealed.
   const version = height >= latest - 1 ? Math.floor(now()) : null;
-  const record = load(`rounds ${argument}`, () => readRecord(height), version, followSeconds);
+  const read = async () => ({ height, records: await readHeightRecords(height) });
+  const record = load(`rounds ${argument}`, read, version, followSeconds);
   const shown = record.value?.height ?? height;
   return [
     heading(
@@ -139,7 +140,9 @@ function drawConsensus([argument], situation) {
         ? [link(`#/consensus/${shown + 1}`, "Next →"), link("#/consensus", "Follow the chain")]
         : link(`#/consensus/${shown}`, "Stay at this height"),
     ),
-    whenLoaded(record, drawRecord),
+    whenLoaded(record, (loaded) => drawHeight(loaded, era)),
+    // An explanation makes the node ask all others, which is too much for every block.
+    (Boolean(argument) || isStuck) && drawExplanation(height),
     drawConduct(situation),
   ];
 }

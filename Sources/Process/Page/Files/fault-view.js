@@ -50,7 +50,7 @@ function drawEvidence(fault) {
     faultComparison(fault),
     facts([
       ["Rule", `${fault.kind} ${fault.rule}: ${explanation.meaning}`],
-      ["Height", [blockLink(height), " · ", link(`#/consensus/${height}`, "sequence diagram")]],
+      ["Height", [blockLink(height), " · ", link(`#/consensus/${height}/${number(fault.era)}`, "sequence diagram")]],
       ["First invalid transaction", transaction && transactionLink(transaction.hash, transaction.hash)],
       ["Account", divergence && accountLink(divergence.account)],
       ["Location", divergence && (divergence.slot ? `storage slot ${divergence.slot}` : divergence.field)],

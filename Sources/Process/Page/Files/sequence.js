@@ -3,27 +3,31 @@
 import { el, svg } from "./dom.js";
 import { faults } from "./faults.js";
 import { grouped, number } from "./format.js";
+import { blockMark, isFaultOf, sendersOf, votesByBlock } from "./height-record.js";
 import { nodeName } from "./names.js";
 import { arrivalTime } from "./votes.js";
 
-/**
- * @typedef {object} Round One round, as all validators that respond have seen it.
- * @property {number} round
- * @property {string} proposer
- * @property {Map<string, any>} seenBy Each validator's entry of council_roundSummary.
- */
-/** @typedef {{height: number, validators: string[], quorum: number, rounds: Round[]}} HeightRecord */
+/** @typedef {import("./height-record.js").HeightRecord} HeightRecord */
+/** @typedef {import("./height-record.js").Round} Round */
+/** @typedef {{x: number, width: number, y: (validator: string) => number}} Place */
 
 const [left, top, widthMin, phaseWidthMin] = [70, 62, 1200, 130];
 const arrowsMax = 100;
+/** The distance between the dots, and between the boxes, of different blocks. */
+const blockSpacing = 25;
 
-/** @type {{kind: string, title: string, senders: (summary: any) => string[]}[]} */
 const phases = [
-  { kind: "proposal", title: "Proposal", senders: (summary) => (summary.proposal ? [summary.proposer] : []) },
-  { kind: "prepare", title: "Prepare", senders: (summary) => summary.preparesFrom },
-  { kind: "commit", title: "Commit", senders: (summary) => summary.commitsFrom },
-  { kind: "roundChange", title: "Round change", senders: (summary) => summary.roundChangesFrom },
+  { kind: "proposal", title: "Proposal" },
+  { kind: "prepare", title: "Prepare" },
+  { kind: "commit", title: "Commit" },
+  { kind: "roundChange", title: "Round change" },
 ];
+
+/**
+ * A round change names the round that it asks for.
+ * @param {number} round @param {string} kind
+ */
+const signedRound = (round, kind) => (kind === "roundChange" ? round + 1 : round);
 
 /**
  * The phase in which the second of two conflicting votes is cast, by rule.
@@ -38,61 +42,83 @@ const conflictPhases = {
   E6: "proposal",
 };
 
-/** @param {number} height @param {number} round @param {string} kind @param {string} validator */
-const isProvenFaulty = (height, round, kind, validator) =>
+/** @param {HeightRecord} record @param {number} round @param {string} kind @param {string} validator */
+const isProvenFaulty = (record, round, kind, validator) =>
   [...faults.values()].some(
     (fault) =>
-      number(fault.height) === height &&
+      isFaultOf(record, fault) &&
       number(fault.round) === round &&
-      !fault.recovery &&
-      !fault.undone &&
       !fault.drill &&
       fault.guilty.includes(validator) &&
       kind === (fault.kind === "PAIR" ? conflictPhases[fault.rule] : fault.guilty.length > 1 ? "commit" : "proposal"),
   );
 
 /**
- * @param {HeightRecord} record @param {Round} round @param {(typeof phases)[0]} phase
- * @param {{x: number, width: number, y: (validator: string) => number}} place
+ * The votes of one phase for one block. Votes for different blocks never add up to a quorum.
+ * @param {HeightRecord} record @param {number} round @param {(typeof phases)[0]} phase
+ * @param {ReturnType<typeof votesByBlock>[0]} group @param {Place} place
  */
-function drawPhase({ height, validators, quorum }, { round, seenBy }, { kind, title, senders }, { x, width, y }) {
-  const received = [...seenBy].map(([receiver, summary]) => ({ receiver, from: senders(summary) }));
-  const sent = validators.filter((validator) => received.some(({ from }) => from.includes(validator)));
+function drawVotes(record, round, { kind, title }, { block, votes }, { x, width, y }) {
+  const { letter, tone } = blockMark(record, block);
+  const subject = letter && ` for block ${letter}`;
+  const received = record.reporters.map((receiver) => ({
+    receiver,
+    from: sendersOf(votes.filter(({ holders }) => holders.includes(receiver))),
+  }));
   const [start, end] = [x + 22, x + width - 22];
   const arrows = received.flatMap(({ receiver, from }) =>
     from.filter((sender) => sender !== receiver).map((sender) => `M${start} ${y(sender)}L${end - 9} ${y(receiver)}`),
   );
-  const needed = kind === "proposal" ? 1 : quorum;
+  const needed = kind === "proposal" ? 1 : record.quorum;
+  const boxes = received.map(({ receiver, from }) =>
+    svg(
+      "g",
+      { class: `count ${from.length >= needed ? "enough" : ""}` },
+      svg("title", {}, `${nodeName(receiver)} has received ${from.length} of the ${needed} needed${subject}`),
+      svg("rect", { x: end - 10, y: y(receiver) - 10, width: 22, height: 20, rx: 5 }),
+      svg("text", { x: end + 1, y: y(receiver) }, from.length),
+    ),
+  );
+  const dots = sendersOf(votes).map((sender) => {
+    const isFaulty = isProvenFaulty(record, signedRound(round, kind), kind, sender);
+    const symbol = isFaulty ? "✕" : record.blocks.length > 1 && letter;
+    const transform = `translate(${start} ${y(sender)})`;
+    return svg(
+      "g",
+      { class: `vote ${isFaulty ? "proven" : ""}`, "data-name": nodeName(sender), transform },
+      svg("title", {}, `${title} of ${nodeName(sender)}${subject}${isFaulty ? ", proven faulty" : ""}`),
+      svg("circle", { r: symbol ? 10 : 7 }),
+      symbol && svg("text", {}, symbol),
+    );
+  });
+  return {
+    lines: svg("path", { class: `arrows ${tone} ${arrows.length > arrowsMax ? "dense" : ""}`, d: arrows.join("") }),
+    marks: svg("g", { class: tone, "data-block": block || null }, boxes, dots),
+  };
+}
+
+/** @param {HeightRecord} record @param {Round} round @param {(typeof phases)[0]} phase @param {Place} place */
+function drawPhase(record, round, phase, { x, width, y }) {
+  const { kind, title } = phase;
+  const groups = votesByBlock(record, round, kind);
+  const senders = sendersOf(groups.flatMap(({ votes }) => votes));
+  const drawn = (groups.length ? groups : [{ block: "", votes: [] }]).map((group, index, all) => {
+    const place = { x: x + index * blockSpacing, width: width - (all.length - 1) * blockSpacing, y };
+    return drawVotes(record, round.round, phase, group, place);
+  });
+  const hasTimes = !record.isDiscarded && record.validators.length <= 10;
   return svg(
     "g",
-    { class: `phase ${kind}`, "data-round": round, "data-senders": sent.length },
+    { class: `phase ${kind}`, "data-round": round.round, "data-senders": senders.length },
     svg("text", { class: "title", x: x + width / 2, y: 44 }, title),
-    svg("path", { class: `arrows ${arrows.length > arrowsMax ? "dense" : ""}`, d: arrows.join("") }),
-    received.map(({ receiver, from }) =>
-      svg(
-        "g",
-        { class: `count ${from.length >= needed ? "enough" : ""}` },
-        svg("title", {}, `${nodeName(receiver)} has received ${from.length} of the ${needed} needed`),
-        svg("rect", { x: end - 10, y: y(receiver) - 10, width: 22, height: 20, rx: 5 }),
-        svg("text", { x: end + 1, y: y(receiver) }, from.length),
-      ),
-    ),
-    sent.map((sender) => {
-      // A round change names the round that it asks for.
-      const signedRound = kind === "roundChange" ? round + 1 : round;
-      const time = arrivalTime(height, signedRound, kind, sender);
-      const isFaulty = isProvenFaulty(height, signedRound, kind, sender);
-      return svg(
-        "g",
-        { class: `vote ${isFaulty ? "proven" : ""}`, transform: `translate(${start} ${y(sender)})` },
-        svg("title", {}, `${title} of ${nodeName(sender)}${isFaulty ? ", proven faulty" : ""}`),
-        svg("circle", { r: isFaulty ? 11 : 7 }),
-        isFaulty && svg("text", { class: "cross" }, "✕"),
-        time !== undefined &&
-          validators.length <= 10 &&
-          svg("text", { class: "time", y: -19 }, `${grouped(Math.round(time))} ms`),
-      );
-    }),
+    drawn.map(({ lines }) => lines),
+    drawn.map(({ marks }) => marks),
+    hasTimes &&
+      senders.map((sender) => {
+        const time = arrivalTime(record.height, signedRound(round.round, kind), kind, sender);
+        const place = { x: x + 22, y: y(sender) - 19 };
+        return time !== undefined && svg("text", { class: "time", ...place }, `${grouped(Math.round(time))} ms`);
+      }),
   );
 }
 
@@ -101,13 +127,12 @@ export function drawSequence(record) {
   const { validators, rounds } = record;
   const rowHeight = validators.length <= 7 ? 68 : validators.length <= 10 ? 46 : 25;
   const shown = rounds.map((round) =>
-    phases.filter(
-      (phase) =>
-        phase.kind === "proposal" || [...round.seenBy.values()].some((summary) => phase.senders(summary).length),
-    ),
+    phases.filter(({ kind }) => kind === "proposal" || round.votes.some((vote) => vote.kind === kind)),
   );
   const count = shown.flat().length;
-  const phaseWidth = Math.max(phaseWidthMin, (widthMin - left) / count);
+  const blockCounts = rounds.flatMap((round) => phases.map(({ kind }) => votesByBlock(record, round, kind).length));
+  const extraWidth = 2 * blockSpacing * (Math.max(1, ...blockCounts) - 1);
+  const phaseWidth = Math.max(phaseWidthMin + extraWidth, (widthMin - left) / count);
   const [width, height] = [left + count * phaseWidth, top + validators.length * rowHeight];
   /** @param {string} validator */
   const y = (validator) => top + (validators.indexOf(validator) + 0.5) * rowHeight;
@@ -125,7 +150,7 @@ export function drawSequence(record) {
           svg(
             "text",
             { class: "round", x: x + 14, y: 18 },
-            `Round ${round.round}, proposer ${nodeName(round.proposer)}`,
+            `Round ${round.round}, ${shown[index].length > 1 ? "proposer " : ""}${nodeName(round.proposer)}`,
           ),
         ];
       }),
