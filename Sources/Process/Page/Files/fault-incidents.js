@@ -6,6 +6,7 @@ import { externalFindings, faults } from "./faults.js";
 import { grouped, hex, klay, list, listWithVerb, now, number, sentence, short, unique } from "./format.js";
 import { nodeName, partyName, withNames } from "./names.js";
 import { haltReport, network, respondingNodes } from "./network.js";
+import { limitRepetitions, repetitionKey } from "./repetitions.js";
 import { callAt } from "./rpc.js";
 
 /** @typedef {import("./faults.js").Fault} Fault */
@@ -70,10 +71,14 @@ export function faultGroups() {
     const key = [fault.era, fault.height, fault.drill].join();
     groups.set(key, [fault, ...(groups.get(key) ?? [])]);
   }
-  return [...groups.values()]
-    .slice(-incidentsMax)
-    .map((group) => group.sort((one, other) => weight(other) - weight(one) || one.rule.localeCompare(other.rule)));
+  return [...groups.values()].map((group) =>
+    group.sort((one, other) => weight(other) - weight(one) || one.rule.localeCompare(other.rule)),
+  );
 }
+
+/** The groups that the timeline has room for. */
+export const listedFaultGroups = () =>
+  limitRepetitions(faultGroups(), incidentsMax, (group) => unique(group.map(repetitionKey)).sort().join());
 
 /** @param {Fault} fault */
 const underpaid = (fault) => fault.rewards?.find(({ due, paid }) => paid < due);
@@ -242,7 +247,7 @@ export const externalIncident = (finding, position) => ({
 
 register({
   entries: () => [
-    ...faultGroups().map(faultIncident),
+    ...listedFaultGroups().map(faultIncident),
     ...externalFindings.map(externalIncident).slice(0, incidentsMax),
   ],
 });

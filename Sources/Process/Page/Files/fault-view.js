@@ -1,12 +1,13 @@
 // The Faults view: all incidents, the health findings, and the evidence of each fault.
 
 import { notFound } from "./cache.js";
+import { loadFromRanger } from "./conduct.js";
 import { card, code, columns, comparison, el, facts, heading, hint, link, saveFile, table } from "./dom.js";
 import { redraw } from "./events.js";
 import { register } from "./extensions.js";
-import { externalIncident, faultComparison, faultGroups, faultIncident } from "./fault-incidents.js";
+import { externalIncident, faultComparison, faultGroups, faultIncident, listedFaultGroups } from "./fault-incidents.js";
 import { externalFindings, witnessOf } from "./faults.js";
-import { bytesOfHex, grouped, klay, messageOf, number, sentence } from "./format.js";
+import { bytesOfHex, grouped, klay, messageOf, number, plural, sentence } from "./format.js";
 import { accountLink, blockLink, partyName, transactionLink, withNames } from "./names.js";
 import { network } from "./network.js";
 import { callAt, connection } from "./rpc.js";
@@ -37,6 +38,7 @@ async function download(fault) {
 /** @param {Fault} fault */
 function drawEvidence(fault) {
   const { explanation, rewards = [] } = fault;
+  if (explanation === null) return hint("The node no longer has this proof. Nodes drop the older repetitions of a fault.");
   if (!explanation) return hint("Loading…");
   const { transaction, divergence, story, changes, expected } = explanation;
   const height = number(fault.height);
@@ -98,8 +100,23 @@ function drawFault(id) {
     ];
   }
   const group = faultGroups().find((faults) => faults.some((fault) => fault.id.startsWith(id.toLowerCase())));
-  if (!group) return notFound("Fault not found", "No node that responds has a fault with this id.");
+  if (!group) return notFound("Fault not found", "No node that responds has this fault, or it is an old repetition.");
   return [incidentCard({ ...faultIncident(group), figure: undefined }, false), group.map(drawEvidence)];
+}
+
+/** @param {import("./health.js").Health} health */
+function drawOmissions(health) {
+  if (network.isExternal) return null;
+  const { source, result } = loadFromRanger("ranger_status", health).value ?? {};
+  const [dropped, listed] = [number(result?.droppedFaults), listedFaultGroups().length];
+  const isLimited = listed < faultGroups().length;
+  return el(
+    "p",
+    { id: "omitted", class: "hint", "data-dropped": result && dropped, hidden: !dropped && !isLimited },
+    dropped > 0 &&
+      `${source} has dropped ${grouped(dropped)} of ${plural(number(result.faults), "proof")} as repetitions. `,
+    isLimited && `This list shows the faults of ${listed} heights, and leaves out repetitions first.`,
+  );
 }
 
 /** @param {import("./extensions.js").Situation} situation */
@@ -120,6 +137,7 @@ function drawList({ health, entries }) {
       card(
         "incidents",
         "Incidents",
+        drawOmissions(health),
         drawTimeline(
           entries.filter(({ state }) => state),
           "There has been no incident.",

@@ -3,14 +3,17 @@
 import { afterEachPoll, on, redraw } from "./events.js";
 import { bytesOfHex, hex, now, number } from "./format.js";
 import { briefly, haltReport, network, respondingNodes } from "./network.js";
+import { limitRepetitions, repetitionKey } from "./repetitions.js";
 import { call, callAt, tryCall } from "./rpc.js";
 
 /**
  * A fault as ranger_getFaults returns it, and what the dashboard has found out about it.
  * @typedef {object} Fault
  * @property {string} id
+ * @property {string} position In the list of the node that has returned it.
  * @property {string} kind
  * @property {string} rule
+ * @property {string} summary
  * @property {string} height
  * @property {string} era
  * @property {string | null} round
@@ -20,15 +23,17 @@ import { call, callAt, tryCall } from "./rpc.js";
  * @property {string} firstSeen
  * @property {boolean} [drill] Undefined on a chain without an economy.
  * @property {boolean} [undone]
+ * @property {boolean} [sealed]
  * @property {Set<string>} witnesses The names of the nodes that have it.
- * @property {any} [explanation] The result of ranger_explainFault.
+ * @property {any} [explanation] The result of ranger_explainFault. Null if the node has dropped the proof.
  * @property {{to: string, due: bigint, paid: bigint}[]} [rewards] What a sealed invalid block has paid.
  * @property {{height: number, time: number}} [recovery] The last block that was kept by a rollback past the fault.
  * @property {number} [checkedRollback] The last rollback for which `recovery` was looked up.
  */
 
 const faultsMax = 500;
-const pageSize = "0x40";
+const pageSize = 64;
+const pagesPerPollMax = 32;
 const explainedPerPollMax = 8;
 /** A drill is disclosed within 24 blocks, and nodes may lag a little. */
 const drillBlocksMax = 32;
@@ -60,26 +65,54 @@ on("rollback", () => positions.clear());
 const mayBeDrill = (fault) =>
   fault.drill === false && !fault.undone && number(fault.height) + drillBlocksMax > network.latest.height;
 
+/**
+ * A node's faults from a position on, as far as it answers. Dropped repetitions leave gaps between the positions.
+ * @param {string} url @param {number} start
+ */
+export async function listFaults(url, start) {
+  /** @type {Fault[]} */
+  const listed = [];
+  let next = start;
+  for (let count = 0; count < pagesPerPollMax; count++) {
+    /** @type {Fault[]} */
+    const page = await callAt(url, ["ranger_getFaults", hex(next), hex(pageSize)]).catch(() => []);
+    for (const fault of page) {
+      // Nodes of earlier releases report no positions, and have no gaps.
+      fault.position ??= hex(next);
+      next = number(fault.position) + 1;
+    }
+    listed.push(...page);
+    if (page.length < pageSize) break;
+  }
+  return { listed, next };
+}
+
+/** Sorts first, because a node that answers late can bring back old faults. */
+function limitFaults() {
+  const all = [...faults.values()].sort((one, other) => number(one.firstSeen) - number(other.firstSeen));
+  faults.clear();
+  for (const fault of limitRepetitions(all, faultsMax, repetitionKey)) faults.set(fault.id, fault);
+}
+
 /** @param {{name: string, url: string}} node */
 async function readFaults({ name, url }) {
   if (asked.has(name)) return;
   asked.add(name);
   const [start, rolledBackAt] = [positions.get(name) ?? 0, network.rolledBackAt];
-  /** @type {Fault[]} */
-  const page = await callAt(url, ["ranger_getFaults", hex(start), pageSize]).catch(() => []);
+  const { listed, next } = await listFaults(url, start);
   asked.delete(name);
-  for (const fault of page) {
+  if (!listed.length) return;
+  for (const fault of listed) {
     const known = faults.get(fault.id) ?? { ...fault, witnesses: new Set() };
     // A node that has halted does not learn that a fault was a drill.
     known.drill ||= fault.drill;
     known.undone ||= fault.undone;
     known.witnesses.add(name);
     faults.set(fault.id, known);
-    if (faults.size > faultsMax) faults.delete(faults.keys().next().value);
   }
-  const open = page.findIndex(mayBeDrill);
-  if (rolledBackAt === network.rolledBackAt) positions.set(name, start + (open < 0 ? page.length : open));
-  if (page.length) redraw();
+  limitFaults();
+  if (rolledBackAt === network.rolledBackAt) positions.set(name, number(listed.find(mayBeDrill)?.position ?? next));
+  redraw();
 }
 
 /** @param {Fault} fault */
@@ -143,7 +176,7 @@ afterEachPoll(async () => {
   if (network.isExternal) {
     if (!("ranger" in network.modules) || externalFindings.length >= faultsMax) return;
     const [findings, status] = await Promise.all([
-      call("ranger_findings", hex(externalFindings.length), pageSize),
+      call("ranger_findings", hex(externalFindings.length), hex(pageSize)),
       tryCall("ranger_status"),
     ]);
     Object.assign(network, { waitingFor: status?.halted ?? "" });
@@ -152,6 +185,7 @@ afterEachPoll(async () => {
   }
   await briefly(respondingNodes().map(readFaults));
   const unexplained = [...faults.values()].filter((fault) => fault.explanation === undefined && witnessOf(fault));
-  await Promise.all([findRecoveries(), ...unexplained.slice(-explainedPerPollMax).map(explain)]);
+  const due = limitRepetitions(unexplained, explainedPerPollMax, repetitionKey);
+  await Promise.all([findRecoveries(), ...due.map(explain)]);
   await Promise.all([...faults.values()].map(readRewards));
 });

@@ -2,6 +2,7 @@
 
 import { systemAddress } from "./contracts.js";
 import { afterEachPoll } from "./events.js";
+import { listFaults } from "./faults.js";
 import { number } from "./format.js";
 import { chainLog, EventLog, systemFilter } from "./logs.js";
 import { network } from "./network.js";
@@ -19,7 +20,7 @@ import { ask, callAt, connection, reachable } from "./rpc.js";
  * @property {number} omitted How many more children it has.
  * @property {EventLog} log
  * @property {{name: string, address: string, url: string}[]} nodes
- * @property {any[]} faults
+ * @property {any[]} faults Empty for the dashboard's own chain.
  */
 /** @typedef {import("./logs.js").ChainEvent} ChainEvent */
 /**
@@ -70,16 +71,9 @@ async function readChain(id, firstUrl, record, seen) {
   const kept = memory.get(id) ?? { log: isOwn ? chainLog : new EventLog(systemFilter), urls: [] };
   memory.set(id, kept);
   const url = isOwn ? connection.url : (kept.urls[0] ?? firstUrl);
-  const [height, children, own, launched, faults] = !url
+  const [height, children, own, launched] = !url
     ? []
-    : await ask(
-        url,
-        ["eth_blockNumber"],
-        ["council_children"],
-        ["council_parent"],
-        ["testnet_network"],
-        ["ranger_getFaults"],
-      ).catch(() => []);
+    : await ask(url, ["eth_blockNumber"], ["council_children"], ["council_parent"], ["testnet_network"]).catch(() => []);
   /** @type {(Chain["nodes"][0] & {process: string | null})[]} */
   const nodes = launched?.nodes ?? [];
   // Rangers are listed last and are asked first, because validators may hide a fault.
@@ -101,7 +95,7 @@ async function readChain(id, firstUrl, record, seen) {
     own,
     nodes,
     log: kept.log,
-    faults: faults ?? [],
+    faults: url && height && !isOwn ? (await listFaults(url, 0)).listed : [],
     height: height ? number(height) : null,
     name: record?.name ?? `chain ${id}`,
     omitted: (children?.length ?? 0) - shown.length,

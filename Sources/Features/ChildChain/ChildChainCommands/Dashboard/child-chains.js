@@ -11,6 +11,7 @@ import { register } from "./extensions.js";
 import { grouped, klay, list, now, number, plural } from "./format.js";
 import { accountLink, transactionLink } from "./names.js";
 import { network } from "./network.js";
+import { limitRepetitions, repetitionKey } from "./repetitions.js";
 import { drawRewardTokens } from "./reward-tokens.js";
 
 /** @typedef {import("./chain-tree.js").Chain} Chain */
@@ -92,8 +93,7 @@ function entriesOf(chain) {
     ),
     ...(isOwn
       ? []
-      : chain.faults
-          .slice(-faultsPerChainMax)
+      : limitRepetitions(chain.faults, faultsPerChainMax, repetitionKey)
           .filter(({ drill, undone }) => !drill && !undone)
           .map((fault) => ({
             id: fault.id,
