@@ -2,6 +2,7 @@
 
 import { actionButton, commandAction, commandOutput, signingObstacle, sleep, transact } from "./actions.js";
 import { load, whenLoaded } from "./cache.js";
+import { censorshipButtons, censorshipFields } from "./censorship.js";
 import { card, choice, el, hint } from "./dom.js";
 import { faultFiles } from "./fault-files.js";
 import { now, sentence } from "./format.js";
@@ -47,6 +48,7 @@ const titles = {
   amnesia: "Deny an earlier vote",
   "silent-validator": "Withhold votes",
   "silent-proposer": "Skip a proposal",
+  censorship: "Censor an account",
   "unjustified-proposal": "Propose without justification",
   "lying-ranger": "Report a false fault",
 };
@@ -60,7 +62,7 @@ const levels = {
   P: ["Only proposed", "Honest validators reject the block, and the chain stays live."],
   F: ["Fork", "Two blocks are sealed at one height. Honest nodes halt until you recover."],
   G: ["Gossiped to rangers", "Rangers reject the block and disconnect the sender. There is no fault proof."],
-  C: ["Misconduct", "The chain stays live. Conflicting signatures can be proven, but silence cannot."],
+  C: ["Misconduct", "The chain stays live. Conflicting signatures can be proven, but silence and censorship cannot."],
   A: ["Sealed without its blob", "The chain stays live. The blob is unavailable until you cancel the injection."],
 };
 
@@ -136,6 +138,7 @@ function drawForm(builtIn) {
   const fault = faults.find((one) => one.fault === form.fault) ?? faults[0];
   const level = fault.levels.includes(form.level) ? form.level : fault.levels[0];
   const culprit = culpritChoice("culprit", form, fault.deed === "ranger");
+  const isCensorship = fault.fault === "censorship";
   const isDefaultLevel = builtIn.includes(fault) && level === fault.levels[0];
   const options = [...(isDefaultLevel ? [] : ["--level", level]), ...culprit.options];
   return [
@@ -150,10 +153,10 @@ function drawForm(builtIn) {
         (value) => (form.fault = value),
       ),
       levelChoice("level", fault.levels, level, (value) => (form.level = value)),
-      culprit.menu,
+      isCensorship ? censorshipFields() : culprit.menu,
     ),
     hint(sentence(fault.summary), " ", levelConsequence(level)),
-    actionButton(injectAction("Inject", fault.fault, ...options), true),
+    isCensorship ? censorshipButtons() : actionButton(injectAction("Inject", fault.fault, ...options), true),
   ];
 }
 
