@@ -8,6 +8,7 @@ import argparse
 import json
 from pathlib import Path
 
+import dashboard_verdicts
 from dashboard import PICTURES, Dashboard, open_overview
 from explorer import check_other_chain, sponsored_fee_is_labelled, transactions_are_explained
 from network import REAL_TIME, Network
@@ -68,25 +69,6 @@ def every_fault_is_offered(page, network):
     page.fill("#level", "P")
     page.act("inject wrong-bloom --level P")
     node.wait("the proof", lambda: any(fault["rule"] == "logsBloom" for fault in network.faults()))
-
-
-def only_absent_validators_are_marked(page, network):
-    def wait_for(**absent):
-        expected = dict.fromkeys(network.nodes, "active") | absent
-        page.wait(f"the validators are {expected}", lambda: expected == dict(page.run(
-            "[...document.querySelectorAll('#scores [data-name]')].map((e) => [e.dataset.name, e.dataset.participation])")))
-
-    network.nodes["cn1"].reach(16)
-    page.go("consensus")
-    wait_for()
-    expect("Seals missed" not in page.text("#scores"), page.text("#scores"))
-    network.run("inject", "silent-validator", "--node", "cn1", "--repeat")
-    wait_for(cn1="silent")
-    page.picture(PICTURES / "silent-validator.png")
-    network.run("inject", "--cancel")
-    wait_for()
-    network.run("kill", "cn4")
-    wait_for(cn4="down")
 
 
 def edited_block_is_proven(page, network):
@@ -188,7 +170,7 @@ SERIES = [
       child_chain_is_added, child_transaction_is_found, parent_fault_is_respected]),
     ({"rangers": 1}, [validator_is_readmitted, idle_chain_gets_its_fault]),
     ({"rangers": 1, "automine": True}, [edits_are_previewed, edited_block_is_proven, every_fault_is_offered]),
-    ({"rangers": 0, "blockTime": "250ms"}, [only_absent_validators_are_marked]),
+    *dashboard_verdicts.SERIES,
     ({"council": 1, "rangers": 0, "allowFaultInjection": False}, [nothing_can_be_clicked]),
 ]
 
