@@ -71,9 +71,11 @@ struct FaultLookout {
             let validators = network.record.council.filter { network.isRunning($0) }.map(\.name)
             // An edit may make a proposal invalid in a way that cannot be proven.
             let refusal = Expectation.What.notice(.proposalRefused, by: .someone, about: .culprits)
+            let malformed: Expectation.What = .notice(.peerDropped, by: .someone, about: .culprits)
             return ofRangers + [
                 FaultTrial.Observers(
-                    validators, signs: fault == .custom && custom?.expectedRule == nil ? [sign, refusal] : [sign])
+                    validators,
+                    signs: fault == .custom && custom?.expectedRule == nil ? [sign, refusal, malformed] : [sign])
             ]
         }
     }

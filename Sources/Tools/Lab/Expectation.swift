@@ -105,6 +105,8 @@ public struct Expectation: Sendable, Hashable {
         case blobUnavailable = "blob-unavailable"
         /// The blobs that were unavailable have arrived.
         case blobArrived = "blob-arrived"
+        /// A peer was disconnected for an invalid message.
+        case peerDropped = "peer-dropped"
 
         public var isAboutBlobs: Bool { self == .blobRejected || self == .blobUnavailable || self == .blobArrived }
     }

@@ -236,6 +236,8 @@ extension Expectation.What {
                 + "and disconnected its sender, \(culprits)."
         case .notice(.proposalRefused, _, _):
             "There is no fault proof: the validators rejected the proposal."
+        case .notice(.peerDropped, _, _):
+            "There is no fault proof: the validators rejected an invalid message and disconnected its sender, \(culprits)."
         case .notice(.unrequestedOverride, _, _):
             "There is no fault proof, because any override is valid on a development chain: the rangers logged it."
         case .notice(.blobUnavailable, _, _):

@@ -256,8 +256,12 @@ struct LabWatch: Sendable {
 
     /// Nil if the node runs an earlier release. Its notices then count as unread.
     private func newNotices(_ client: RPCClient, _ known: inout Known) async throws(RPCClientError) -> [LoggedNotice]? {
-        let request: RPCRequest<[LoggedNotice]> = LoggedNotice.method(known.notice)
-        let notices: [LoggedNotice]? = try await client.mixedBatch([request.raw]).valueUnlessRefused(of: request)
+        var notices: [LoggedNotice]?
+        // Earlier releases refuse the second parameter.
+        for request in [LoggedNotice.method(known.notice, true), LoggedNotice.method(known.notice, nil)]
+        where notices == nil {
+            notices = try await client.mixedBatch([request.raw]).valueUnlessRefused(of: request)
+        }
         known.notice = notices?.last?.number ?? known.notice
         return notices
     }

@@ -20,9 +20,10 @@ package struct LoggedNotice: JSONDocument {
         fields.required("subjects", \.subjects, .array(.string))
     }
 
-    package static let method: MethodDeclaration<UInt64?, [LoggedNotice]> = .init(
+    package static let method: MethodDeclaration<(UInt64?, Bool?), [LoggedNotice]> = .init(
         "council_notices", "Returns the latest signs of faults that this node has logged, such as refused proposals.",
-        .optional("after", .quantityArgument), result: "array of objects", .array(format))
+        .optional("after", .quantityArgument), .optional("droppedPeers", .flagArgument), result: "array of objects",
+        .array(format))
 
     /// Words by which a node's log says what `Expectation.Notice` means.
     static let words: [(notice: Expectation.Notice, text: String)] = [
@@ -30,7 +31,7 @@ package struct LoggedNotice: JSONDocument {
         (.stoppedFollowing, "STOPPED at block"), (.proposalRefused, "refused the proposal"),
         (.tooFewSeals, " seals"), (.unrequestedOverride, "that no client requested"),
         (.blobRejected, "rejected a wrong blob"), (.blobUnavailable, "blobs unavailable:"),
-        (.blobArrived, "blobs arrived:"),
+        (.blobArrived, "blobs arrived:"), (.peerDropped, "dropped peer "),
     ]
 
     /// A line about blobs has one whole hash, which is that of their block.
@@ -62,7 +63,8 @@ package struct LoggedNotice: JSONDocument {
         }
     }
 
-    package static func recent(after number: UInt64) -> [LoggedNotice] {
-        kept.withLock { $0.filter { $0.number > number } }
+    /// - Parameter droppedPeers: Whether to include that kind, which clients of earlier releases do not know.
+    package static func recent(after number: UInt64, droppedPeers: Bool) -> [LoggedNotice] {
+        kept.withLock { $0.filter { $0.number > number && (droppedPeers || $0.notice != .peerDropped) } }
     }
 }

@@ -90,7 +90,11 @@ extension LabRun {
         for entry in world.notes.dropFirst(notesRead) {
             guard let place = indices.firstIndex(of: entry.machine) else { continue }
             switch entry.note {
-            case .peerPenalised: progress[place].penalties += 1
+            case .peerPenalised(let peer, _):
+                progress[place].penalties += 1
+                seen.tell(
+                    Observations.Notice(
+                        node: scenario.nodeNames[place], at: seen.now, notice: .peerDropped, about: peer))
             case .proposalRefused(_, _, let proposer, _):
                 seen.tell(
                     Observations.Notice(
