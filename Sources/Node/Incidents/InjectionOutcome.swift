@@ -1,3 +1,4 @@
+import Chain
 public import Primitives
 
 /// The answer to "what came of this injection?". The raw values are part of the JSON output.
@@ -130,6 +131,13 @@ public struct InjectionOutcome: Sendable, Hashable {
     /// Whether the proof is about something that this injection has sent.
     public func covers(_ proof: ProofSummary) -> Bool {
         guard !injection.isCensorship, proof.guilty.isEmpty || proof.guilty.contains(where: culprits.contains) else {
+            return false
+        }
+        // Another injection can make the same validator vote twice on an invalid proposal of its own.
+        if injection.level == "P", Contradiction(rawValue: proof.rule) != nil, injection.fault != "custom" {
+            return false
+        }
+        if injection.level == "C", injection.fault != "custom", proof.refutesBlock, proof.rule != "justification" {
             return false
         }
         if injection.forgesHeights { return hasOccurred && !proof.isDiscarded || injection.era == proof.era }

@@ -29,8 +29,10 @@ package struct InjectionSummary: Sendable {
             && views.flatMap(\.scores).filter { outcome.culprits.contains($0.validator) }.flatMap(\.observed).contains {
                 $0.kind == .censorship && $0.last >= outcome.injection.height
             }
+        // The proofs of its earliest recorded turn may have been dropped.
+        let turn: InjectionOutcome = occurrences.first { [proofs] in proofs.contains(where: $0.covers) } ?? outcome
         (self.outcome, verdict, culprits) = (
-            outcome, outcome.verdict(given: proofs, after: isUnavailable ? .unavailableBlob : isReported ? .sign : nil),
+            outcome, turn.verdict(given: proofs, after: isUnavailable ? .unavailableBlob : isReported ? .sign : nil),
             (outcome.culprits + occurrences.flatMap(\.culprits)).distinct.map(views.name)
         )
         reason = outcome.miss.map { views.naming("\(views.name(of: $0.node)): \($0.reason)") }

@@ -87,7 +87,8 @@ public struct RoundAccount: Sendable {
         rejections = reasons.map(\.reason).distinct.map { reason in
             (reasons.filter { $0.reason == reason }.map { views.name(of: $0.node) }.distinct, views.naming(reason))
         }
-        (missingPrepares, missingCommits) = (others(authors(.prepare)), others(authors(.commit)))
+        let signers: [Address] = received.certificates.filter { $0.round == number }.flatMap(\.signers)
+        (missingPrepares, missingCommits) = (others(authors(.prepare)), others(authors(.commit).union(signers)))
         let askers: Set<Address> = received.askers(of: number)
         (roundChanges, missingRoundChanges) = number == 0 ? ([], []) : (names(askers), others(askers))
         repeatsPreparedBlock = own.contains { $0.kind == .roundChange && blocks.contains($0.block) }
@@ -109,12 +110,15 @@ public struct RoundAccount: Sendable {
         return (kind, count, missing.filter { node in !rejections.contains { $0.nodes.contains(node) } })
     }
 
+    /// Records have no times, so a proposer that takes part may have timed out before the last round change reached it.
+    private var mayHaveLeftEarly: Bool { number > 0 && !unheardLater.contains(proposer) }
+
     /// The members whose silence has made the round fail. One that asked for the next round may just have lacked the
     /// proposal or the prepares, and a rejected proposal ends its round before everybody has responded.
     public var silent: [String] {
         guard hasFailed, isRecorded, rejections.isEmpty, refutation == nil else { return [] }
-        return !blocks.isEmpty
-            ? lastStep.missing.filter(unheardLater.contains) : hasBegun && votes.isEmpty ? [proposer] : []
+        guard blocks.isEmpty else { return lastStep.missing.filter(unheardLater.contains) }
+        return hasBegun && votes.isEmpty && !mayHaveLeftEarly ? [proposer] : []
     }
 }
 
@@ -152,8 +156,10 @@ extension RoundAccount {
         }
         guard hasBegun else {
             return
-                "\(proposer) could not propose, because fewer than \(quorum.counted("validator")) asked for this round."
+                "\(proposer) \(hasFailed ? "could not propose" : "cannot propose yet"), "
+                + "because fewer than \(quorum.counted("validator")) asked for this round."
         }
         return "it was \(proposer)'s turn. No validator has a proposal from it\(hasFailed ? "" : " yet")."
+            + (mayHaveLeftEarly ? " The round changes may have reached it too late." : "")
     }
 }

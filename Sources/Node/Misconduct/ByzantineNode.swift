@@ -168,7 +168,11 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
             perform(action)
             for case .vote(let vote) in records where vote.kind == .prepare { contradict(vote) }
         // An unsent commit would still reach others, in the certificate that this node serves.
-        case .sign(let vote) where silentHeights.contains(vote.height): break
+        case .sign(let vote) where silentHeights.contains(vote.height):
+            // A height that the silence stalls is never sealed, so the fault is recorded at the timeout.
+            if vote.kind == .roundChange, let order = part(in: .silentValidator) {
+                settle(order, .applied(height: order.height, round: vote.round))
+            }
         case .send(let message, let numbers): say(message, to: numbers)
         case .serveBlocks(let from, let count, let number): serve(from: from, count: count, to: number)
         case .append(let block):

@@ -167,7 +167,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         { kept += 1 }
         next.ranger.archive.forget(above: kept)
         next.ranger.participation = ranger.participation
-        next.ranger.participation.forget(above: memory.tail.height)
+        next.ranger.participation.rollBack(to: memory.tail.height, at: now)
         next.previousEra = PreviousEra(
             eras: self.eras, councils: councils, head: followedHeight, shared: memory.tail.height,
             archive: ranger.archive, suspects: suspects)

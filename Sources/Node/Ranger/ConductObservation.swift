@@ -25,7 +25,8 @@ public struct ConductObservation: Sendable, Hashable {
     public var text: String {
         switch kind {
         case .silence: "has sent no vote for \(blocks.counted("block")), since block \(since)"
-        case .failedTurns: "has made no acceptable proposal in its last \(blocks.counted("turn")), since block \(since)"
+        case .failedTurns:
+            "has made no acceptable proposal in time in its last \(blocks.counted("turn")), since block \(since)"
         case .censorship:
             "left valid transactions of \(account?.hex ?? "an account") out of \(blocks.counted("block")) with room "
                 + "between heights \(since) and \(last), while they waited for up to \((waitedMilliseconds ?? 0).grouped) ms"

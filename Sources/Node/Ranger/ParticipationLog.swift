@@ -15,10 +15,13 @@ public struct ParticipationLog: Sendable {
         var announcers: Set<Address> = []
         /// When each validator's proposal for round 0 arrived.
         var proposals: [Address: Duration] = [:]
+        /// Nil if the height is not to be judged.
         var sealedAt: Duration?
     }
 
     private(set) var entries: [Height: Entry] = [:]
+    /// Nodes follow a rollback one after another, and ignore the votes of those in another era.
+    private var eraStart: (height: Height, settledAt: Duration) = (0, .zero)
 
     public init() {}
 
@@ -40,11 +43,13 @@ public struct ParticipationLog: Sendable {
 
     /// - Parameter oldest: The lowest height that is still of interest.
     mutating func sealed(_ height: Height, at now: Duration, keepingFrom oldest: Height) {
-        entries[height]?.sealedAt = now
+        if height != eraStart.height || now >= eraStart.settledAt { entries[height]?.sealedAt = now }
         if entries.count > 2 * RecentSeals.heightsMax { entries = entries.filter { $0.key >= oldest } }
     }
 
-    public mutating func forget(above height: Height) { entries = entries.filter { $0.key <= height } }
+    public mutating func rollBack(to height: Height, at now: Duration) {
+        (entries, eraStart) = (entries.filter { $0.key <= height }, (height + 1, now + Self.grace))
+    }
 
     public func proposalTime(of proposer: Address, at height: Height) -> Duration? {
         entries[height]?.proposals[proposer]

@@ -1,3 +1,4 @@
+import Chain
 public import FaultProofs
 public import Primitives
 
@@ -52,6 +53,8 @@ public struct ProofRetention: Sendable {
         let height: Height
         let kind: FaultProof.Kind
         let guilty: [Address]
+
+        init(_ fault: ProvenFault) { (era, height, kind, guilty) = (fault.era, fault.height, fault.kind, fault.guilty) }
     }
 
     /// In the order of their arrival.
@@ -70,7 +73,7 @@ public struct ProofRetention: Sendable {
         entries.append(new)
         var dropped: [Entry] = []
         while let excess = excess(at: new.series.owner) {
-            let needed: Set<Hash32> = claimed
+            let needed: Set<Hash32> = claimed.union(causesOfAmnesia)
             let spare: [[Int]] = repetitions(among: excess.indices).map { series in
                 series.filter { !needed.contains(entries[$0].id) && !haltsChain(entries[$0].fault) }
             }
@@ -111,15 +114,23 @@ public struct ProofRetention: Sendable {
         }
     }
 
+    /// A round change after a double commit also proves amnesia, which alone would look like a fault of its own.
+    private var causesOfAmnesia: [Hash32] {
+        let rule: String = Contradiction.amnesia.rawValue
+        let offences: Set<Claim> = Set(entries.filter { $0.fault.rule == rule }.map { Claim($0.fault) })
+        var seen: Set<Claim> = []
+        return entries.filter {
+            $0.fault.rule == Contradiction.doubleCommit.rawValue && offences.contains(Claim($0.fault))
+                && seen.insert(Claim($0.fault)).inserted
+        }.map(\.id)
+    }
+
     /// The first proof of each of the latest offences, apart from the entry that is being added.
     private var claimed: Set<Hash32> {
         guard keepsClaims else { return [] }
         var claims: Set<Claim> = []
-        let firsts: [Entry] = entries.dropLast().filter { entry in
-            let fault: ProvenFault = entry.fault
-            return entry.series.isOfKnownEra
-                && claims.insert(Claim(era: fault.era, height: fault.height, kind: fault.kind, guilty: fault.guilty))
-                    .inserted
+        let firsts: [Entry] = entries.dropLast().filter {
+            $0.series.isOfKnownEra && claims.insert(Claim($0.fault)).inserted
         }
         return Set(firsts.suffix(Self.claimsMax).map(\.id))
     }

@@ -38,8 +38,8 @@ struct InjectCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "For censorship: an address, or the number of a development account. "
-                + "Without it, account 1 is censored, and --wait sends transfers from it.", valueName: "account"))
+            "For censorship: the number of a development account, or any address.  "
+                + "Without it, account 1 is censored, and --wait sends transfers from it.", valueName: "number"))
     var account: AccountArgument?
     @Option(help: "A block number, or +N for the Nth block from now (default: +2).")
     var height: HeightArgument?
@@ -257,6 +257,9 @@ struct InjectCommand: AsyncParsableCommand {
             throw .operation("invalid --account", reason: error.readableDescription)
         }
         let names: [String] = node == "all" ? [] : node?.split { $0 == "," || $0 == " " }.map(String.init) ?? []
+        guard node ?? "all" == "all" || !names.isEmpty else {
+            throw .operation("invalid --node", reason: "expected names such as cn1,cn2, or all")
+        }
         try order.censor(victim, by: names, in: network)
         if height == nil { order.height = .ahead(1) }
         return order

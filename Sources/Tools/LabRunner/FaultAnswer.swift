@@ -92,7 +92,9 @@ public struct FaultAnswer: Sendable {
             absence = "no new block was sealed" + (seen.blocks.map(\.height).max().map { " after \($0)" } ?? "")
         } else if let account = trial.order.censorship?.account, outcome?.isArmed == true, !hasOccurred, !isInterrupted
         {
-            absence = "no transaction from \(account.hex) was waiting in a censor's turn"
+            absence =
+                seen.blocks.isEmpty
+                ? "no block was mined" : "no transaction from \(account.hex) was waiting in a censor's turn"
         } else {
             let unreported: String? =
                 isInterrupted
@@ -162,6 +164,7 @@ public struct FaultAnswer: Sendable {
             lines.append("Convicted: \(convicted.enumeration). \(show) explains it.")
         } else {
             lines += signs.compactMap { $0.trace(of: culprits.enumeration) }
+            if !convicted.isEmpty { lines.append("Convicted for an earlier attempt: \(convicted.enumeration).") }
         }
         if hasOccurred, fault == Injection.Fault.censorship.rawValue {
             lines.append(

@@ -91,7 +91,7 @@ public struct FaultTrial: Sendable {
                         ).run()
                     }
                 }
-                if isIdle {
+                if isIdle, !sendsTransfers {
                     // A recovery would mine the blocks again that were requested after a sealed fault.
                     group.addTask {
                         await network.keepMining(every: order.censorship == nil ? .zero : Self.censoredBlockInterval) {

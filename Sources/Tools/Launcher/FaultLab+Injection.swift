@@ -31,6 +31,10 @@ extension FaultLab {
             throw .operation(
                 "cannot repeat a fault", reason: "a node runs an older version, or allows no fault injection")
         }
+        if order.censorship != nil, try await !refusals(of: RangerAPI.conduct(), at: running).isEmpty {
+            throw .operation(
+                "cannot inject censorship", reason: "a node runs an older version; restart it with this one")
+        }
         plan = try await avoidingPartition(plan)
         var (failures, earliest): (Height, Height) = (0, 0)
         while true {

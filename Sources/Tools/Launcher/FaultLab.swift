@@ -183,7 +183,9 @@ public struct FaultLab: Sendable {
         /// Nodes may have different proofs of one fault, and keep none against a proposer that has also sealed the block.
         func covers(_ other: Flag) -> Bool {
             height == other.height && fault.era == other.fault.era && isDrill == other.isDrill
-                && (fault.kind == other.fault.kind || fault.block == other.fault.block)
+                && (fault.kind == other.fault.kind
+                    || fault.block == other.fault.block && fault.kind != .pair
+                        && (other.fault.kind != .pair || fault.isSealed != false))
                 && Set(fault.guilty).isSuperset(of: other.fault.guilty)
         }
 

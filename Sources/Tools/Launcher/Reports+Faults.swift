@@ -133,7 +133,7 @@ extension FaultLab.Flag {
         guard let era = fault.era, !isDrill else { return nil }
         var proof: ProofSummary = .init(
             id: id, rule: fault.rule, era: era, height: height, block: fault.block, guilty: fault.guilty)
-        proof.isDiscarded = isDiscarded
+        (proof.isDiscarded, proof.refutesBlock) = (isDiscarded, fault.kind.refutesBlock)
         return proof
     }
 }

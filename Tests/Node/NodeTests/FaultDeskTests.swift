@@ -100,6 +100,13 @@ private func entry(_ id: Hash32, _ fault: ProvenFault, bytes: Int = 0) -> ProofR
         #expect(desk.count == ProofRetention.proofsMax && desk.heights.suffix(3) == [0, 3, 4])
     }
 
+    @Test func `a double commit stays as long as the amnesia that follows from it`() {
+        let desk = Desk()
+        #expect(desk.accept(id(999), showing: repetition(7, rule: "E4")))
+        for number in 0..<300 { #expect(desk.accept(id(number), showing: repetition(number))) }
+        #expect(desk.heights.prefix(4) == [7, 0, 7, 47])
+    }
+
     @Test func `repetitions make room, and are not taken back`() {
         let desk = Desk()
         for number in 0..<306 {

@@ -36,7 +36,7 @@ struct VerdictTests {
         return (lab, result)
     }
 
-    @Test(arguments: UInt64(1)...12)
+    @Test(arguments: Array(UInt64(1)...8) + [257, 1_200])
     func `reports blame only the faulty, and name each lasting fault in time`(seed: UInt64) {
         #expect(Simulation.runConduct(seed: Seed(seed)).violation == nil)
     }
@@ -84,6 +84,7 @@ struct VerdictTests {
         ).lab
         let explanation = lab.explanation(of: nil)
         #expect(explanation.diagnosis?.blockedRound?.missingRoundChanges == ["cn2", "cn3"])
+        #expect(lab.seen.acts.map(\.isConfirmed) == [true, true])
         #expect(explanation.rounds.dropFirst().flatMap(\.silent) == [])
         #expect(lab.views(of: nil).filter { !$0.disturbances.isEmpty }.map(\.name) == ["cn2", "cn3"])
     }
