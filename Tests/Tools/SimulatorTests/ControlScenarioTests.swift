@@ -1,4 +1,5 @@
 import Configuration
+import Fixtures
 import Lab
 import Scenarios
 import Testing
@@ -26,23 +27,30 @@ struct ControlScenarioTests {
         }
     }
 
-    /// Scenarios that differ only in their fault have the same control.
-    private static func controls() throws -> Set<Scenario> {
+    /// Scenarios on the same network share their controls.
+    private static func controls() throws -> [Scenario] {
         let incidents = try ShippedFile.all.filter { $0.directory.hasSuffix("incidents") }.map {
             try Scenario(at: $0.name)
         }
         try #require(incidents.contains { $0.name == "committee-down" })
-        return Set(
-            try (Scenario.shipped() + incidents).filter { !detections(in: $0).isEmpty }.map { scenario in
-                var control = scenario
-                (control.name, control.summary, control.fault, control.level) = ("control", "", nil, nil)
-                control.steps = [.init(.height(2), .nothing, expecting: detections(in: scenario))]
-                control.steps[0].censors = scenario.hasCensorship ? [] : nil
+        var expected: [Scenario: Set<Lab.Expectation>] = [:]
+        for scenario in try Scenario.shipped() + incidents {
+            var control = scenario
+            (control.name, control.summary, control.fault, control.level, control.seed) = ("control", "", nil, nil, 0)
+            (control.steps, control.patience) = ([.init(.height(2), .nothing, expecting: [])], Scenario.usualPatience)
+            control.steps[0].censors = scenario.hasCensorship ? [] : nil
+            expected[control, default: []].formUnion(detections(in: scenario))
+        }
+        return expected.flatMap { network, all in
+            stride(from: 0, to: all.count, by: Scenario.expectationsMax).map { start in
+                var control = network
+                control.steps[0].expectations = Array(all.dropFirst(start).prefix(Scenario.expectationsMax))
                 return control
-            })
+            }
+        }
     }
 
-    @Test(arguments: UInt64(1)...20)
+    @Test(arguments: UInt64(1)...SearchSize.of(20))
     func `no built-in expectation of a detection is met without its fault`(seed: UInt64) throws {
         for var control in try Self.controls() {
             control.seed = seed
