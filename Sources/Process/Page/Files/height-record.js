@@ -87,7 +87,7 @@ function merge(height, reports) {
   const validators = [...committee].sort((one, other) => order.indexOf(one) - order.indexOf(other));
   const [received, seals] = [receivedVotes(reports, validators), certificates(reports)];
   const rejections = reports.flatMap((report) => report.rejections.map((one) => ({ ...one, node: report.node })));
-  // Validators that have rejected a sealed block go on to later rounds by themselves.
+  // Validators that have rejected a sealed block enter later rounds by themselves.
   const last = Math.max(...(seals.length ? seals : reports).map(({ round }) => number(round)));
   // Most faults occur in the first round, and the rounds of a long stall repeat each other.
   const shown = [0, ...range(last - roundsMax + 2, roundsMax - 1).filter((round) => round > 0)];
