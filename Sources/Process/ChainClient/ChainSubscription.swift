@@ -42,6 +42,7 @@ package struct ChainSubscription: Sendable {
                 (cursor, isPolling) = (nil, error.rejection == .unknownMethod)
             }
         }
+        // A node that has failed, or that lacks the method, sends no event.
         await pause(isPolling ? Self.pollInterval : Self.retryInterval)
         return true
     }

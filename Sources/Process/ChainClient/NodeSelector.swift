@@ -133,6 +133,7 @@ package final class NodeSelector: Sendable {
         await withTaskGroup { group in
             for index in candidates(besides: [current.address]) {
                 let client = Self.client(self[index].client.address, timeout: min(timeout, Self.probeTimeout))
+                // These are only copies. The response of the current node counts.
                 group.addTask { _ = try? await client.call(request) }
             }
         }

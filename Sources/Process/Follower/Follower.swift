@@ -148,6 +148,7 @@ public actor Follower {
         let head = try await asking { source throws(RemoteFailure) in try await source.head() }
         guard head < audit.next + depth else { return head - depth }
         for index in sources.indices where index != current && !unreliable.contains(index) {
+            // `compareHistories` reports a node that does not respond.
             guard let other = try? await sources[index].head(), other >= audit.next + depth else { continue }
             current = index
             return other - depth

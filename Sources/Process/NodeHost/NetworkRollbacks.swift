@@ -103,6 +103,7 @@ struct NetworkRollbacks: RollbackService {
 
     /// For `recoverByItself`. All honest nodes sign the same record, unless one knows more guilty validators.
     func recover() async {
+        // Further proofs may be on their way, and nothing says which is the last.
         await pause(Self.recoveryDelay)
         guard let lastGood = await host.moment({ $0.standstill?.lastGood }).answer else { return }
         do throws(RPCError) {

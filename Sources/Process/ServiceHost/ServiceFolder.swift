@@ -186,6 +186,7 @@ package struct ServiceFolder: Sendable {
     /// fixed, and clients come from outside.
     package func listening<Value>(on port: Int?, _ listen: (Endpoint) async throws -> Value) async throws -> Value {
         if let port, try containerHost() != nil { return try await listen(Endpoint(host: "0.0.0.0", port: port)) }
+        // The next attempt reports any failure that is not due to the port.
         if let port, let value = try? await listen(Endpoint(host: Self.host, port: port)) { return value }
         return try await listen(Endpoint(host: Self.host, port: 0))
     }

@@ -117,6 +117,7 @@ struct Snapshots {
             guard .now < deadline else {
                 throw TestnetError.operation("cannot save the snapshot", reason: "\(late.name) cannot be paused")
             }
+            // A process that is not our child sends no event when it has paused.
             usleep(1_000)
         }
         for service in folder.services {

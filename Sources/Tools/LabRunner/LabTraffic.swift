@@ -60,6 +60,7 @@ struct LabTraffic: Sendable {
             let calls = senders.compactMap(\.pending.last).map {
                 EthAPI.sendRawTransaction($0.transaction.envelope).raw
             }
+            // A validator may be stopped or cut off on purpose.
             for client in validators where !calls.isEmpty { _ = try? await client.batch(calls) }
         } while await Poll(every: Self.turn).next()
     }

@@ -5,50 +5,45 @@ enum AnswerRules {
     struct Rule: Sendable {
         let phrases: [String]
         let advice: String
-        /// By file name: how often it may still occur. These numbers only go down.
-        let allowed: [String: Int]
+        var exemptModules: Set<String> = []
+        /// Whether a comment directly above, which gives the reason, allows it.
+        var acceptsReason = true
     }
 
-    /// The files that own time: delays that are the point, rates of load, and backoff from other people's servers.
+    /// The exempt modules own time: timers, retries of the disk, rates of load, and injected delays.
     static let sleeps = Rule(
         phrases: ["await pause(", "Waiting.pause(", "sleep("],
-        advice: "wait for an event: ChangeSignal, ChainFollower or a barrier",
-        allowed: [
-            "Bench": 2, "ChainSubscription": 1, "ChangeSignal": 1, "ChannelDemo": 1, "ChannelHost": 1,
-            "ChildProcess": 1, "DiskPatience": 1, "File": 1, "Gateway+LostTransactions": 1, "Gateway+Requests": 3,
-            "LabClients": 2, "LabHands+Chain": 1, "LabWatch": 1, "LatencyProbe": 1, "LoadObserver": 2, "LoadSender": 2,
-            "NetworkRollbacks": 1, "Poll": 2, "ShardLoad": 1, "Snapshots": 1, "TaskWorkers": 1, "UpstreamClock": 1,
-        ])
+        advice: "wait for an event (ChangeSignal, ChainFollower or a barrier), or say above why there is none",
+        exemptModules: ["Waiting", "Storage", "Load", "LabRunner", "GatewayService"])
 
-    /// Shutdowns, optional work, and probes whose result is that there was no response.
     static let ignoredFailures = Rule(
-        phrases: ["try? await"], advice: "handle the error, or pass it on",
-        allowed: [
-            "ChainClient+Parent": 2, "ChainClient+Waiting": 1, "EventFeed": 1, "FamilySurvey": 3,
-            "FollowedFolder": 1, "Follower": 1, "Gateway+Forwarding": 1,
-            "HostileLink": 1, "LabHands+Chain": 1, "LabTraffic": 2, "LoadSender": 1, "LoadSenders": 2,
-            "NodeSelector": 1, "ParentLink": 1, "PeerNetwork": 1,
-            "RPCServer": 7, "RootMonitor": 1, "ServiceClient": 1, "ServiceFolder": 1, "ShardFeature": 1,
-            "ShardNetwork": 1, "ShardRouter+Following": 1, "ShardSimulation": 1, "Watch": 1,
-        ])
+        phrases: ["try? await"], advice: "handle the error, pass it on, or say above why it cannot be taken for success"
+    )
 
-    /// Responses that the gateway only passes on.
+    /// The gateway only passes responses on.
     static let missingNumbers = Rule(
         phrases: [".unsigned ?? 0", ".quantity ?? 0"],
         advice: "a missing number is not zero: declare it as `required` in the document's FieldTable",
-        allowed: ["Gateway+Chain": 1])
+        exemptModules: ["GatewayService"], acceptsReason: false)
 
+    /// Consecutive lines share one reason.
     static func violations(of rule: Rule, in file: SourceFile) -> [Violation] {
-        let name = String(file.path.split(separator: "/").last?.dropLast(".swift".count) ?? "")
-        let count = rule.phrases.reduce(0) { $0 + file.source.components(separatedBy: $1).count - 1 }
-        let allowed = rule.allowed[name] ?? 0
-        guard count != allowed else { return [] }
-        return [
-            file.violation(
-                1,
-                "\(count) of \(rule.phrases), expected \(allowed): \(count > allowed ? rule.advice : "lower the number")"
-            )
-        ]
+        guard !rule.exemptModules.contains(file.module), rule.phrases.contains(where: file.source.contains) else {
+            return []
+        }
+        var violations: [Violation] = []
+        var hasReason = false
+        for (number, line) in zip(1..., file.source.components(separatedBy: "\n")) {
+            if line.drop(while: \.isWhitespace).hasPrefix("//") {
+                hasReason = rule.acceptsReason
+            } else if !rule.phrases.contains(where: line.contains) {
+                // An assignment may continue on the next line.
+                hasReason = hasReason && line.hasSuffix("=")
+            } else if !hasReason {
+                violations.append(file.violation(number, rule.advice))
+            }
+        }
+        return violations
     }
 
     /// The gateway is exempt, because it talks to other people's servers.

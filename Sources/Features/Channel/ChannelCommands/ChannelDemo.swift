@@ -66,6 +66,7 @@ struct ChannelDemo {
             try check(isPaid, "Bob's invoice is paid")
             lines.append(
                 "second \(second): Alice \(payment.text), in \(elapsed.milliseconds) ms")
+            // The demo shows one payment per second.
             await pause(.seconds(1) - min(elapsed, .seconds(1)))
         }
         narrator.say(lines.joined(separator: "\n"))

@@ -113,6 +113,7 @@ package actor ChannelHost {
             node.tick()
             api.expireWaits(&node)
             flush(includingDeferred: true)
+            // This loop is the node's clock.
             await pause(Self.tickInterval)
         }
     }

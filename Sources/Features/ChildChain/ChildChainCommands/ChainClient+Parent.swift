@@ -57,11 +57,13 @@ extension ChainClient {
 
     /// The chain ids of all descendants, as far as their nodes respond: a stopped child must not prevent a new one.
     private func descendantIDs(levels: Int) async -> Set<UInt64> {
+        // A chain that does not respond adds no ids.
         guard levels > 0, let children = try? await request(ChildChainAPI.children()) else { return [] }
         var found: Set<UInt64> = []
         for child in children {
             found.insert(child.chainID)
             guard let url = child.url, let address = try? RPCAddress(parsing: url),
+                // The child may be stopped.
                 let client = try? await ChainClient([address])
             else { continue }
             found.formUnion(await client.descendantIDs(levels: levels - 1))

@@ -63,6 +63,7 @@ package enum FamilySurvey {
         _ request: RPCRequest<Value>, of network: any NetworkView
     ) async -> [Value] {
         let nodes = network.record.nodes.filter { network.isRunning($0) }
+        // The work for each node throws nothing.
         let answers = try? await together(nodes) { node throws(TestnetError) -> Value? in
             let client = network.client(node)
             defer { client.close() }
@@ -100,6 +101,7 @@ package enum FamilySurvey {
         let head = await answers(EthAPI.blockNumber(), of: network).max() ?? 0
         let client = network.client(node)
         defer { client.close() }
+        // The lag of a node that does not respond is unknown.
         return (try? await client.height()).map { head - min(head, $0) }
     }
 

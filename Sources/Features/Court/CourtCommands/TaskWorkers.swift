@@ -152,6 +152,7 @@ package struct TaskWorkers: Sendable {
                 }
             }
             start {
+                // This is the timeout of the other tasks.
                 await pause(timeout)
                 return .timedOut
             }

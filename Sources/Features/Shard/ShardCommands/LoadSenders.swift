@@ -65,10 +65,12 @@ struct LoadSenders {
         if homes != known { residents = Dictionary(grouping: addresses.indices) { homes[addresses[$0]] ?? 0 } }
     }
 
-    /// Follows the moves. If the router does not respond, the share of crossing transfers is off for a moment.
+    /// Follows the moves.
     mutating func refreshHomes(in network: ShardNetwork) async {
+        // If the router does not respond, the share of crossing transfers is off for a moment.
         let moves: [AccountPlacement.Move] = (try? await network.ask(ShardAPI.status()))?.moves ?? []
         let moved: [Address] = moves.filter { homes[$0.owner] != nil && homes[$0.owner] != $0.to }.map(\.owner)
+        // The next refresh locates these accounts again.
         try? await locate(moved + contracts, in: network)
     }
 

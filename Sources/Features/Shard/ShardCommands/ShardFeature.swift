@@ -49,6 +49,7 @@ extension Feature {
         }
         feature.statusLines = { network in
             guard let shards = try? ShardNetwork(around: network), network.location.child == nil,
+                // The health checks report a router that does not respond.
                 let status = try? await shards.ask(ShardAPI.status())
             else { return [] }
             let overview = ShardOverview(status, in: shards)

@@ -186,6 +186,7 @@ struct ShardLoad {
                 report.problem =
                     "no receipt has come for \(network.timeout.text): see \(network.root.command("shards"))"
             }
+            // This sets the rate of the load.
             await pause(Self.tick)
         }
         return report

@@ -79,6 +79,7 @@ struct RootMonitor: Sendable {
     }
 
     private func healthCheck() async -> HealthCheck {
+        // The failure is the finding.
         guard let status = try? await router().call(ShardAPI.status()) else {
             let finding = HealthFinding(
                 .routerDown, .warning, subject: "router", "the router is not responding", advice: "Run `firetower up`.")

@@ -85,6 +85,7 @@ package struct ShardSimulation: Sendable, CustomStringConvertible {
         }
         for world in worlds.dropFirst() {
             guard let root = worlds[0].clientView(), let own = world.clientView(),
+                // A failure traps below.
                 let lineage = try? await LineageGenesis(of: ChainLineage(ancestors: [root], child: own))
             else { preconditionFailure("every chain starts with running nodes") }
             lineages.append(lineage)

@@ -12,5 +12,6 @@ package struct RealUpstreamClock: UpstreamClock {
 
     package var now: ContinuousClock.Instant { .now }
 
+    // Callers back off from other people's servers.
     package func wait(_ duration: Duration) async { await pause(duration) }
 }

@@ -109,6 +109,7 @@ public final class RPCServer: Sendable {
                 group: group, http: http, webSocket: webSocket, others: others, listener: listener, startFeed: startFeed
             )
         } catch {
+            // The error to report is the one that prevented the start.
             try? await service.workers?.stop()
             try? await group?.shutdownGracefully()
             throw error
@@ -155,6 +156,7 @@ public final class RPCServer: Sendable {
     public func stop() async {
         sweeping.cancel()
         await feed.withLock { $0.take() }?.stop()
+        // These fail only if the socket or the loop is closed already.
         for listener in listeners { try? await listener.close().get() }
         try? await sink.loop.submit { [sink] in sink.connections.value.closeAll() }.get()
         guard let group, let workers = service.workers else { return }
@@ -162,12 +164,13 @@ public final class RPCServer: Sendable {
         _ = await Task {
             await Poll(every: .milliseconds(5), atMost: Self.answersDeadline).until { await load.waiting == 0 }
         }.value
+        // These fail only if the threads have ended already.
         try? await workers.stop()
         try? await group.shutdownGracefully()
     }
 }
 
-/// Nothing where the loop has ended.
 private func currentLoad(of connections: NIOLoopBound<Connections>, on loop: any EventLoop) async -> ServerLoad {
+    // A loop that has ended has no load.
     (try? await loop.submit { connections.value.load }.get()) ?? ServerLoad()
 }

@@ -91,6 +91,7 @@ struct FollowedFolder {
         guard let url = record.url else { return Status(record: record, findings: findings) }
         let client = RPCClient(try RPCAddress(parsing: url))
         defer { client.close() }
+        // A follower that does not respond is shown without a report.
         return Status(record: record, findings: findings, report: try? await client.call(RangerAPI.status()))
     }
 }
