@@ -130,7 +130,7 @@ final class BlockSource: Sendable {
             guard certified.block.lastHeight == height else {
                 if !blocks.isEmpty { break }
                 throw RemoteFailure(
-                    .silent,
+                    .unverifiable,
                     "blocks \(height) to \(certified.block.lastHeight) were mined as one run by a cheat code, which "
                         + "only the network's own rangers can verify")
             }

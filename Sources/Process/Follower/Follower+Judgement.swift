@@ -45,7 +45,7 @@ extension Follower {
         } catch {
             switch error {
             case .unreadable(let failure): throw .disk(failure)
-            case .beyond(let reason): throw .node(source, RemoteFailure(.silent, reason))
+            case .beyond(let reason): throw .node(source, RemoteFailure(.unverifiable, reason))
             // Its seals were not all that is wrong with it.
             case .flawed(let flaw): try await judge(block, flaw, source)
             }

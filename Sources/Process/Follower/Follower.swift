@@ -23,6 +23,8 @@ public actor Follower {
     private var current = 0
     /// Nodes that said that they had the next block, and did not give it.
     private var unreliable: Set<Int> = []
+    /// By node, the last height at which it had a block that cannot be verified.
+    private var unverifiable: [ObjectIdentifier: Height] = [:]
     private var findings: [Discrepancy] = []
     private var known: Set<Discrepancy> = []
     /// Set when a block cannot be verified, which ends the audit.
@@ -219,7 +221,7 @@ public actor Follower {
         } catch {
             switch error {
             case .flawed(let flaw): throw .block(source, block, flaw)
-            case .beyond(let reason): throw .node(source, RemoteFailure(.silent, reason))
+            case .beyond(let reason): throw .node(source, RemoteFailure(.unverifiable, reason))
             case .unreadable(let failure): throw .disk(failure)
             }
         }
@@ -259,8 +261,17 @@ public actor Follower {
 
     private func wait(for source: BlockSource, _ failure: RemoteFailure) async {
         say(failure, of: source)
+        if failure.kind == .unverifiable {
+            unverifiable[ObjectIdentifier(source)] = audit.next
+            // One node may be lying. An audit without an end keeps waiting, because a rollback may replace the block.
+            if options.last != nil, unverifiable.values.count(where: { $0 == audit.next }) == sources.count {
+                doubt = Doubt(at: audit.next, "an audit cannot check it", cause: failure.reason)
+            }
+        }
         // Another may answer at once.
-        if failure.kind == .silent, source === self.source { current = (current + 1) % sources.count }
+        if [.silent, .unverifiable].contains(failure.kind), source === self.source {
+            current = (current + 1) % sources.count
+        }
         if let delay = failure.pause { await options.clock.wait(min(delay, options.patience)) }
     }
 

@@ -86,6 +86,8 @@ public struct RemoteFailure: Error, Hashable, Sendable, CustomStringConvertible 
         case malformed
         /// The block is of a kind that the genesis does not lead us to expect; the reason is the likely cause.
         case unexpected
+        /// This version cannot verify the block, however often it asks.
+        case unverifiable
     }
 
     public let kind: Kind

@@ -27,8 +27,8 @@ struct CouncilFollowTests {
         let folder: TemporaryFolder
         private var random = SeededRandom(seed: 7)
 
-        init(blocks: Int) throws {
-            chain = try SampleChain()
+        init(blocks: Int, hasOverrides: Bool = false) throws {
+            chain = try hasOverrides ? SampleChain.withOverrides() : SampleChain()
             folder = try TemporaryFolder()
             store = try ChainStore.open(path: "\(folder.path)/node.sqlite", genesis: chain.genesis)
             for round in 0..<UInt64(blocks) {
@@ -42,6 +42,10 @@ struct CouncilFollowTests {
         func seal(_ conduct: Conduct) throws {
             let block = try chain.build(try chain.randomTransfers(5, using: &random), conduct: conduct)
             try store.append(try chain.append(block))
+        }
+
+        func mineRun() throws {
+            try store.append(try chain.append(chain.build(overriding: [.mine(step: 1, run: 1_000)])))
         }
 
         func node() throws -> NearbyNode {
@@ -110,6 +114,19 @@ struct CouncilFollowTests {
             #expect(!end.findings.isEmpty, "seed \(seed): height \(height) at \(place) by \(change)")
             #expect(end.findings.allSatisfy { $0.guilty.isEmpty && $0.height <= height }, "seed \(seed): \(end)")
         }
+    }
+
+    @Test(arguments: [false, true])
+    func `a run of mined blocks ends the audit at once, unless another node has a block in its place`(hasOther: Bool)
+        async throws
+    {
+        let (mined, plain) = try (Network(blocks: 2, hasOverrides: true), Network(blocks: 3, hasOverrides: true))
+        try mined.mineRun()
+        let (nodes, clock) = (try [mined.node(), (hasOther ? plain : mined).node()], VirtualClock())
+        let end = try await follow(
+            mined.network, nodes, in: plain.folder, until: 3, patience: .seconds(60), clock: clock)
+        #expect(end.doubt?.height == (hasOther ? nil : 3) && end.isComplete == hasOther, "\(end)")
+        #expect(clock.elapsed < .seconds(10))
     }
 
     @Test func `a node that has no sealed blocks to give keeps it waiting, and is not accused`() async throws {
