@@ -90,8 +90,11 @@ struct ResetCommand: ResultCommand {
             try network.folder.requireNoUnmanaged(to: doing, instead: "reset")
             if !now, await network.isSupervised() {
                 // Pods and other machines have copies of the files, and would keep running.
+                guard await !network.runsOnCopies() else {
+                    throw try network.unobserved().location.refusal(to: doing, instead: "reset")
+                }
                 let view: any NetworkView = try await network.observed()
-                guard !view.record.nodes.contains(where: view.isRunning), await !network.runsOnCopies() else {
+                guard !view.record.nodes.contains(where: view.isRunning) else {
                     throw view.location.refusal(to: doing, instead: "reset")
                 }
             }

@@ -7,7 +7,9 @@ extension NetworkOptions {
     func openForControl() async throws -> any NetworkView {
         guard let url else {
             let local: LocalNetwork = try place.network()
-            return local.launched == nil ? local : try await local.observed()
+            guard local.launched != nil, await local.isSupervised() else { return local }
+            // The command will refuse, whichever nodes respond.
+            return try local.unobserved()
         }
         // The URL is what the user has selected, so the directory need not have a network.
         guard let local = (try? LocalNetwork(place.folder))?.launched, !local.runningNodes.isEmpty else {

@@ -64,24 +64,30 @@ extension LocalNetwork {
         }
     }
 
+    /// This network under a supervisor, before any node has been asked.
+    package func unobserved() throws(TestnetError) -> RemoteNetwork {
+        try RemoteNetwork(local: self) { () throws(TestnetError) in try roster() }
+    }
+
     /// This network as it runs: under the launcher, or under a supervisor, whose nodes have to be asked.
     package func observed() async throws(TestnetError) -> any NetworkView {
         guard await isSupervised() else { return self }
-        let direct: RemoteNetwork = try .init(local: self) { () throws(TestnetError) in try roster() }
+        let direct: RemoteNetwork = try unobserved()
         try await direct.refresh()
         let reached: [NodeRecord] = record.nodes.filter(direct.isRunning)
         guard reached.count < record.nodes.count else { return direct }
         // Outside the containers, only published or forwarded ports respond.
         let entries: [NodeRecord] = try record.nodes + (location.child == nil ? [] : chain(at: nil).record.nodes)
+        let silent: [Endpoint] = record.nodes.filter { direct.presence(of: $0) == .unreachable }.map(\.rpc)
         let published: [Endpoint] = entries.map { Endpoint(host: Ports.host, port: $0.rpc.port) }
-        for endpoint in reached.isEmpty ? published : [reached[0].rpc] {
-            do throws(TestnetError) {
-                let relayed: RemoteNetwork = try await .init(through: RPCAddress(endpoint), local: self)
-                if record.nodes.count(where: relayed.isRunning) > reached.count { return relayed }
-            } catch {
-                // No node of this network has that port. The direct view reports why each node is absent.
-                continue
+        let candidates: [Endpoint] = reached.isEmpty ? published.filter { !silent.contains($0) } : [reached[0].rpc]
+        // The first usually responds. The others are asked together, so that frozen nodes cost one timeout.
+        for endpoints in [candidates.prefix(1), candidates.dropFirst()] {
+            let views: [RemoteNetwork?] = try await together(Array(endpoints)) { endpoint in
+                // If no node of this network has that port, the direct view reports why each node is absent.
+                try? await RemoteNetwork(through: RPCAddress(endpoint), local: self)
             }
+            for case let view? in views where record.nodes.count(where: view.isRunning) > reached.count { return view }
         }
         return direct
     }
