@@ -1,3 +1,4 @@
+internal import HTTPHeads
 internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix
@@ -25,6 +26,7 @@ final class HTTPConnections {
 
     init(_ address: RPCAddress, _ options: RPCClientOptions, on loop: any EventLoop) {
         (self.address, self.options, self.loop) = (address, options, loop)
+        HTTPDecoderTypes.resolve()
     }
 
     func send(_ question: ServerQuestion, completion: @escaping (HTTPExchange.Outcome) -> Void) {

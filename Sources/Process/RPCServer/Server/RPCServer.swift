@@ -1,3 +1,4 @@
+internal import HTTPHeads
 import JSON
 import NIOCore
 import NIOPosix
@@ -81,6 +82,7 @@ public final class RPCServer: Sendable {
         startFeed: (NotificationSink) -> (any NotificationSource)? = { _ in nil }
     ) async throws(RPCServerError) -> RPCServer {
         let limits = dispatcher.limits
+        HTTPDecoderTypes.resolve()
         let group: MultiThreadedEventLoopGroup? = handler == nil ? MultiThreadedEventLoopGroup(numberOfThreads: 1) : nil
         guard let loop = handler?.loop ?? group?.next() else {
             preconditionFailure("a server has a handler or a group")
