@@ -753,9 +753,12 @@ let package = Package(
     platforms: [.macOS(.v26)],
     products: [.executable(name: "node", targets: ["NodeCommand"])],
     dependencies: [
-        .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
-        .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
-        .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
+        .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
+        .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
+        .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
+        // swift-nio compiles these in, and would accept any later version.
+        .package(url: "https://github.com/apple/swift-atomics.git", exact: "1.3.0"),
+        .package(url: "https://github.com/apple/swift-collections.git", exact: "1.6.0"),
     ],
     targets: [
         folder("Sources/Basics", basics), folder("Sources/Blocks", blocks), folder("Sources/Contracts", contracts),
@@ -769,6 +772,9 @@ let package = Package(
     ].flatMap { $0 },
     swiftLanguageModes: [.v6]
 )
+
+// SwiftPM warns of a pinned package that no module names.
+executable[0].dependencies.append(.product(name: "Atomics", package: "swift-atomics"))
 
 if let generated = Context.environment["FIRETOWER_EMBEDDED_FILES"] {
     // The scripts generate this module themselves, because SwiftPM can crash when it runs a plugin (scripts/build.sh).
