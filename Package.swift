@@ -745,6 +745,7 @@ let toolsTests: [Target] = [
             "ClientProfiles", "Launcher", "Load", "Commands", "EconomyCommands", "ChildChainCommands", "SampleChain",
             "RPCCases", .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
         ]),
+    tests("CommandTests", uses: ["Commands", "NodeCommand", .arguments]),
     tests("TidyTests", uses: []),
 ]
 
