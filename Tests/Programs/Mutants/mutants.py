@@ -9,7 +9,9 @@ import argparse
 import dataclasses
 import os
 import pathlib
+import random
 import re
+import shutil
 import subprocess
 import sys
 import time
@@ -17,7 +19,8 @@ import time
 HERE = pathlib.Path(__file__).resolve().parent
 REPOSITORY = HERE.parents[2]
 COPY = REPOSITORY / ".build/mutants"
-COPIED = ["Package.swift", "Package.resolved", "Plugins", "Sources", "Tests", "configs", "contracts", "samples"]
+COPIED = ["Package.swift", "Package.resolved", "Plugins", "Sources", "Tests", "configs", "contracts", "samples", "scripts"]
+STEPS = COPY / "scripts/testing/steps.sh"
 VARIABLE = "FIRETOWER_PLANTED"
 # Each module has a switch of its own: so the modules need not know one another.
 SWITCH = f"""#if canImport(Glibc)
@@ -114,21 +117,22 @@ def copy_sources(bugs):
         target = COPY / path.relative_to(REPOSITORY)
         wanted.add(target)
         write(target, text)
+        if path.exists():
+            shutil.copymode(path, target)
     for name in COPIED:
         for path in (COPY / name).rglob("*"):
             if path.is_file() and path not in wanted:
                 path.unlink()
 
 
-def build(*options):
-    command = ["swift", "build", "--package-path", COPY, *options]
-    if subprocess.run(command, stdout=sys.stderr, check=False).returncode:
+def build(*step):
+    if subprocess.run([STEPS, *step], stdout=sys.stderr, check=False).returncode:
         raise Mistake("the sources with the planted bugs do not build")
 
 
 def run(command, bug):
     """The output and the exit code of a command with one bug in force; no code where it did not end."""
-    environment = os.environ | {VARIABLE: str(bug.number if bug else 0), "FIRETOWER_FULL_SEARCH": "1"}
+    environment = os.environ | {VARIABLE: str(bug.number if bug else 0), "SWIFT_BACKTRACE": "enable=no"}
     try:
         done = subprocess.run(
             list(map(str, command)), env=environment, cwd=COPY, capture_output=True, text=True, timeout=PATIENCE,
@@ -140,9 +144,9 @@ def run(command, bug):
 
 def simulate(bug, witness, options):
     """Who notices `bug` in simulated networks, or None."""
+    program = COPY / ".build/scripts" / ("debug" if options.quick else "release") / "node"
     output, code = run(
-        [COPY / ".build/release/node", "simulate", "--count", options.seeds, "--jobs", options.jobs, "--first", "--quiet",
-         *SIMULATED[witness]], bug)
+        [program, "simulate", "--count", options.seeds, "--jobs", options.jobs, "--first", "--quiet", *SIMULATED[witness]], bug)
     if code == 0:
         return None
     if found := re.search(r"^seed (\d+): FAILED: ([^:]+):", output, re.MULTILINE):
@@ -152,8 +156,7 @@ def simulate(bug, witness, options):
 
 def test(bug, witness):
     """The first test that fails with `bug`, or None."""
-    command = ["swift", "test", "--skip-build"]
-    output, code = run([*command, "--package-path", COPY, "--filter", "^" + re.escape(witness)], bug)
+    output, code = run([STEPS, "swift_tests", "--filter", "^" + re.escape(witness)], bug)
     if code == 0:
         return None
     failed = re.search(r'^✘ Test (.+?) (?:recorded an issue|failed)', output, re.MULTILINE)
@@ -164,6 +167,15 @@ def notice(bug, witness, options):
     return simulate(bug, witness, options) if witness in SIMULATED else test(bug, witness)
 
 
+def choose(bugs, options):
+    chosen = [
+        bug for bug in bugs
+        if (not options.only or bug.name in options.only) and any(file.startswith(tuple(options.under)) for file, _, _ in bug.changes)]
+    if not chosen or not 0 < (options.sample or 1) <= len(chosen):
+        raise Mistake(f"{len(chosen)} of them match these options")
+    return random.sample(chosen, options.sample) if options.sample else chosen
+
+
 def main():
     parser = argparse.ArgumentParser(prog="scripts/test mutants", description=__doc__.split("\n", maxsplit=1)[0])
     parser.add_argument("--check", action="store_true", help="say only whether all still fit the sources")
@@ -171,6 +183,9 @@ def main():
     parser.add_argument("--seeds", type=int, default=3_000, help="simulated networks for each (default: %(default)s)")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="simulations side by side (default: %(default)s)")
     parser.add_argument("--seen-by", choices=SIMULATED, help="use this simulation for every bug")
+    parser.add_argument("--under", metavar="PATH", nargs="+", default=["Sources"], help="only the bugs in these directories")
+    parser.add_argument("--sample", metavar="N", type=int, help="only this many, drawn at random")
+    parser.add_argument("--quick", action="store_true", help="use the quick build, and the Swift tests' seeds of CI")
     options = parser.parse_args()
     bugs = [dataclasses.replace(bug, witness=options.seen_by or bug.witness) for bug in read_bugs()]
     unknown = set(options.only or []) - {bug.name for bug in bugs}
@@ -180,14 +195,16 @@ def main():
     if options.check:
         print(f"{len(bugs)} planted bugs fit the sources")
         return 0
+    chosen = choose(bugs, options)
+    print("chosen:", *(bug.name for bug in chosen), flush=True)
     copy_sources(bugs)
-    chosen = [bug for bug in bugs if not options.only or bug.name in options.only]
     witnesses = sorted({bug.witness for bug in chosen})
+    if not options.quick:
+        os.environ["FIRETOWER_FULL_SEARCH"] = "1"
+    if modules := sorted({witness.partition(".")[0] for witness in witnesses if witness not in SIMULATED}):
+        build("build_tests", *modules)
     if any(witness in SIMULATED for witness in witnesses):
-        static = [] if sys.platform == "darwin" else ["--static-swift-stdlib"]
-        build("-c", "release", *static, "--product", "node")
-    if any(witness not in SIMULATED for witness in witnesses):
-        build("--build-tests")
+        build("build_quick" if options.quick else "build_release")
     for witness in witnesses:
         if found := notice(None, witness, options):
             raise Mistake(f"without any planted bug there is already this: {found}")
