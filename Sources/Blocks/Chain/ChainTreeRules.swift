@@ -1,7 +1,7 @@
 public import Crypto
 public import Primitives
 
-/// The parameters of the `chainTree` amendment, with which a tree of chains rolls back as one (chain-trees.md).
+/// The parameters of the `chainTree` amendment, with which a tree of chains rolls back as one (rollback-rules.md).
 public struct ChainTreeRules: Hashable, Sendable {
     /// What a child chain needs to verify the recovery records of its root.
     public struct Root: Hashable, Sendable {

@@ -2,9 +2,23 @@ import NIOCore
 import Platform
 import Primitives
 
-/// Decides whether a connection still carries packets (peer-links.md).
+/// Decides whether a connection still carries packets.
 ///
 /// It counts checks instead of measuring time, so the time that this process was paused or busy counts only once.
+///
+/// A check passes if any bytes have arrived, so a large frame on a slow link keeps its connection. On a direct
+/// connection, TCP keepalive is the heartbeat. Through a proxy, both nodes send empty frames, to which injected delay
+/// and loss do not apply.
+///
+/// A node offers the ALPN names `firetower/1/GENESIS` and `firetower/1/GENESIS/heartbeat`. With the second, each node's
+/// first frame has the dialer's and the listener's port as that node sees them, two bytes each. The connection is
+/// direct if both frames are equal. A node whose system does not report acknowledgments, such as macOS, sends an empty
+/// frame instead, and both nodes then use heartbeats. A proxy that discards data goes unnoticed if it preserves both
+/// ports, or if the peer has no heartbeats.
+///
+/// If the reset that closes a dead connection is lost, the peer still holds that connection. It accepts a new one once
+/// the old one has failed its latest check (two through a proxy), or has been silent for 10 s. Until then, the new one
+/// looks like a second process with the same key.
 struct LinkLiveness {
     enum Mode {
         /// The peer runs an earlier release, so only TCP acknowledgments can be observed.

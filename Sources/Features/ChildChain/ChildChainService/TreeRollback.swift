@@ -12,7 +12,7 @@ package import NodeHost
 package import Primitives
 import Validation
 
-/// The part of a root chain's node in a rollback of the whole tree (chain-trees.md).
+/// The part of a root chain's node in a rollback of the whole tree (rollback-rules.md).
 package struct TreeRollback: Sendable {
     private let host: NodeContext
     private let network: any LaunchedNetwork

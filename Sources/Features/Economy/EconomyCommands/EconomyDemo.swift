@@ -12,6 +12,9 @@ import Primitives
 
 /// The story of a chain's economy on real processes. Each step happens, is checked against the chain, and is told in a
 /// sentence or two.
+///
+/// The last step reads the rewards of all blocks in one request, so it fails if `--step` has kept the demo open for
+/// more than about six hours.
 struct EconomyDemo: Sendable {
     let network: LocalNetwork
     let economy: EconomyRules

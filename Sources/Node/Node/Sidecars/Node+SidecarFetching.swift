@@ -2,7 +2,12 @@ import Chain
 import Primitives
 import Validation
 
-// Asking peers for the sidecars of gossip, proposals and sealed blocks (sidecars.md).
+// Asking peers for the sidecars of gossip, proposals and sealed blocks.
+//
+// A node asks one peer at a time: first the proposer or the sender of the transaction, then validators, then rangers.
+// It verifies only responses that it has requested, and disconnects a peer that sends an invalid one. A sealed block
+// never waits: its sidecars are fetched afterwards, until they arrive or expire. An impersonated sender needs no
+// sidecar, so each peer is asked for it once, and it is never reported as missing.
 extension Node {
     /// The pause after each failed pass grows by the step, up to the maximum. Each missing sidecar adds to it, which
     /// bounds the rate of requests.

@@ -4,7 +4,12 @@ import Consensus
 public import Primitives
 import Validation
 
-// The sidecars that a node holds: storing, serving and deleting them (sidecars.md).
+// The sidecars that a node holds: storing, serving and deleting them.
+//
+// A node holds a sidecar once it is verified and durable. Blocks, gossip, the journal and snapshots of the pool contain
+// only the bare transaction. The pool accepts a transaction only after its sidecar is stored, so a proposer holds the
+// sidecars of its block. A validator executes a proposal before it waits for them, so that an invalid block is proven
+// without blobs.
 extension Node {
     /// The latest block of which a sidecar has expired.
     public var blobsExpiredThrough: Height { sidecars.index.expiredThrough }

@@ -1,7 +1,7 @@
 public import Blobs
 public import Primitives
 
-/// How nodes exchange the blobs of a transaction, which neither gossip nor blocks carry (sidecars.md).
+/// How nodes exchange the blobs of a transaction, which neither gossip nor blocks carry.
 public enum SidecarMessage: Sendable, Hashable {
     case request(transaction: Hash32)
     case response(transaction: Hash32, BlobSidecar)

@@ -57,7 +57,7 @@ struct AwaitedProposal: Sendable {
     let since: Duration
 }
 
-/// All that a node knows about sidecars (sidecars.md).
+/// All that a node knows about sidecars.
 struct SidecarState: Sendable {
     /// Open fetches of each kind: for proposals, for gossip and for sealed blocks.
     static let openFetchesMax: Int = 4
