@@ -2,7 +2,7 @@
 """Whether README.md and docs/ speak of what is there: pages, files, commands, options, settings; and whether the pages
 that comments in the source cite have what is cited.
 
-What needs a running network stands in Tests/Clients/manual.py.
+What needs a running network is in Tests/Clients/economy/manual.py.
 """
 
 import functools

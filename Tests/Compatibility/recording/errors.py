@@ -6,7 +6,8 @@ from typing import Any
 from eth_abi import encode
 from eth_account import Account
 
-from anvil import CONTRACT, DEV0, DEV1, STRANGER, TOKEN
+from support.bytecode import TOKEN
+from support.constants import CONTRACT, DEV0, DEV1, STRANGER
 
 from .methods import ACTIVE, TRANSFER, arguments, misuse_all, misuse_fields, read_all, transact
 from .recorder import Recorder

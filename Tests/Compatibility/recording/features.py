@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from anvil import DEV0, DEV1, STRANGER
-from ports import free_port
-from programs import ECHO, TRAP
+from support.constants import DEV0, DEV1, STRANGER
+from support.court_programs import ECHO, TRAP
+from support.ports import free_port
 
 from .files import SCENARIO, outcome
 from .methods import misuse_all, mutations, read_all, transact

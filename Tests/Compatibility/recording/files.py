@@ -3,8 +3,8 @@
 import shutil
 from typing import Any
 
-from anvil import CONTRACT, DEV0, STRANGER
-from ports import free_port
+from support.constants import CONTRACT, DEV0, STRANGER
+from support.ports import free_port
 
 from . import REPOSITORY
 from .methods import HASH, mutations

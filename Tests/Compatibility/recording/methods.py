@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from anvil import CONTRACT, DEV0, DEV1, STRANGER
+from support.constants import CONTRACT, DEV0, DEV1, STRANGER
 
 from .recorder import Recorder
 

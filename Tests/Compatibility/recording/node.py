@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from websockets.sync.client import connect
 
-from anvil import DEV0, DEV1, STRANGER
+from support.constants import DEV0, DEV1, STRANGER
 
 from .methods import CUSTOM_FAULT, TRANSFER, misuse_fields, read_all, transact
 from .recorder import TIMEOUT, Recorder

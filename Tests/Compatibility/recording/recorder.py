@@ -16,7 +16,7 @@ from typing import Any
 
 from eth_utils import to_checksum_address
 
-from anvil import Client
+from support.client import Client
 
 try:
     import jsonschema

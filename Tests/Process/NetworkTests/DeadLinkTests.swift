@@ -5,7 +5,7 @@ import Testing
 
 @testable import Network
 
-/// The tests run the periodic checks themselves. Tests/Clients/dead_links.py drops real packets.
+/// The tests run the periodic checks themselves. Tests/Clients/network/dead_links.py drops real packets.
 @Suite struct DeadLinkTests {
     /// The verdict, and the frame with the ports.
     private static let openingBytes: Int = 9

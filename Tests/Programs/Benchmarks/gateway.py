@@ -13,9 +13,9 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Clients"))
 
-from gateways import gateway
-from network import Network
 from nodes import expect
+from support.gateways import gateway
+from support.network import Network
 
 SCRIPT = """
 wrk.method, wrk.headers["content-type"] = "POST", "application/json"

@@ -18,9 +18,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Clients"))
 from eth_account import Account
 from web3 import Web3
 
-from network import Network
 from nodes import expect
-from sharded import ShardedNetwork
+from support.network import Network
+from support.sharded import ShardedNetwork
 
 
 def processes(network: Any) -> dict[str, Path]:

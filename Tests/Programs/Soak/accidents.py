@@ -7,7 +7,7 @@ import random
 import shutil
 import time
 
-from disk import DATA_BYTES_MAX, byte_count, can_mount, fill, small_disk
+from support.disk import DATA_BYTES_MAX, byte_count, can_mount, fill, small_disk
 from testbed import Trouble
 
 # How long an accident lasts, in seconds: longer than a round of the council, shorter than a coffee.

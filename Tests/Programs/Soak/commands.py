@@ -4,10 +4,10 @@ import json
 
 import settings
 from accidents import LeftOut
-from blob_transactions import Sidecar
-from gateways import gateway
 from operations import PROVABLE_CONDUCT, VOTES, Operation
 from rpc import Refused
+from support.blob_transactions import Sidecar
+from support.gateways import gateway
 from testbed import Trouble
 from traffic import message_fields
 

@@ -17,9 +17,9 @@ import settings
 import verdict
 from accidents import plan
 from commands import COMMANDS, PAYMENT, SETUP
-from programs import ECHO
 from remote_chain import RemoteChain
 from rpc import Callers
+from support.court_programs import ECHO
 from testbed import Trouble, end
 from tree import DEADLINE_SECONDS, POLL_SECONDS, Chain, Tree, wait_until
 from walk import Walk

@@ -23,12 +23,12 @@ from types import SimpleNamespace
 import verdict
 from accidents import ACCIDENTS, LeftOut, Stage, plan
 from console import allow_interrupts, ignore_interrupts, say, show_laws
-from disk import enter_own_view
 from kills import Votes, kill_and_time, percentile
 from ledger import Ledger
 from load import BALANCE, SENDERS, Load
 from network import Failure
 from rpc import Refused, Silent
+from support.disk import MountError, enter_own_view
 from testbed import Testbed, Trouble
 from transactions import CONTRACTS, STORE, STORE_SLOTS, account
 from watch import CALM, Watch
@@ -132,7 +132,7 @@ class Soak:
         except LeftOut as reason:
             self.left_out.append(f"{kind}: {reason}")
             detail = f"skipped: {reason}"
-        except (Trouble, Silent, Refused) as error:
+        except (Trouble, Silent, Refused, MountError) as error:
             detail = f"FAILED: {error}"
             self.note(kind, error)
             self.testbed.mend()

@@ -3,7 +3,7 @@
 import pathlib
 import subprocess
 
-from programs import ECHO
+from support.court_programs import ECHO
 from testbed import Trouble, end
 from transactions import account
 

@@ -6,8 +6,8 @@ import threading
 import time
 
 from crew import Crew
-from disk import byte_count
 from rpc import Callers, Refused, Silent
+from support.disk import byte_count
 from verdict import Sample
 
 LOOK_SECONDS = 0.2

@@ -1,5 +1,5 @@
 // The fault files in configs/faults. `inject` accepts their names, but nodes list only the built-in faults.
-// Tests/Clients/controls.py compares this table with the files.
+// Tests/Clients/dashboard/test_controls.py compares this table with the files.
 
 /** The name, the title, the possible levels, and the broken rule if the file names one. */
 const rows = [

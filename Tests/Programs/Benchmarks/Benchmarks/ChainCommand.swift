@@ -12,7 +12,7 @@ struct ChainCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "chain",
         abstract: "Writes a chain that four validators sealed, as its nodes would export it, and its genesis.",
-        discussion: "`chain_server.py` in Tests/Clients serves both, and `node follow` or `node import` reads them.")
+        discussion: "Benchmarks/chain_server.py serves both, and `node follow` or `node import` reads them.")
 
     @Argument(help: "The folder for chain.rlp and genesis.json.")
     var folder: String

@@ -10,7 +10,8 @@ import { call } from "./rpc.js";
 
 /** @typedef {import("./actions.js").Action} Action */
 
-// The address follows from the contract's code. `firetower task market` prints it, and Tests/Clients/tasks.py compares.
+// The address follows from the contract's code. `firetower task market` prints it, and
+// Tests/Clients/court/test_tasks.py compares.
 export const market = "0xa7f4b9317056494b48f6ff37c55f0863a4c0365f";
 followedContracts.push(market);
 

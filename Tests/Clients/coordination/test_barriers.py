@@ -1,0 +1,190 @@
+"""Tests that commands and cheat codes return when they have taken effect. No test sleeps or asks twice."""
+
+import json
+import signal
+import unittest
+import urllib.request
+
+import requests
+from eth_account import Account
+
+from support.client import DEADLINE
+from support.constants import DEV0, DEV1, STRANGER
+from support.network import Network
+
+MINORITY = ("partition", "cn1", "/", "cn2,cn3,cn4,rn1")
+
+
+class Case(unittest.TestCase):
+    def expect_balance(self, nodes, amount):
+        self.assertEqual([int(node("eth_getBalance", STRANGER, "latest"), 16) for node in nodes], [amount] * len(nodes))
+
+
+class Nodes(Case):
+    def setUp(self):
+        self.network = self.enterContext(Network(like="anvil", rangers=1))
+        self.nodes = self.network.clients
+
+    def test_only_the_side_with_a_quorum_can_revert(self):
+        cn1, cn2, *_ = self.nodes
+        snapshot = cn1("evm_snapshot")
+        cn1("anvil_setBalance", STRANGER, 5)
+        self.network.run(*MINORITY)
+        for call in (("evm_revert", snapshot), ("evm_snapshot",)):
+            self.assertEqual(cn1.answer(*call)["error"]["data"], "refused")
+        self.expect_balance(self.nodes, 5)
+        self.assertTrue(cn2("evm_revert", snapshot))
+        self.expect_balance(self.nodes[1:], 0)
+        self.assertEqual(cn1.answer("anvil_setBalance", STRANGER, 9)["error"]["data"], "incomplete")
+        cn2("anvil_setBalance", STRANGER, 7)
+        self.assertEqual(self.network.wait(), {"cn1": "partitioned"})
+        self.network.run("heal")
+        self.expect_balance(self.nodes, 7)
+
+    def test_a_node_that_returns_has_what_it_missed(self):
+        cn1, cn2, *_ = self.nodes
+        for command in (MINORITY, ("pause", "cn1"), ("stop", "rn1"), ("heal",)):
+            self.network.run(*command)
+        cn2("anvil_setBalance", STRANGER, hex(10**18))
+        cn2("anvil_impersonateAccount", STRANGER)
+        self.assertEqual(self.network.wait(), {"cn1": "paused", "rn1": "stopped"})
+        self.network.run("resume", "cn1")
+        self.expect_balance([cn1], 10**18)
+        self.network.run("start", "rn1")
+        self.expect_balance(self.nodes, 10**18)
+        self.assertIsNotNone(self.nodes[-1].pay(STRANGER))
+
+    def test_a_delay_that_can_stall_the_chain_causes_a_warning(self):
+        for words, warns in ("all 4s", False), ("rn1 6s", False), ("all 5s", True), ("all 4s --jitter 2s", True):
+            process = self.network.start("delay", *words.split())
+            _, errors = process.communicate()
+            self.assertEqual((process.returncode, bool(errors)), (0, warns), words)
+
+    def test_commands_avoid_a_node_behind_very_slow_links(self):
+        self.network.run("delay", "cn1", "10s")
+        self.nodes[1]("anvil_setBalance", STRANGER, 5)
+        self.assertEqual(self.network.wait(), {"cn1": "partitioned"})
+        self.network.run("rollback", "0")
+        self.expect_balance(self.nodes[1:], 0)
+
+    def test_a_revert_does_not_need_the_node_that_took_the_snapshot(self):
+        cn1, cn2, *_ = self.nodes
+        cn1("anvil_setBalance", STRANGER, 5)
+        snapshot = cn1("evm_snapshot")
+        cn1.pay()
+        self.network.run("pause", "cn1")
+        self.assertTrue(cn2("evm_revert", snapshot))
+        self.expect_balance(self.nodes[1:], 5)
+
+    def test_a_snapshot_at_a_slow_node_has_the_confirmed_blocks(self):
+        cn1, *_, ranger = self.nodes
+        self.network.run("delay", "rn1", "700ms")
+        cn1.pay()
+        self.assertTrue(cn1("evm_revert", ranger("evm_snapshot")))
+        self.expect_balance(self.nodes, 1)
+
+    def test_kept_transactions_and_cheat_codes_keep_their_order_across_a_restart(self):
+        cn1 = self.nodes[0]
+        first = cn1.pay(DEV0, maxPriorityFeePerGas=hex(10**9))
+        cn1("anvil_setBalance", STRANGER, 10)
+        second = cn1.pay(DEV1, maxPriorityFeePerGas=hex(9 * 10**9))
+        self.network.run("rollback", "0", "--keep-transactions")
+        self.expect_balance(self.nodes, 11)
+        cn1("evm_setAutomine", False)
+        for command in (("rollback", "0", "--keep-transactions"), ("down",), ("up",)):
+            self.network.run(*command)
+        cn1("evm_mine")
+        self.expect_balance(self.nodes, 11)
+        self.assertEqual([cn1("eth_getTransactionReceipt", sent)["blockNumber"] for sent in (first, second)], ["0x1", "0x2"])
+
+    def test_a_validator_that_missed_the_discarded_blocks_cannot_reorder_them(self):
+        cn1 = self.nodes[0]
+        self.network.run("stop", "cn2")
+        for turn in range(5):
+            cn1("anvil_setBalance", STRANGER, 10 * turn)
+            cn1.pay()
+        cn1("evm_setAutomine", False)
+        for command in (("rollback", "0", "--keep-transactions"), ("start", "cn2")):
+            self.network.run(*command)
+        cn1("evm_mine")
+        # A block shows the cheat codes that were called while it was the head.
+        self.assertEqual([int(cn1("eth_getBalance", STRANGER, hex(height)), 16) for height in range(1, 6)], [10, 20, 30, 40, 41])
+
+    def test_mining_and_dropping_cover_what_a_slow_node_has_accepted(self):
+        cn1, *_, ranger = self.nodes
+        cn1("evm_setAutomine", False)
+        self.network.run("delay", "rn1", "700ms")
+        ranger.pay()
+        cn1("evm_mine")
+        self.expect_balance(self.nodes, 1)
+        ranger.pay()
+        cn1("anvil_dropAllTransactions")
+        cn1("evm_mine")
+        self.expect_balance(self.nodes, 1)
+
+    def test_commands_fail_without_an_answer(self):
+        self.network.run("delay", "rn1", "3s")
+        self.nodes[0].pay()
+        self.assertEqual(self.network.exit_code("wait", "--timeout", "200ms"), 1)
+        self.network.run("down")
+        self.assertEqual([self.network.exit_code(name) for name in ("recover", "wait", "heal")], [1, 1, 1])
+
+
+class Order(unittest.TestCase):
+    def test_a_small_batch_of_gossip_does_not_overtake_a_large_one(self):
+        """Paused validators receive both batches at once. Each validator proposes one block."""
+        network = self.enterContext(Network(rangers=0, transactionOrder="fifo"))
+        node, others = network.clients[0], ("cn2", "cn3", "cn4")
+        node("evm_setAutomine", False)
+
+        def transfers(count):
+            sender = Account.create()
+            node("anvil_setBalance", sender.address, hex(10**20))
+            fields = {"to": sender.address, "gas": 21_000, "gasPrice": 10**12, "chainId": int(node("eth_chainId"), 16)}
+            return [sender.sign_transaction(fields | {"nonce": nonce}) for nonce in range(count)]
+
+        for _ in range(4):
+            batches = [transfers(50), transfers(1)]
+            for name in others:
+                network.run("pause", name)
+            for batch in batches:
+                call = {"jsonrpc": "2.0", "id": 1, "method": "eth_sendRawTransaction"}
+                calls = [call | {"params": [signed.raw_transaction.to_0x_hex()]} for signed in batch]
+                requests.post(node.url, json=calls, timeout=DEADLINE).raise_for_status()
+                network.wait()
+            for name in others:
+                network.run("resume", name)
+            node("evm_mine")
+            sealed = node("eth_getBlockByNumber", "latest", False)["transactions"]
+            self.assertEqual(sealed, [signed.hash.to_0x_hex() for batch in batches for signed in batch])
+
+
+class Services(Case):
+    def test_a_silent_gateway_is_late_and_a_killed_one_is_absent(self):
+        network = self.enterContext(Network(council=1, rangers=0))
+        gateway = self.enterContext(network.start("gateway", "--port", 0))
+        self.addCleanup(gateway.kill)
+        gateway.stdout.readline()
+        self.assertEqual(network.wait(), {})
+        gateway.send_signal(signal.SIGSTOP)
+        self.assertEqual(network.exit_code("wait", "--timeout", "3s"), 1)
+        gateway.kill()
+        gateway.wait()
+        self.assertEqual(network.wait(), {"the gateway": "stopped"})
+
+    def test_a_hub_answers_a_close_inside_a_time_jump(self):
+        network = self.enterContext(Network(like="anvil", council=1, rangers=0))
+        [rpc] = network.clients
+        network.run("channel", "up")
+        network.run("channel", "pay", "alice", "hub1", "10")
+        rpc("evm_setAutomine", False)
+
+        def service(name):
+            return next(node for node in rpc("channel_nodes") if node["name"] == name)
+
+        close = urllib.request.Request(service("alice")["url"] + "/v1/channels/hub1/close", json.dumps({"force": True}).encode())
+        urllib.request.urlopen(close, timeout=DEADLINE).close()
+        rpc("hardhat_mine", hex(1_000))
+        rpc("hardhat_mine", hex(5))
+        [settled] = [channel for channel in service("hub1")["status"]["channels"] if channel["state"] == "settled"]
+        self.assertEqual(int(settled["net"]), 10 * 10**18)

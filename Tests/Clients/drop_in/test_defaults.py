@@ -1,0 +1,59 @@
+"""Tests released answers that differ from anvil's, and that change only with --exact."""
+
+from drop_in.tracing_cases import send, start
+from support.client import mined, word
+from support.constants import DEV0, DEV1, GWEI, STRANGER
+from support.origins import WithCache
+
+
+class Defaults(WithCache):
+    def answers(self, *options: str) -> dict:
+        rpc, found = start(self.addCleanup, "--no-mining", *options), {}
+        names = {
+            rpc.pay(DEV0, maxFeePerGas=9 * GWEI, maxPriorityFeePerGas=GWEI): "cap",
+            rpc.pay(DEV1, maxFeePerGas=5 * GWEI, maxPriorityFeePerGas=2 * GWEI): "tip"}
+        rpc("evm_mine")
+        block = rpc("eth_getBlockByNumber", "latest", False)
+        found["order"] = names[block["transactions"][0]]
+        found["page 0"] = rpc("ots_getBlockTransactions", 1, 0, 1)["receipts"][0]["transactionIndex"]
+        found["witness header"] = type(rpc("debug_executionWitness", "0x1")["headers"][0])
+        rpc("anvil_setBalance", DEV1, 1)
+        found["proof fits"] = rpc("web3_sha3", rpc("eth_getProof", DEV1, [], "latest")["accountProof"][0]) == block["stateRoot"]
+        found["unknown bytes"] = {rpc("eth_getRawTransactionByHash", word(1)), rpc("eth_getRawTransactionByBlockNumberAndIndex", "0x1", "0x2")}
+        requests = [(method, "0x99") for method in ("debug_getRawReceipts", "trace_block", "eth_getUncleCountByBlockNumber")]
+        found["unknown block"] = [rpc.error_code(*request) for request in [*requests, ("eth_getUncleCountByBlockHash", word(1))]]
+        rpc("anvil_impersonateAccount", STRANGER)
+        found["further accounts"] = rpc("eth_accounts")[10:]
+        rpc.pay(rpc("eth_accounts")[2], gasPrice=9 * GWEI)
+        rpc("anvil_rollback")
+        found["pending"] = rpc("txpool_status")["pending"]
+        found["excess gas"] = rpc.error_code("eth_sendTransaction", {"from": DEV0, "to": DEV1, "gas": hex(30_000_001)})
+        return found | {"repeated percentile": rpc.error_code("eth_feeHistory", 1, "latest", [1, 1])}
+
+    def test_the_released_answers_stay(self):
+        self.assertEqual(self.answers(), {
+            "order": "tip", "page 0": "0x1", "witness header": dict, "proof fits": True, "unknown bytes": {"0x"},
+            "unknown block": [None] * 4, "further accounts": [STRANGER], "pending": "0x0", "excess gas": None, "repeated percentile": None})
+
+    def test_exact_gives_anvils_answers(self):
+        self.assertEqual(self.answers("--exact"), {
+            "order": "cap", "page 0": "0x0", "witness header": str, "proof fits": False, "unknown bytes": {None},
+            "unknown block": [-32000, -32001, -32001, -32001], "further accounts": [STRANGER], "pending": "0x1",
+            "excess gas": -32000, "repeated percentile": -32602})
+
+    def test_a_signed_transaction_may_have_all_gas_of_a_block_without_a_limit(self):
+        rpc = start(self.addCleanup, "--disable-block-gas-limit")
+        limit = hex(rpc.head("gasLimit"))
+        sent = rpc("eth_sendRawTransaction", rpc("eth_signTransaction", {"from": DEV0, "to": DEV1, "gas": limit, "gasPrice": "0x0"}))
+        self.assertEqual((mined(rpc, sent)["status"], rpc("eth_getTransactionByHash", sent)["gas"]), ("0x1", limit))
+
+    def test_a_fee_history_without_percentiles_crosses_the_pinned_block_only_with_exact(self):
+        origin = start(self.addCleanup, "--number", "4")
+        for options, oldest in ([], "0x5"), (["--exact"], "0x2"):
+            rpc = start(self.addCleanup, "--fork-url", origin.url, *options)
+            rpc("evm_mine")
+            self.assertEqual([rpc("eth_feeHistory", 4, "latest", asked)["oldestBlock"] for asked in ([], [50])], [oldest, "0x2"])
+
+    def test_a_fork_of_zksync_starts(self):
+        rpc = start(self.addCleanup, "--fork-url", start(self.addCleanup, "--chain-id", "324").url)
+        self.assertEqual((rpc("eth_chainId"), send(rpc, to=DEV1)["status"]), (hex(324), "0x1"))

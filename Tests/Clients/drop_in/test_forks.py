@@ -1,0 +1,397 @@
+"""Tests what a running fork answers in anvil's place. The origin is one of our networks, behind a proxy that imitates providers."""
+
+import concurrent.futures
+import math
+import os
+import time
+import types
+import unittest
+from unittest import mock
+
+from support.anvil import ONE_NODE, start_anvil
+from support.bytecode import STORE, TOKEN, slot_of, store
+from support.client import Client, block, mined, wait_until, word
+from support.constants import CONTRACT, DEV0, DEV1, STRANGER
+from support.origins import Proxy
+from support.paths import temporary_folder
+from support.program import run
+
+PIN, START, GWEI = 12, 1_720_000_000, 10**9
+COIN, REVERTER, PROBE, HOLDER, NEWCOMER = ("0x" + byte * 20 for byte in ("c1", "c2", "c3", "a1", "a2"))
+ARB_SYS = {"to": f"0x{0x64:040x}", "data": "0xa3b1b31d"}
+BEACON_ROOTS = "0x000f3df6d732807ef1319fb7b8bb8522d0beac02"
+# What a free plan serves.
+BASIC = {
+    "eth_chainId", "eth_blockNumber", "eth_getBlockByNumber", "eth_getBlockByHash", "eth_getTransactionByHash", "eth_getLogs",
+    "eth_getTransactionReceipt", "eth_getBalance", "eth_getTransactionCount", "eth_getCode", "eth_getStorageAt", "eth_getProof"}
+origin = Client("")
+
+
+def probing(code):
+    """A contract that stores the value of `code` in slot 0, logs it, and returns it."""
+    return f"0x{code}805f555f5260205fa060205ff3"
+
+
+def setUpModule():
+    """Block N sets slot N to N + 10, up to the pinned block. The next has four transactions whose tips rise; the third fails."""
+    unittest.enterModuleContext(mock.patch.dict(os.environ, FIRETOWER_CACHE=str(temporary_folder(unittest.addModuleCleanup))))
+    options = ["--chain-id", "77", "--timestamp", str(START), "--base-fee", str(GWEI), "--order", "fifo"]
+    origin.url = start_anvil(unittest.addModuleCleanup, *ONE_NODE, *options)[1].url
+    for address, code in [(CONTRACT, STORE), (COIN, TOKEN), (REVERTER, "0x365f5f37365ffd"), (PROBE, probing("43"))]:
+        origin("anvil_setCode", address, code)
+    origin("anvil_setBalance", HOLDER, hex(10**18))
+    for number in range(1, PIN + 1):
+        store(origin, number, number + 10)
+    origin("evm_setAutomine", False)
+    origin("evm_setNextBlockTimestamp", START + 1000)
+    for tip, (sender, to) in enumerate([(DEV0, NEWCOMER), (DEV1, NEWCOMER), (DEV0, REVERTER), (DEV1, NEWCOMER)]):
+        origin.pay(sender, to=to, gas="0x10000", maxPriorityFeePerGas=hex(tip), maxFeePerGas=hex(GWEI))
+    origin("evm_mine")
+
+
+def provider(add_cleanup, methods=None, header=None, edit=None, **results):
+    """The origin with only these methods, other fields in its blocks (None removes one), and fixed results."""
+    def answer(method, *parameters):
+        if method in results:
+            return {"result": results[method]}
+        if methods and method not in methods:
+            return {"error": {"code": -32601, "message": "method not found"}}
+        found = origin.answer(method, *parameters)
+        if method.startswith("eth_getBlockBy") and found.get("result"):
+            found["result"] = {name: value for name, value in (found["result"] | (header or {})).items() if value is not None}
+            if edit and parameters[1]:
+                edit(found["result"]["transactions"])
+        return found
+
+    proxy = Proxy(types.SimpleNamespace(answer=answer))
+    add_cleanup(proxy.close)
+    return proxy
+
+
+class WithForks(unittest.TestCase):
+    def start(self, *options, size=ONE_NODE):
+        return start_anvil(self.addCleanup, *size, *map(str, options))[1]
+
+    def fork(self, *options, size=ONE_NODE, **changes):
+        return self.start("-f", f"{provider(self.addCleanup, **changes).url}@{PIN}", "--no-storage-caching", *options, size=size)
+
+    def assert_same(self, rpc, *calls):
+        for call in calls:
+            self.assertEqual(rpc(*call), origin(*call), call)
+
+    def assert_joined_fees(self, rpc):
+        rpc("anvil_mine", 3)
+        fees, earlier = rpc("eth_feeHistory", "0xa", "latest", [50]), origin("eth_feeHistory", "0x7", hex(PIN), [50])
+        self.assertEqual(fees.pop("oldestBlock"), hex(PIN - 6))
+        lengths = {"reward": 10, "gasUsedRatio": 10, "blobGasUsedRatio": 10, "baseFeePerGas": 11, "baseFeePerBlobGas": 11}
+        self.assertEqual({name: len(column) for name, column in fees.items()}, lengths)
+        self.assertEqual((fees["reward"][:7], fees["gasUsedRatio"][:7]), (earlier["reward"], earlier["gasUsedRatio"]))
+        self.assertEqual(fees["baseFeePerGas"][:10], [block(rpc, number)["baseFeePerGas"] for number in range(PIN - 6, PIN + 4)])
+
+
+class Running(WithForks):
+    @classmethod
+    def setUpClass(cls):
+        cls.proxy = provider(cls.addClassCleanup)
+        _, cls.rpc, _ = start_anvil(cls.addClassCleanup, *ONE_NODE, "-f", f"{cls.proxy.url}@{PIN}")
+
+    def tearDown(self):
+        self.rpc("evm_setAutomine", True)
+        self.rpc("anvil_reset", {"forking": {"blockNumber": PIN}})
+
+    def test_earlier_blocks_are_fetched_once(self):
+        rpc, pinned = self.rpc, block(origin, PIN)
+        [sent], tracer = pinned["transactions"], {"tracer": "callTracer"}
+        calls = [
+            ("eth_getTransactionReceipt", sent), ("eth_getBlockReceipts", hex(PIN)), ("eth_getBlockReceipts", pinned["hash"]),
+            ("debug_traceTransaction", sent, {}), ("debug_traceTransaction", sent, tracer),
+            ("debug_traceBlockByHash", pinned["hash"], {}), ("debug_traceBlockByHash", pinned["hash"], tracer),
+            ("trace_replayBlockTransactions", 3, ["trace", "stateDiff"]), ("debug_accountInfoAt", hex(PIN), "0x0", DEV0),
+            ("eth_getBlockTransactionCountByNumber", "0x3"), ("eth_getBlockTransactionCountByHash", pinned["hash"]),
+            ("eth_getCode", CONTRACT, "0x1"), ("eth_getCode", CONTRACT, "latest"), ("eth_call", {"to": PROBE}, hex(PIN))]
+        self.assert_same(rpc, *calls)
+        self.proxy.calls.clear()
+        self.assert_same(rpc, *calls)
+        self.assertEqual(self.proxy.calls, [])
+        self.assertEqual(rpc("debug_accountInfoAt", "latest", "0x0", DEV0)["nonce"], hex(PIN))
+        self.assertIsNone(rpc("eth_getTransactionReceipt", block(origin)["transactions"][0]))
+        self.assertIsNone(rpc("eth_getBlockReceipts", hex(PIN + 1)))
+        self.assertEqual((rpc("eth_blockNumber"), rpc("anvil_nodeInfo")["forkConfig"]["forkBlockNumber"]), (hex(PIN), PIN))
+        rpc("evm_mine")
+        self.assert_same(rpc, *calls)
+
+    def test_fees_continue_across_the_pinned_block(self):
+        rpc = self.rpc
+        self.assertEqual(rpc("eth_feeHistory", "0xa", "latest", []), origin("eth_feeHistory", "0xa", hex(PIN), []))
+        self.assert_same(rpc, ("eth_feeHistory", "0x9", "0x3", [10, 90]))
+        self.assertIsNotNone(rpc.error_code("eth_feeHistory", "0x9", "0x3", [90, 10]))
+        self.assert_joined_fees(rpc)
+        self.assertEqual(block(rpc, PIN + 1)["baseFeePerGas"], block(origin)["baseFeePerGas"])
+        rpc("anvil_setNextBlockBaseFeePerGas", "0x0")
+        self.assertEqual((mined(rpc, rpc.pay())["status"], rpc.head("baseFeePerGas")), ("0x1", 0))
+
+    def test_a_filter_begins_before_the_pinned_block(self):
+        wanted = self.rpc("eth_newFilter", {"fromBlock": hex(PIN - 1), "address": CONTRACT})
+        store(self.rpc, 1, 5)
+        for expected in ([21, 22, 5], []):
+            self.assertEqual([int(log["topics"][0], 16) for log in self.rpc("eth_getFilterChanges", wanted)], expected)
+
+    def test_the_pending_block_is_the_forks_own(self):
+        rpc = self.rpc
+        self.assertEqual([len(rpc("eth_getBlockReceipts", tag)) for tag in ("latest", "pending")], [1, 0])
+        self.assertEqual([block(rpc, "pending")[name] for name in ("number", "transactions")], [hex(PIN + 1), []])
+        rpc("evm_setAutomine", False)
+        rpc("eth_sendTransaction", {"from": DEV0, "value": "0x2", "gas": "0x20000"})
+        self.assertEqual(rpc("eth_getBlockTransactionCountByNumber", "pending"), "0x1")
+        rpc("anvil_mine")
+        self.assertEqual([rpc("eth_getBlockTransactionCountByNumber", tag) for tag in ("latest", "pending")], ["0x1", "0x0"])
+        self.assertEqual(rpc("eth_getBlockTransactionCountByHash", block(rpc)["hash"]), "0x1")
+
+    def test_accounts_are_read_whole(self):
+        rpc = self.rpc
+        before = rpc("eth_getAccount", DEV0, "latest")
+        self.assertEqual((before["balance"], before["nonce"]), (rpc("eth_getBalance", DEV0), hex(PIN)))
+        self.assert_same(rpc, ("eth_getAccount", CONTRACT, "latest"), ("eth_getAccountInfo", HOLDER, hex(PIN)))
+        receipt = store(rpc, 1, 5)
+        left = int(before["balance"], 16) - int(receipt["gasUsed"], 16) * int(receipt["effectiveGasPrice"], 16)
+        self.assertEqual(rpc("eth_getAccount", DEV0, "latest"), before | {"balance": hex(left), "nonce": hex(PIN + 1)})
+        self.assertEqual(rpc("eth_getAccount", DEV0, hex(PIN)), before)
+        self.assertNotEqual(rpc("eth_getAccount", CONTRACT, "latest"), origin("eth_getAccount", CONTRACT, "latest"))
+        self.assert_same(rpc, ("eth_getAccountInfo", HOLDER, hex(PIN + 1)), ("eth_getAccountInfo", DEV0, "0x2"))
+
+    def test_cheat_codes_change_the_origins_accounts_from_now_on(self):
+        rpc = self.rpc
+        rpc("evm_mine")
+        rpc("anvil_setBalance", HOLDER, "0x5")
+        rpc("anvil_addBalance", HOLDER, "0x2")
+        rpc("anvil_setCode", REVERTER, "0x")
+        self.assertEqual([rpc("eth_getBalance", HOLDER), rpc("eth_getCode", REVERTER)], ["0x7", "0x"])
+        self.assert_same(rpc, ("eth_getBalance", HOLDER, hex(PIN)), ("eth_getCode", REVERTER, hex(PIN)))
+        rpc("anvil_dealERC20", DEV0, COIN, "0x8")
+        rpc("anvil_setERC20Allowance", DEV0, DEV1, COIN, "0x9")
+        self.assertIs(rpc("anvil_setStorageAt", COIN, rpc("web3_sha3", "0x01"), word(10)), True)
+        self.assertEqual([rpc("eth_getStorageAt", COIN, rpc("web3_sha3", data)) for data in ("0x01", "0x02")], [word(10), word(0)])
+        getters = [f"0x70a08231{DEV0[2:]:0>64}", f"0xdd62ed3e{DEV0[2:]:0>64}{DEV1[2:]:0>64}", "0x01"]
+        self.assertEqual([int(rpc("eth_call", {"to": COIN, "data": data}), 16) for data in getters], [8, 9, 10])
+
+    def test_an_account_of_the_origin_sends_while_it_is_impersonated(self):
+        rpc, payment = self.rpc, {"from": HOLDER, "to": STRANGER, "value": "0x3"}
+        self.assertIsNotNone(rpc.error_code("eth_sendTransaction", payment))
+        rpc("anvil_impersonateAccount", HOLDER)
+        self.assertEqual((mined(rpc, rpc("eth_sendTransaction", payment))["from"], rpc("eth_getBalance", STRANGER)), (HOLDER, "0x3"))
+        rpc("anvil_stopImpersonatingAccount", HOLDER)
+        self.assertIsNotNone(rpc.error_code("eth_sendTransaction", payment))
+
+    def test_snapshots_and_rollbacks_return_to_the_pinned_block(self):
+        rpc = self.rpc
+        for undo in [("evm_revert", rpc("evm_snapshot")), ("anvil_rollback", 1)]:
+            sent = mined(rpc, rpc.pay())["transactionHash"]
+            self.assertEqual((block(rpc)["parentHash"], rpc("eth_getBalance", STRANGER)), (block(origin, PIN)["hash"], "0x1"))
+            later, timestamp = rpc("evm_snapshot"), rpc.head("timestamp")
+            rpc(*undo)
+            self.assertEqual((block(rpc), rpc("eth_getTransactionReceipt", sent), rpc("evm_revert", later)), (block(origin, PIN), None, False))
+            found = [rpc("eth_getBalance", STRANGER), rpc("eth_getBalance", DEV0), rpc("eth_getTransactionCount", DEV0)]
+            self.assertEqual(found, ["0x0", hex(10**22), hex(PIN)])
+            rpc("evm_setNextBlockTimestamp", timestamp)
+        rpc("evm_mine")
+        self.assertEqual(rpc.head("timestamp"), timestamp)
+
+    def test_the_clock_starts_again_at_each_reset(self):
+        rpc, pinned = self.rpc, self.rpc.head("timestamp")
+        for step in (0, 1):
+            start = time.monotonic()
+            self.tearDown()
+            if step:
+                rpc("evm_setNextBlockTimestamp", pinned + step)
+                mined(rpc, rpc.pay())
+                self.assertEqual(rpc.head("timestamp"), pinned + step)
+            mined(rpc, rpc.pay())
+            self.assertIn(rpc.head("timestamp") - pinned - step, range(int(time.monotonic() - start) + 2))
+
+    def test_uncached_reads_run_at_the_same_time(self):
+        self.rpc("anvil_mine", 2)
+        calls = [call for number in range(5000, 5008) for call in [
+            ("eth_getBalance", f"0x{number:040x}"), ("eth_getTransactionCount", f"0x{number:040x}"), ("eth_getCode", f"0x{number:040x}"),
+            ("eth_call", {"to": COIN, "data": word(number)}, hex(PIN + 1)), ("eth_getStorageAt", COIN, hex(number), hex(PIN + 1)),
+            ("eth_getLogs", {"fromBlock": "0x0", "toBlock": hex(number - 5000)})]]
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            list(pool.map(lambda call: self.assert_same(self.rpc, call), calls))
+
+    def test_another_url_must_serve_the_same_block(self):
+        rpc, metadata, config = self.rpc, self.rpc("anvil_metadata"), self.rpc("anvil_nodeInfo")["forkConfig"]
+        self.addCleanup(rpc, "anvil_setRpcUrl", self.proxy.url)
+        for url, reason in [
+                (rpc.url, "own RPC endpoint"), (provider(self.addCleanup, eth_chainId="0x5").url, "id 77"),
+                (provider(self.addCleanup, eth_chainId=hex(324)).url, "EraVM"),
+                (provider(self.addCleanup, header={"hash": word(1)}).url, "pinned block")]:
+            self.assertIn(reason, rpc.answer("anvil_setRpcUrl", url)["error"]["message"])
+            self.assertEqual(rpc("anvil_nodeInfo")["forkConfig"], config)
+        mirror = provider(self.addCleanup)
+        self.assertIsNone(rpc("anvil_setRpcUrl", mirror.url))
+        self.assertEqual(rpc("anvil_metadata"), metadata)
+        self.tearDown()
+        slot_of(rpc, 6000)
+        self.assertIn("eth_getStorageAt", "".join(mirror.calls))
+
+
+class Providers(WithForks):
+    def test_missing_methods_are_derived_from_blocks_and_receipts(self):
+        rpc, old = self.fork(methods=BASIC), block(origin, 3)
+        for name in ("0x3", old["hash"]):
+            methods = ("debug_getRawReceipts", "debug_getRawTransactions", "debug_getRawHeader", "eth_getBlockReceipts")
+            self.assert_same(rpc, *[(method, name) for method in methods])
+        self.assert_same(
+            rpc, ("debug_getRawTransaction", old["transactions"][0]), ("eth_getUncleCountByBlockNumber", "0x3"),
+            ("eth_getTransactionByBlockNumberAndIndex", "0x3", "0x0"), ("eth_getTransactionByBlockNumberAndIndex", "0x3", "0x1"),
+            ("eth_getUncleByBlockNumberAndIndex", "0x3", "0x0"), ("eth_getAccountInfo", CONTRACT, "0x3"), ("eth_getAccount", CONTRACT, "0x3"))
+        self.assertEqual(rpc.error_code("trace_block", "0x3"), -32601)
+        self.assert_joined_fees(rpc)
+
+    def test_an_offline_run_repeats_errors_and_assumes_nothing(self):
+        cache = temporary_folder(self.addCleanup) / "run.sqlite"
+        calls = [("eth_call", {"to": REVERTER, "data": "0x1234"}, "0x3"), ("eth_getTransactionReceipt", word(1))]
+        online = self.start("-f", f"{origin.url}@{PIN}", "--fork-cache", cache)
+        expected = [online.answer(*call) for call in calls]
+        self.assertIn("execution reverted", expected[0]["error"]["message"])
+        self.assertEqual((expected[0]["error"]["data"], expected[1]["result"]), ("0x1234", None))
+        rpc = self.start("--offline", "--fork-cache", cache)
+        self.assertEqual([rpc.answer(*call) for call in calls], expected)
+        self.assertIn(word(2), rpc.answer("eth_getTransactionReceipt", word(2))["error"]["message"])
+        self.assertEqual(rpc("eth_feeHistory", "0xa", "latest", [])["oldestBlock"], hex(PIN))
+        rpc("evm_mine")
+        self.assertEqual(rpc("eth_feeHistory", "0xa", "latest", [20])["oldestBlock"], hex(PIN + 1))
+
+    def test_old_blocks_have_uncles_and_no_base_fee(self):
+        uncle = {"hash": word(9)}
+        header = {"uncles": [word(9)], "timestamp": hex(1_600_000_000), "baseFeePerGas": None, "excessBlobGas": None, "blobGasUsed": None}
+        rpc = self.fork(
+            methods=BASIC, header=header, eth_chainId="0x1", eth_getUncleByBlockNumberAndIndex=uncle, eth_getUncleByBlockHashAndIndex=uncle)
+        for kind, name in [("Number", "0x3"), ("Hash", block(rpc, 3)["hash"])]:
+            self.assertEqual((rpc(f"eth_getUncleCountByBlock{kind}", name), rpc(f"eth_getUncleByBlock{kind}AndIndex", name, "0x0")), ("0x1", uncle))
+        self.assertIsNone(rpc("eth_baseFee"))
+
+    def test_zksync_is_refused_whatever_the_forks_own_id(self):
+        for chain in (300, 324):
+            done = run("anvil", *ONE_NODE, "--exact", "--chain-id", 5, "-f", provider(self.addCleanup, eth_chainId=hex(chain)).url, check=False)
+            self.assertEqual((done.returncode, "anvil-zksync" in done.stderr), (1, True), done.stderr)
+
+
+class Environment(WithForks):
+    def test_options_outlast_rollbacks_to_the_pinned_block(self):
+        for option, limit in [(f"--gas-limit={10**8}", 10**8), ("--disable-block-gas-limit", 2**64 - 1)]:
+            self.assert_free_after_rollbacks(self.fork("--exact", "--base-fee", 0, option, "--no-mining"), limit)
+
+    def assert_free_after_rollbacks(self, rpc, limit):
+        free = {"from": DEV0, "to": STRANGER, "gasPrice": "0x0", "gas": hex(6 * 10**7)}
+        rpc("evm_mine")
+        rpc("anvil_setNextBlockBaseFeePerGas", "0x77")
+        for depth in (1, 0):
+            rpc("anvil_rollback", depth)
+        sent = rpc("eth_sendTransaction", free)
+        for call in [("evm_mine",), ("anvil_reorg", 1, [[free, 0]])]:
+            rpc(*call)
+            self.assertEqual((rpc.head("baseFeePerGas"), rpc.head("gasLimit"), block(rpc)["transactions"]), (0, limit, [sent]))
+
+    def test_timed_blocks_run_the_origins_contracts_under_another_chain_id(self):
+        header = {"excessBlobGas": None, "blobGasUsed": None}
+        rpc = self.fork("--chain-id", 324, "--block-time", 0.3, "--gas-limit", 10**7, "--hardfork", "prague", header=header)
+        rpc("anvil_setBalance", HOLDER, hex(2**256 - 1))
+        rpc("anvil_impersonateAccount", HOLDER)
+        self.assertEqual(rpc("eth_getBalance", HOLDER), hex(2**256 - 1))
+        self.assertEqual((store(rpc, 1, 5, HOLDER)["status"], slot_of(rpc, 1), rpc.head("gasLimit")), ("0x1", 5, 10**7))
+        mined(rpc, rpc.pay(HOLDER, gasPrice=hex(GWEI)))
+        # Deploys a contract that returns CHAINID.
+        created = mined(rpc, rpc("eth_sendTransaction", {"from": DEV0, "data": "0x66465f5260205ff35f5260076019f3"}))["contractAddress"]
+        self.assertEqual([int(rpc(*call), 16) for call in [("eth_call", {"to": created}), ("eth_chainId",), ("eth_getBalance", STRANGER)]], [324, 324, 1])
+
+    def test_the_blob_fee_follows_the_pinned_block(self):
+        rpc = self.fork("--base-fee", 7, header={"excessBlobGas": hex(10**8), "blobGasUsed": hex(9 << 17)})
+        fee = int(rpc("eth_blobBaseFee"), 16)
+        self.assertAlmostEqual(fee / math.exp((10**8 + (3 << 17)) / 5_007_716), 1, places=5)
+        rpc("anvil_setCode", CONTRACT, probing("4a"))
+        mined(rpc, rpc.pay(to=CONTRACT))
+        self.assertEqual((slot_of(rpc, 0), rpc("eth_feeHistory", "0x1", "latest", [])["baseFeePerBlobGas"][0]), (fee, hex(fee)))
+
+    def test_code_on_arbitrum_sees_the_height_of_the_parent_chain(self):
+        rpc = self.fork("--chain-id", 1, size=["--port", "0"], eth_chainId=hex(42161), header={"l1BlockNumber": "0x5"})
+        calls, snapshot = [{"to": PROBE}, ARB_SYS], rpc("evm_snapshot")
+
+        def expect(tag, distance):
+            found = [rpc("eth_call", call, tag) for call in calls] + [block(rpc, tag)["l1BlockNumber"]]
+            self.assertEqual([int(value, 16) for value in found], [5 + distance, PIN + distance, 5 + distance], tag)
+
+        rpc("evm_mine")
+        self.assertEqual(mined(rpc, rpc.pay(to=PROBE))["logs"][0]["data"], word(7))
+        for tag, distance in [(hex(PIN), 0), (hex(PIN + 1), 1), ("latest", 2), ("pending", 3)]:
+            expect(tag, distance)
+        for tag, distance in [(hex(PIN + 1), 2), ("latest", 3), ("pending", 4)]:
+            wanted = [{"calls": calls}, {"calls": calls, "blockOverrides": {"number": hex(PIN + distance + 2)}}]
+            blocks = rpc("eth_simulateV1", {"blockStateCalls": wanted}, tag)
+            self.assertEqual([found["l1BlockNumber"] for found in blocks], [hex(5 + distance + step) for step in range(3)])
+            self.assertEqual([call["returnData"] for call in blocks[2]["calls"]], [word(7 + distance), word(PIN + distance + 2)])
+            self.assertEqual(blocks[2]["calls"][0]["logs"][0]["blockNumber"], hex(PIN + distance + 2))
+        # Logs BLOCKHASH(NUMBER - 2), which blocks read from the history contract.
+        sent = rpc("eth_sendTransaction", {"from": DEV0, "data": "0x60024303405f5260205fa0"})
+        for node in rpc("testnet_network")["nodes"]:
+            self.assertEqual(mined(Client(node["url"]), sent)["logs"][0]["data"], block(rpc, PIN + 1)["hash"])
+        self.assertEqual(rpc.error_code("eth_call", ARB_SYS | {"data": "0x12345678"}), 3)
+        dump = rpc("anvil_dumpState")
+        rpc("evm_revert", snapshot)
+        expect("latest", 0)
+        rpc("anvil_loadState", dump)
+        rpc("evm_mine")
+        expect("latest", 4)
+        rpc("anvil_reset", {"forking": {"blockNumber": PIN - 2}})
+        self.assertEqual([rpc("eth_call", call, "latest") for call in calls], [word(5), word(PIN - 2)])
+
+    def test_the_configuration_describes_ethereums_hardfork(self):
+        for rpc, target, precompiles, contracts in [(self.start("--hardfork", "cancun"), 3, 10, 1), (origin, 6, 18, 5)]:
+            config = rpc("eth_config")
+            current = config.pop("current")
+            self.assertEqual((config, current["forkId"], current["activationTime"]), ({"next": None, "last": None}, "0x00000000", 0))
+            found = (current["blobSchedule"]["target"], len(current["precompiles"]), len(current["systemContracts"]))
+            self.assertEqual(found, (target, precompiles, contracts))
+
+
+class AtTransaction(WithForks):
+    def setUp(self):
+        self.sent = block(origin)["transactions"]
+
+    def test_a_council_repeats_the_block_in_its_order(self):
+        url = provider(self.addCleanup, header={"parentBeaconBlockRoot": word(7)}).url
+        rpc = self.start("-f", url, "--fork-transaction-hash", self.sent[2], "--no-storage-caching", size=["--port", "0"])
+        expected = {name: block(origin)[name] for name in ("number", "parentHash", "timestamp", "miner", "mixHash", "baseFeePerGas")}
+        expected |= {"transactions": self.sent[:3], "parentBeaconBlockRoot": word(7)}
+        for node in rpc("testnet_network")["nodes"]:
+            found = block(Client(node["url"]))
+            self.assertEqual({name: found[name] for name in expected}, expected)
+        self.assertEqual([receipt["status"] for receipt in rpc("eth_getBlockReceipts", "latest")], ["0x1", "0x1", "0x0"])
+        self.assertEqual(rpc("eth_call", {"to": BEACON_ROOTS, "data": word(START + 1000)}), word(7))
+        self.assertEqual((rpc("eth_getBalance", NEWCOMER), rpc("eth_getTransactionReceipt", self.sent[3])), ("0x2", None))
+        self.assertEqual(rpc("txpool_status"), {"pending": "0x0", "queued": "0x0"})
+        rpc("evm_mine")
+        self.assertGreater(rpc.head("timestamp"), START + 1000)
+        rpc("anvil_rollback", 2)
+        self.assertEqual((rpc("eth_getBalance", NEWCOMER), rpc("eth_getTransactionReceipt", self.sent[0])), ("0x0", None))
+        self.assertEqual(mined(rpc, rpc.pay())["blockNumber"], hex(PIN + 1))
+
+    def test_other_types_are_left_out_and_the_run_repeats_offline_with_timed_blocks(self):
+        url = provider(self.addCleanup, edit=lambda transactions: transactions[0].update(type="0x6a")).url
+        options = ["--fork-transaction-hash", self.sent[1], "--fork-cache", temporary_folder(self.addCleanup) / "run.sqlite"]
+        manual, timed = self.start("-f", url, "--no-mining", *options), self.start("--offline", "--block-time", 0.05, *options)
+        for rpc in (manual, timed):
+            [receipt] = rpc("eth_getBlockReceipts", hex(PIN + 1))
+            self.assertEqual((receipt["transactionHash"], receipt["transactionIndex"]), (self.sent[1], "0x0"))
+        manual.pay()
+        self.assertEqual(manual("txpool_status")["pending"], "0x1")
+        wait_until("later blocks", lambda: timed.head("number") > PIN + 2)
+
+    def test_another_chain_id_keeps_the_effects(self):
+        rpc = self.start("-f", origin.url, "--fork-transaction-hash", self.sent[3], "--chain-id", 5)
+        self.assertEqual((rpc("eth_getBalance", NEWCOMER), rpc.head("gasUsed")), ("0x3", origin.head("gasUsed")))
+
+    def test_a_start_that_cannot_reach_the_transaction_fails(self):
+        gap = provider(self.addCleanup, edit=lambda transactions: transactions.pop(0)).url
+        for url, target, *options in [(origin.url, word(1)), (gap, self.sent[2]), (origin.url, self.sent[0], "--gas-limit", 20_000)]:
+            done = run("anvil", *ONE_NODE, "-f", url, "--fork-transaction-hash", target, *options, check=False)
+            self.assertEqual((done.returncode, target in done.stderr), (1, True), done.stderr)

@@ -1,0 +1,91 @@
+"""Tests Otterscan's methods in anvil's place."""
+
+from drop_in.tracing_cases import (
+    DELEGATECALL,
+    DESTRUCTOR,
+    STATICCALL,
+    SharedNode,
+    calling,
+    deploy,
+    deploying,
+    send,
+    start,
+)
+from support.bytecode import REVERTER
+from support.client import word
+from support.constants import CREATE2_DEPLOYER, DEV0, DEV1
+
+TRANSFER, SELF_DESTRUCT, CREATE, CREATE2 = range(4)
+
+
+def operations(rpc, receipt):
+    found = rpc("ots_getInternalOperations", receipt["transactionHash"])
+    return [(one["type"], one["from"], one["to"], one["value"]) for one in found]
+
+
+class Otterscan(SharedNode):
+    def test_operations_include_that_of_the_transaction_itself(self):
+        rpc = self.rpc
+        self.assertEqual(operations(rpc, send(rpc, to=DEV1, value="0x5")), [(TRANSFER, DEV0, DEV1, "0x5")])
+        receipt = send(rpc, data=deploying("0x00"))
+        self.assertEqual(operations(rpc, receipt), [(CREATE, DEV0, receipt["contractAddress"], "0x0")])
+        salted = word(1) + "00"
+        created = rpc("eth_call", {"to": CREATE2_DEPLOYER, "data": salted})
+        receipt = send(rpc, to=self.install(calling(CREATE2_DEPLOYER)), data=salted)
+        self.assertEqual(operations(rpc, receipt), [(CREATE2, CREATE2_DEPLOYER, created, "0x0")])
+        self.assertEqual(operations(rpc, send(rpc, to=self.install(REVERTER), value="0x5")), [])
+
+    def test_a_self_destruct_is_an_operation_before_and_after_cancun(self):
+        for fork in ["london", "cancun"]:
+            with self.subTest(fork):
+                rpc = start(self.addCleanup, "--hardfork", fork)
+                contract = deploy(rpc, DESTRUCTOR, value="0x5")
+                self.assertEqual(operations(rpc, send(rpc, to=contract)), [(SELF_DESTRUCT, contract, DEV0, "0x5")])
+
+    def test_every_call_of_a_trace_has_a_value(self):
+        leaf = self.install("60015ff3")  # Returns one zero byte.
+        middle = self.install(calling(DEV1, value=5), calling(leaf, DELEGATECALL))
+        self.rpc("anvil_setBalance", middle, "0x5")
+        root = self.install(calling(leaf, STATICCALL), calling(middle))
+        names = ["type", "depth", "from", "to", "value", "output"]
+        self.assertEqual(self.rpc("ots_traceTransaction", self.send(to=root, value="0x3", data="0xab")), [
+            dict(zip(names, row), input="0xab") for row in [
+                ("CALL", 0, DEV0, root, "0x3", "0x"), ("STATICCALL", 1, root, leaf, "0x0", "0x00"),
+                ("CALL", 1, root, middle, "0x0", "0x"), ("CALL", 2, middle, DEV1, "0x5", "0x"),
+                ("DELEGATECALL", 2, middle, leaf, "0x0", "0x00")]])
+
+    def test_only_a_reverted_transaction_has_error_data(self):
+        for target, data in [(self.install(REVERTER), "0xabcdef01"), (DEV1, "0x")]:
+            self.assertEqual(self.rpc("ots_getTransactionError", self.send(to=target, data="0xabcdef01", gas=None)), data)
+
+    def test_a_contract_has_code_and_a_creator_from_its_block_on(self):
+        receipt = send(self.rpc, data=deploying("0x00"))
+        contract, height = receipt["contractAddress"], int(receipt["blockNumber"], 16)
+        self.assertEqual([self.rpc("ots_hasCode", contract, number) for number in (height - 1, height)], [False, True])
+        self.assertEqual(self.rpc("ots_getContractCreator", contract), {"hash": receipt["transactionHash"], "creator": DEV0})
+
+    def test_the_pages_of_a_block_start_with_its_first_transaction(self):
+        self.rpc = start(self.addCleanup, "--exact")
+        rpc, receipts = self.rpc, self.mine_together(*[{"to": DEV1}] * 5)
+        height, hashes = rpc.head("number"), [receipt["transactionHash"] for receipt in receipts]
+        self.assertEqual(rpc("ots_getApiLevel"), 8)
+        self.assertEqual([rpc("erigon_getHeaderByNumber", number)["number"] for number in (0, height)], ["0x0", hex(height)])
+        for details in [rpc("ots_getBlockDetails", height), rpc("ots_getBlockDetailsByHash", receipts[0]["blockHash"])]:
+            self.assertEqual(details["block"]["transactionCount"], 5)
+        for number in [0, 1, 2, 3, 2**62]:
+            page, expected = rpc("ots_getBlockTransactions", height, number, 2), hashes[2 * number:2 * number + 2]
+            self.assertEqual(page["fullblock"]["transactionCount"], 5)
+            self.assertEqual([one["hash"] for one in page["fullblock"]["transactions"]], expected)
+            self.assertEqual([one["transactionHash"] for one in page["receipts"]], expected)
+
+    def test_an_account_is_searched_in_both_directions(self):
+        rpc = start(self.addCleanup, "--number", "20")
+        hashes = [send(rpc, to=DEV1)["transactionHash"] for _ in range(5)]
+        self.assertEqual([rpc("ots_getTransactionBySenderAndNonce", DEV0, hex(nonce)) for nonce in range(6)], [*hashes, None])
+        for direction, edge, pages in [("Before", -1, [[4, 3], [2, 1], [0]]), ("After", 0, [[1, 0], [3, 2], [4]])]:
+            height = 0
+            for nonces in pages:
+                page = rpc(f"ots_searchTransactions{direction}", DEV0, height, 2)
+                self.assertEqual([one["hash"] for one in page["txs"]], [hashes[nonce] for nonce in nonces])
+                self.assertEqual((page["firstPage"], page["lastPage"]), (4 in nonces, 0 in nonces))
+                height = int(page["txs"][edge]["blockNumber"], 16)

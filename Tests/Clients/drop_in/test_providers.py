@@ -1,0 +1,400 @@
+"""Tests how forks and the gateway reach providers: limits, failover, WebSockets, redirects, proxies and aliases."""
+
+import base64
+import contextlib
+import http.server
+import itertools
+import json
+import os
+import select
+import socket
+import sqlite3
+import ssl
+import subprocess
+import threading
+import time
+import unittest
+from unittest import mock
+
+import requests
+
+from support.anvil import ONE_NODE, start_anvil
+from support.bytecode import STORE, slot_of, store
+from support.client import DEADLINE, Client, wait_until
+from support.constants import CONTRACT, DEV0
+from support.gateways import gateway
+from support.origins import SECRET
+from support.paths import temporary_folder
+from support.program import program_path, run
+
+ALL_LOGS = {"fromBlock": "0x0", "toBlock": "0x5"}
+
+
+def refusal(call, code, message):
+    return {"jsonrpc": "2.0", "id": call.get("id"), "error": {"code": code, "message": message}}
+
+
+def basic(credentials):
+    return "Basic " + base64.b64encode(credentials.encode()).decode()
+
+
+class Provider(http.server.ThreadingHTTPServer):
+    """Passes calls to a node, unless `on_request` or `on_call` returns something. As a proxy, it connects to that node."""
+
+    request_queue_size = 128
+
+    def __init__(self, node, on_request=lambda *_: None, on_call=lambda _: None, tls=None):
+        super().__init__(("127.0.0.1", 0), ProviderHandler)
+        self.node, self.on_request, self.on_call, self.tls = node, on_request, on_call, tls
+        self.url, self.seen, self.methods = f"http://127.0.0.1:{self.server_port}", [], set()
+        threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
+
+    def answer(self, call):
+        self.methods.add(call["method"])
+        return (self.on_call(call) or self.node.answer(call["method"], *call["params"])) | {"id": call["id"]}
+
+    def header(self, name):
+        return {headers[name] for _, headers in self.seen}
+
+
+class ProviderHandler(http.server.BaseHTTPRequestHandler):
+    protocol_version, disable_nagle_algorithm = "HTTP/1.1", True
+
+    def handle(self):
+        # Forks are killed while they are connected.
+        with contextlib.suppress(ConnectionError, ssl.SSLError):
+            super().handle()
+
+    def log_message(self, *_):
+        pass
+
+    def do_POST(self):
+        request = json.loads(self.rfile.read(int(self.headers["content-length"] or 0)) or "{}")
+        self.server.seen.append((self.path, self.headers))
+        status, headers, document = self.server.on_request(self.path, request) or (
+            200, {}, [self.server.answer(call) for call in request] if isinstance(request, list) else self.server.answer(request))
+        body = json.dumps(document).encode()
+        self.send_response(status)
+        for header in (headers | {"content-length": len(body)}).items():
+            self.send_header(*header)
+        self.end_headers()
+        self.wfile.write(body)
+
+    do_GET = do_POST
+
+    def do_CONNECT(self):
+        self.server.seen.append((self.path, self.headers))
+        self.wfile.write(b"HTTP/1.0 200 Connected\r\n\r\n")
+        self.close_connection = True
+        client = self.server.tls.wrap_socket(self.connection, server_side=True) if self.path.endswith(":443") else self.connection
+        with client, socket.create_connection(("127.0.0.1", int(self.server.node.url.split(":")[2]))) as node:
+            while data := (source := select.select([client, node], [], [])[0][0]).recv(1 << 16):
+                (node if source is client else client).sendall(data.replace(b"Host: origin.invalid", b"Host: localhost"))
+
+
+class Providers(unittest.TestCase):
+    """The origin has slot N set to N + 10 in block N, for blocks 1 to 5."""
+
+    @classmethod
+    def setUpClass(cls):
+        plain = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
+        cls.enterClassContext(mock.patch.dict(os.environ, plain, clear=True))
+        cls.origin = start_anvil(cls.addClassCleanup, *ONE_NODE, "--chain-id", "1")[1]
+        cls.origin("anvil_setCode", CONTRACT, STORE)
+        cls.hashes = [store(cls.origin, number, number + 10)["transactionHash"] for number in range(1, 6)]
+
+    def provider(self, node=None, **options):
+        server = self.enterContext(Provider(node or self.origin, **options))
+        self.addCleanup(server.shutdown)
+        return server
+
+    def redirect(self, status, location):
+        return self.provider(on_request=lambda path, _: None if path == "/new" else (status, {"location": location}, ""))
+
+    def options(self, urls):
+        return [*ONE_NODE, "--no-storage-caching", "--fork-retry-backoff", "1", *[f"--fork-url={url}" for url in urls]]
+
+    def fork(self, *urls, options=()):
+        return start_anvil(self.addCleanup, *self.options(urls), *options)[1]
+
+    def complaint(self, *urls, options=()):
+        done = run("anvil", *self.options(urls), *options, check=False)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertNotIn(SECRET, done.stdout + done.stderr)
+        return done.stderr
+
+    def gateway(self, *urls):
+        return Client(self.enterContext(gateway(program_path(), *[f"--upstream={url}" for url in urls])).url)
+
+    def expect_logs(self, rpc):
+        self.assertEqual([log["transactionHash"] for log in rpc("eth_getLogs", ALL_LOGS)], self.hashes)
+
+    def test_batches_and_ranges_fit_a_free_plan_without_retries(self):
+        def batch(_, request):
+            return (200, {}, refusal({}, -32005, "limit exceeded")) if isinstance(request, list) and len(request) > 3 else None
+
+        def logs(call):
+            if call["method"] != "eth_getLogs" or int(call["params"][0]["toBlock"], 16) - int(call["params"][0]["fromBlock"], 16) < 2:
+                return None
+            return refusal(call, -32600, "the block range is too wide")
+
+        url = self.provider(on_request=batch, on_call=logs).url
+        calls = [{"jsonrpc": "2.0", "id": f"n{slot}", "method": "eth_getStorageAt", "params": [CONTRACT, hex(slot), "latest"]}
+                 for slot in range(1, 6)]
+        for rpc in (self.fork(url, options=["--retries", "0"]), self.gateway(url)):
+            self.expect_logs(rpc)
+            found = {one["id"]: int(one["result"], 16) for one in requests.post(rpc.url, json=calls, timeout=DEADLINE).json()}
+            self.assertEqual(found, {f"n{slot}": slot + 10 for slot in range(1, 6)})
+
+    def test_a_lagging_server_is_asked_again_also_for_its_logs(self):
+        turns = itertools.cycle([True, False])
+
+        def lagging(_, request):
+            if "eth_getLogs" not in str(request) or not next(turns):
+                return None
+            return 200, {}, [{"id": call["id"], "result": [] if call["method"] == "eth_getLogs" else None} for call in request]
+
+        self.expect_logs(self.fork(self.provider(on_request=lagging).url))
+
+    def history(self, rpc):
+        calls = [("eth_getLogs", ALL_LOGS), ("eth_getTransactionReceipt", self.hashes[4]), ("eth_getTransactionByHash", self.hashes[3]),
+                 ("eth_getRawTransactionByHash", self.hashes[2]), ("eth_getTransactionByBlockNumberAndIndex", "0x4", "0x0")]
+        return [rpc.answer(*call).get("result", "error") for call in calls]
+
+    def cached_fork(self, cache, *options):
+        return start_anvil(self.addCleanup, *ONE_NODE, "--fork-retry-backoff", "1", "--fork-cache", cache, *options)[1]
+
+    def test_calls_that_lag_within_a_batch_fail_or_move_on_and_are_not_cached(self):
+        front, expected = self.gateway(self.origin.url), self.history(self.origin)
+        alone, paired = self.fork(front.url), self.fork(front.url, self.origin.url, options=["--retries", "0"])
+        front("gateway_setFaults", "lag blocks=3 methods=eth_getLogs,eth_getTransaction*,eth_getRaw*")
+        # The last one is derived from the block.
+        self.assertEqual(self.history(alone), ["error"] * 4 + expected[4:])
+        self.assertEqual(self.history(paired), expected)
+        self.assertIsNone(alone("eth_getTransactionReceipt", "0x" + "12" * 32))
+        front("gateway_setFaults", "missing-logs")
+        self.assertIn("lacks the logs of block 5", alone.answer("eth_getLogs", ALL_LOGS)["error"]["message"])
+        front("gateway_setFaults", "")
+        self.assertEqual(self.history(alone), expected)
+
+    def test_each_empty_answer_about_a_recent_block_is_retried(self):
+        empty = {"eth_getLogs": [], "eth_getTransactionReceipt": None, "eth_getTransactionByHash": None,
+                 "eth_getRawTransactionByHash": "0x", "eth_getTransactionByBlockNumberAndIndex": None}
+        provider = self.provider(on_call=lambda call: {"result": empty.pop(call["method"])} if call["method"] in empty else None)
+        rpc = self.fork(provider.url)
+        self.assertEqual((self.history(rpc), empty), (self.history(self.origin), {}))
+        provider.methods.clear()
+        self.assertEqual((self.history(rpc), provider.methods), (self.history(self.origin), set()))
+
+    def long_origin(self):
+        """A provider whose only log is in block 1, 80 blocks below its head, and the receipt of that log."""
+        node = start_anvil(self.addCleanup, *ONE_NODE)[1]
+        node("anvil_setCode", CONTRACT, STORE)
+        receipt = store(node, 1, 1)
+        node("anvil_mine", 80)
+        return self.provider(node), receipt
+
+    def test_lag_is_noticed_at_any_distance_from_the_head(self):
+        provider, receipt = self.long_origin()
+        empty = {"eth_getLogs": [], "eth_getBlockReceipts": [], "eth_getTransactionReceipt": None}
+        calls = [("eth_getLogs", ALL_LOGS), ("eth_getLogs", {"blockHash": receipt["blockHash"]}),
+                 ("eth_getBlockReceipts", "0x1"), ("eth_getTransactionReceipt", receipt["transactionHash"])]
+        expected = [provider.node(*call) for call in calls]
+        for pin in (5, 81):
+            rpc = self.fork(f"{provider.url}@{pin}")
+            provider.on_call = lambda call: {"result": empty[call["method"]]} if call["method"] in empty else None
+            for call in calls:
+                self.assertRegex(str(rpc.answer(*call).get("error")), "it lags|receipt .* is not available", call)
+            provider.on_call = lambda _: None
+            self.assertEqual([rpc(*call) for call in calls], expected)
+            provider.methods.clear()
+            self.assertEqual(([rpc(*call) for call in calls], provider.methods), (expected, set()))
+
+    def test_logs_of_a_range_too_wide_to_check_are_repaired_and_never_lost(self):
+        provider, receipt = self.long_origin()
+        cache, wide = temporary_folder(self.addCleanup) / "cache.sqlite", {"fromBlock": "0x0", "toBlock": "0x51"}
+        rpc, found = self.cached_fork(cache, "-f", provider.url), []
+        for lags in (True, False, True):
+            provider.on_call = lambda call, lags=lags: {"result": []} if lags and call["method"] == "eth_getLogs" else None
+            found.append(rpc("eth_getLogs", wide))
+        found.append(self.cached_fork(cache, "--offline")("eth_getLogs", wide))
+        self.assertEqual(found[1:], [receipt["logs"]] * 3)
+
+    def test_cached_logs_of_a_wide_range_do_not_depend_on_the_origin(self):
+        provider, _ = self.long_origin()
+        store(provider.node, 2, 2)
+        wide, released = {"fromBlock": "0x0", "toBlock": "0x52"}, threading.Event()
+        self.addCleanup(released.set)
+        rpc, expected = self.fork(provider.url), provider.node("eth_getLogs", wide)
+        self.assertEqual(rpc("eth_getLogs", wide), expected)
+        for answer in ({"result": []}, {"error": {"code": -32601, "message": "method not found"}}):
+            provider.on_call = lambda call, answer=answer: answer if call["method"] == "eth_getLogs" else None
+            with self.subTest(answer):
+                self.assertEqual(rpc("eth_getLogs", wide), expected)
+        provider.on_call = lambda _: released.wait() and {"result": None}
+        self.assertEqual(rpc("eth_getLogs", wide), expected)
+        provider.methods.clear()
+        self.assertEqual((rpc("eth_getLogs", wide), provider.methods), (expected, set()))
+
+    def test_an_origin_behind_the_pinned_block_is_not_called_another_chain(self):
+        provider = self.provider()
+        rpc = self.fork(provider.url)
+        provider.on_call = lambda call: {"result": None} if call["params"][:1] == ["0x5"] else None
+        for call in (("eth_getLogs", ALL_LOGS), ("eth_getBlockByNumber", "0x2", False), ("anvil_setRpcUrl", provider.url)):
+            message = rpc.answer(*call)["error"]["message"]
+            self.assertRegex(message, "pinned block 5 .* is behind")
+            self.assertNotIn("another chain", message)
+        provider.on_call = lambda _: None
+        self.expect_logs(rpc)
+
+    def test_the_lagging_answers_in_an_older_cache_are_replaced(self):
+        cache = temporary_folder(self.addCleanup) / "cache.sqlite"
+        expected = self.history(self.cached_fork(cache, "-f", self.origin.url))
+        with contextlib.closing(sqlite3.connect(cache)) as database, database:
+            for pattern, value in (("confirmed eth_getLogs %", b"[]"), ("eth_getTransactionByHash %", b'{"blockNumber":null}')):
+                database.execute("UPDATE records SET key = replace(key, 'confirmed ', ''), value = ? WHERE key LIKE ?", (value, pattern))
+        self.assertEqual(self.history(self.cached_fork(cache, "--offline"))[:2], [[], None])
+        for options in (["-f", self.origin.url], ["--offline"]):
+            self.assertEqual(self.history(self.cached_fork(cache, *options)), expected)
+
+    def test_a_send_that_a_failed_upstream_has_passed_on_succeeds(self):
+        node = start_anvil(self.addCleanup, *ONE_NODE, "--no-mining")[1]
+        sent = node.pay()
+        raw = node("eth_getRawTransactionByHash", sent)
+
+        def send(method, option, on_call=lambda _: None):
+            failing = self.provider(node, on_request=lambda _, request: (502, {}, "") if method in str(request) else None)
+            return self.gateway(failing.url, self.provider(node, on_call=on_call).url).answer(method, raw, option)
+
+        def mining(call):
+            if call["method"] == "eth_getTransactionReceipt" and next(polls) == 1:
+                node("evm_mine")
+
+        polls = itertools.count()
+        self.assertEqual(send("eth_sendRawTransactionConditional", {}).get("result"), sent)
+        error = send("eth_sendRawTransactionSync", 50)["error"]
+        self.assertEqual((error["code"], error.get("data")), (4, sent))
+        self.assertEqual(send("eth_sendRawTransactionSync", 20000, mining)["result"]["transactionHash"], sent)
+
+    def test_an_origin_may_refuse_unknown_fields(self):
+        def strict(call):
+            return refusal(call, -32600, "Invalid request") if set(call) - {"jsonrpc", "id", "method", "params"} else None
+
+        self.assertEqual(slot_of(self.fork(self.provider(on_call=strict).url), 2), 12)
+
+    def test_a_start_does_not_depend_on_anvils_own_methods(self):
+        ended = threading.Event()
+        # Without a code, the call hangs.
+        for method, code in (("anvil_nodeInfo", None), ("anvil_metadata", None), ("anvil_nodeInfo", -32005),
+                             ("anvil_nodeInfo", -32603), ("anvil_nodeInfo", -32601)):
+            def failing(call, method=method, code=code):
+                if call["method"] != method or not (code or ended.wait()):
+                    return None
+                return refusal(call, code, "rate limit" if code == -32005 else "no")
+
+            provider, start = self.provider(on_call=failing), time.monotonic()
+            self.addCleanup(ended.set)
+            rpc = self.fork(provider.url, options=["--timeout", "60000", "--fork-retry-backoff", "60000"])
+            self.assertEqual((rpc("eth_chainId"), method in provider.methods), ("0x1", True))
+            self.assertLess(time.monotonic() - start, 60)
+        provider = self.provider()
+        self.assertEqual(self.fork(provider.url, options=["--no-fork-node-info"])("eth_chainId"), "0x1")
+        self.assertNotIn("anvil_nodeInfo", provider.methods)
+
+    def test_a_failover_skips_another_chain_with_the_same_id(self):
+        stranger = start_anvil(self.addCleanup, *ONE_NODE, "--chain-id", "1")[1]
+        stranger("anvil_mine", 9)
+        first, other, last = self.provider(), self.provider(stranger), self.provider()
+        rpc = self.fork(first.url, other.url, last.url, options=["--fork-header", "X-Key: a"])
+        first.on_request = lambda *_: (503, {}, "")
+        self.assertEqual((slot_of(rpc, 1), last.header("x-key")), (11, {"a"}))
+        last.on_request = first.on_request
+        self.assertIn("another chain", rpc.answer("eth_getStorageAt", CONTRACT, "0x2", "latest")["error"]["message"])
+        self.assertEqual(other.methods, {"eth_chainId", "eth_getBlockByNumber"})
+
+    def test_urls_of_different_chains_are_refused(self):
+        for chain, text in ((11155111, "same chain ID"), (324, "cannot execute native EraVM bytecode")):
+            other = self.provider(on_call=lambda _, chain=chain: {"result": hex(chain)})
+            self.assertIn(text, self.complaint(self.origin.url, other.url))
+
+    def test_a_url_that_hangs_is_left_after_the_timeout(self):
+        port = self.enterContext(socket.create_server(("127.0.0.1", 0))).getsockname()[1]
+        self.assertIn("no response", self.complaint(f"ws://127.0.0.1:{port}", options=["--timeout", "50"]))
+        self.assertEqual(slot_of(self.fork(f"http://127.0.0.1:{port}", self.origin.url, options=["--timeout", "1000"]), 3), 13)
+
+    def test_a_websocket_follows_a_redirect(self):
+        url = self.redirect(307, self.origin.url).url.replace("http", "ws")
+        for rpc in (self.fork(url), self.gateway(url)):
+            self.expect_logs(rpc)
+            self.assertEqual(slot_of(rpc, 4), 14)
+
+    def test_credentials_follow_a_redirect_only_to_the_same_server(self):
+        same, other = self.redirect(308, "/new"), self.provider()
+        for server in (same, self.redirect(302, other.url)):
+            rpc = self.fork(server.url.replace("//", "//me:word@"), options=["--fork-header", "X-Key: a"])
+            self.assertEqual((slot_of(rpc, 1), server.header("authorization"), server.header("x-key")), (11, {basic("me:word")}, {"a"}))
+        self.assertIn("with your key", self.complaint(f"{self.redirect(307, f'{other.url}/{SECRET}').url}/{SECRET}"))
+        self.assertEqual((other.header("authorization"), other.header("x-key"), {path for path, _ in other.seen}), ({None}, {None}, {"/"}))
+        self.assertIn("more than 10 times", self.complaint(self.redirect(301, "/again").url))
+
+    def test_headers_do_not_move_to_another_websocket(self):
+        other = self.redirect(307, self.origin.url)
+        rpc = self.fork(self.origin.url.replace("http", "ws"), options=["--fork-header", "X-Key: a"])
+        rpc("anvil_setRpcUrl", other.url.replace("http", "ws"))
+        self.assertEqual((slot_of(rpc, 1), other.header("x-key")), (11, {None}))
+
+    def test_no_error_repeats_a_key(self):
+        def refusing(call):
+            return refusal(call, -32000, f"the API key {SECRET} has expired") if call["method"] == "eth_getBalance" else None
+
+        url = f"{self.provider(on_call=refusing).url}/v3/{SECRET}"
+        self.assertIn("has expired", self.complaint(url))
+        self.assertEqual(self.gateway(url).answer("eth_getBalance", DEV0, "latest")["error"]["message"], "the API key … has expired")
+
+    def test_each_scheme_goes_through_its_proxy_and_nothing_else_does(self):
+        file = temporary_folder(self.addCleanup) / "origin.pem"
+        subprocess.run(
+            ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=origin", "-addext",
+             "subjectAltName=DNS:origin.invalid", "-keyout", file, "-out", file], capture_output=True, check=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(file)
+        for scheme, variable, target in (("http", "HTTP_PROXY", "http://origin.invalid/"), ("ws", "http_proxy", "origin.invalid:80"),
+                                         ("https", "https_proxy", "origin.invalid:443"), ("wss", "HTTPS_PROXY", "origin.invalid:443")):
+            proxy = self.provider(tls=tls)
+            with mock.patch.dict(os.environ, {variable: proxy.url.replace("//", "//me:p%40ss@"), "SSL_CERT_FILE": str(file)}):
+                rpc = self.fork(f"{scheme}://origin.invalid")
+            self.assertEqual(slot_of(rpc, 5), 15)
+            self.assertEqual(({path for path, _ in proxy.seen}, proxy.header("proxy-authorization")), ({target}, {basic("me:p@ss")}))
+        with mock.patch.dict(os.environ, HTTPS_PROXY=proxy.url):
+            self.assertIn("certificate", self.complaint("https://origin.invalid"))
+
+    def test_an_unsupported_proxy_is_ignored_with_a_warning(self):
+        # 127.1 resolves to 127.0.0.1, but is not among the spellings that are exempt from proxies.
+        url, proxy = self.provider().url.replace("127.0.0.1", "127.1"), self.provider()
+        for variable, scheme in (("HTTP_PROXY", "socks5"), ("http_proxy", "https"), ("ALL_PROXY", "socks5")):
+            with mock.patch.dict(os.environ, {variable: f"{scheme}://me:{SECRET}@127.0.0.1:{proxy.server_port}"}):
+                self.assertEqual([slot_of(rpc, 5) for rpc in (self.fork(url), self.gateway(url))], [15, 15])
+                self.assertEqual(self.complaint(f"{url}@99").count(f"Warning: {variable} is ignored"), 1)
+                with mock.patch.dict(os.environ, NO_PROXY="*"):
+                    self.assertNotIn(variable, self.complaint(f"{url}@99"))
+        self.assertEqual(proxy.seen, [])
+
+    def test_an_alias_comes_from_foundry_toml(self):
+        folder = temporary_folder(self.addCleanup)
+        (folder / "foundry.toml").write_text('[rpc_endpoints]\nmainnet = "${ORIGIN_URL}"\n')
+        with contextlib.chdir(folder):
+            self.assertIn("needs ORIGIN_URL", self.complaint("mainnet"))
+            (folder / ".env").write_text(f"ORIGIN_URL={self.origin.url}\n")
+            self.assertEqual((self.fork("mainnet@3").head("number"), self.gateway("mainnet").head("number")), (3, 5))
+
+    def test_the_gateway_passes_on_a_revert_that_sounds_like_throttling(self):
+        node = start_anvil(self.addCleanup, *ONE_NODE)[1]
+        sent = node.pay()
+        wait_until("a receipt", lambda: node("eth_getTransactionReceipt", sent))
+        message = "VM Exception while processing transaction: reverted with reason string 'Mint limit reached'"
+
+        def reverting(call):
+            return refusal(call, -32603, message) if call["method"] == "eth_sendRawTransaction" else None
+
+        front = self.gateway(self.provider(node, on_call=reverting).url, node.url)
+        self.assertEqual(front.answer("eth_sendRawTransaction", node("eth_getRawTransactionByHash", sent))["error"]["message"], message)

@@ -1,0 +1,65 @@
+"""A plain JSON-RPC client, and common queries with it. It needs only the standard library."""
+
+import json
+import time
+import urllib.request
+
+from support.constants import DEV0, STRANGER
+
+# In seconds.
+DEADLINE = 60
+
+
+def wait_until(what, condition):
+    end = time.monotonic() + DEADLINE
+    while not condition():
+        if time.monotonic() > end:
+            raise AssertionError(f"not within {DEADLINE} s: {what}")
+        time.sleep(0.02)
+
+
+class Client:
+    def __init__(self, url):
+        self.url = url
+
+    def answer(self, method, *parameters):
+        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}).encode()
+        request = urllib.request.Request(self.url, body, {"content-type": "application/json"})
+        with urllib.request.urlopen(request, timeout=DEADLINE) as response:
+            return json.load(response)
+
+    def __call__(self, method, *parameters):
+        answer = self.answer(method, *parameters)
+        if "result" not in answer:
+            raise AssertionError(f"{method}: {answer['error']}")
+        return answer["result"]
+
+    def error_code(self, method, *parameters):
+        return self.answer(method, *parameters).get("error", {}).get("code")
+
+    def head(self, field):
+        return int(self("eth_getBlockByNumber", "latest", False)[field], 16)
+
+    def pay(self, sender=DEV0, **fields):
+        return self("eth_sendTransaction", {"from": sender, "to": STRANGER, "value": "0x1", **fields})
+
+
+def word(number):
+    return f"0x{number:064x}"
+
+
+def block(rpc, number="latest"):
+    return rpc("eth_getBlockByNumber", hex(number) if isinstance(number, int) else number, False)
+
+
+def mined(rpc, sent):
+    wait_until("a receipt", lambda: rpc("eth_getTransactionReceipt", sent))
+    return rpc("eth_getTransactionReceipt", sent)
+
+
+def request(method, *parameters):
+    return {"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}
+
+
+def refusal(rpc, method, *parameters):
+    return rpc.answer(method, *parameters)["error"]["message"]
