@@ -7,7 +7,6 @@ import collections
 import hashlib
 import json
 import random
-import runpy
 
 from eth_account import Account
 from eth_account.messages import encode_defunct
@@ -16,6 +15,7 @@ from web3.exceptions import ContractLogicError
 from web3.logs import DISCARD
 
 from nodes import expect
+from support.compiler import build_script
 from support.environments import environment
 from support.network import Network
 from support.paths import REPOSITORY
@@ -289,7 +289,7 @@ def check_wrapper(node, reference, code):
 
 
 def test_contracts_match_raidens(option):
-    build = runpy.run_path(REPOSITORY / "samples/court/build.py")
+    build = build_script()
     code = {name: shipped(name) for name in build["CHANNEL_FORMATS"]}
     embedded = json.loads(build["CHANNELS"].read_text(encoding="utf-8"))
     expect(embedded == {name: one["bytecode"] for name, one in code.items()}, "run samples/court/build.py channels")

@@ -15,12 +15,11 @@ import sys
 import tempfile
 import time
 
-from vyper import compile_code
-
 from court.market import FINISHED, REWARD, Market
 from court.networks import court_network
 from nodes import expect, fees, rangers, validated
 from support import doge_miner as doge
+from support.compiler import compile_code
 from support.doge_miner import Block
 from support.doge_samples import SCRIPT
 from support.paths import CONTRACTS, REPOSITORY

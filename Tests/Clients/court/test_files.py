@@ -5,16 +5,15 @@ Needs no network: wasmtime runs the module that is shipped beside one that is co
 
 import contextlib
 import json
-import runpy
 import unittest
 
 import wasmtime
 
 from support import doge_miner as doge
+from support.compiler import build_script
 from support.doge_miner import MARK, header, merge, mine
-from support.paths import REPOSITORY
 
-BUILD = runpy.run_path(REPOSITORY / "samples/court/build.py")
+BUILD = build_script()
 STALE = "run samples/court/build.py"
 ENGINE = wasmtime.Engine()
 CHILD = header(doge.MERGED)

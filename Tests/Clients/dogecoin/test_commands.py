@@ -2,18 +2,17 @@
 
 import gzip
 import json
-import runpy
 import signal
 import subprocess
 import unittest
 
 from support import doge_miner as doge
 from support import doge_samples
+from support.compiler import build_script
 from support.constants import KLAY
 from support.doge_miner import Block
 from support.doge_samples import PAYEE, RECIPIENT, SCRIPT, payment
 from support.network import Network
-from support.paths import REPOSITORY
 from support.program import program_path
 
 USAGE = 64
@@ -44,7 +43,7 @@ class Files(unittest.TestCase):
 
     def test_the_embedded_files_match_their_sources(self):
         self.assertEqual({path.name: path.read_text("utf-8") for path in doge_samples.FOLDER.iterdir()}, doge_samples.files())
-        build = runpy.run_path(REPOSITORY / "samples/court/build.py")
+        build = build_script()
         self.assertTrue(doge.records(build["DOGECOIN_BRIDGE"]) == build["dogecoin_bridge"](), "run samples/court/build.py dogecoin")
 
     def test_every_form_gives_the_same_header(self):

@@ -15,11 +15,11 @@ from fractions import Fraction
 
 from eth_account import Account
 from eth_utils import keccak, to_checksum_address
-from vyper import compile_code
 from web3.exceptions import ContractLogicError
 from web3.logs import DISCARD
 
 from nodes import expect, fees, rangers, same, validated
+from support.compiler import compile_code
 from support.constants import KLAY, NOBODY
 from support.web3_helpers import equal
 

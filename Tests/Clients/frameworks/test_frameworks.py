@@ -13,10 +13,10 @@ import tempfile
 import time
 
 import pytest
-import vyper
 
 from nodes import expect
 from support.anvil import expect_no_remains
+from support.compiler import compile_code
 from support.environments import environment, execute
 from support.ports import free_port
 from support.program import program_path
@@ -26,7 +26,7 @@ FOLDER = pathlib.Path(__file__).resolve().with_name("suites")
 
 def write_bytecode(project):
     """The frameworks would look for a compiler on the internet."""
-    built = vyper.compile_code((FOLDER / "Vault.vy").read_text(encoding="utf-8"), output_formats=["abi", "bytecode"])
+    built = compile_code((FOLDER / "Vault.vy").read_text(encoding="utf-8"), output_formats=["abi", "bytecode"])
     contract = {"contractName": "Vault", "abi": built["abi"], "deploymentBytecode": {"bytecode": built["bytecode"]}}
     (project / "contracts/Vault.json").write_text(json.dumps(contract), encoding="utf-8")
 

@@ -3,7 +3,6 @@
 import gzip
 import json
 import random
-import runpy
 
 import pytest
 from eth_abi import encode
@@ -13,6 +12,7 @@ from web3.exceptions import ContractLogicError
 from web3.logs import DISCARD
 
 from nodes import expect
+from support.compiler import build_script
 from support.fixtures import FIXTURES, is_available
 from support.network import Network
 from support.paths import REPOSITORY
@@ -210,7 +210,7 @@ def exit_gas(game, count, transfers):
 
 def test_embedded_contract_matches_its_source():
     embedded = json.loads((REPOSITORY / "configs/plasma/contracts.json").read_text(encoding="utf-8"))
-    expect(embedded == runpy.run_path(REPOSITORY / "samples/court/build.py")["plasma"](), "run samples/court/build.py plasma")
+    expect(embedded == build_script()["plasma"](), "run samples/court/build.py plasma")
 
 
 @pytest.fixture(scope="module")

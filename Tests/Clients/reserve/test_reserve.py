@@ -2,13 +2,13 @@
 
 import json
 import random
-import runpy
 import subprocess
 from pathlib import Path
 
 from web3.exceptions import ContractLogicError
 
 from nodes import expect
+from support.compiler import build_script
 from support.network import Network
 from support.paths import REPOSITORY
 from support.program import program_path
@@ -121,7 +121,7 @@ def commands_work(network):
 
 def test_embedded_contracts_match_their_sources():
     embedded = json.loads((REPOSITORY / "configs/reserve/contracts.json").read_text(encoding="utf-8"))
-    expect(embedded == runpy.run_path(REPOSITORY / "samples/court/build.py")["reserve"](), "run samples/court/build.py reserve")
+    expect(embedded == build_script()["reserve"](), "run samples/court/build.py reserve")
 
 
 def test_contracts_and_commands(option):

@@ -10,9 +10,9 @@ import tempfile
 from pathlib import Path
 
 from eth_account import Account
-from vyper import compile_code
 
 from nodes import Node, expect, fees, rangers
+from support.compiler import compile_code
 from support.dashboard import PHONE, PICTURES, PROJECTOR, Dashboard
 from support.paths import REPOSITORY
 from support.ports import free_port

@@ -1,12 +1,13 @@
 """Runs the web3.py scripts of the parent folder in turn against one network, and then uses its dashboard."""
 
-import runpy
 from unittest import mock
 
 import pytest
 
 from rpc import dashboard_checks
 from support.client_network import ClientNetwork
+from support.compiler import run_script
+from support.paths import REPOSITORY
 
 pytestmark = pytest.mark.series
 # `roots` checks the blocks that the scripts before it filled.
@@ -22,7 +23,7 @@ def network():
 @pytest.mark.parametrize("script", SCRIPTS)
 def test_script(network, script):
     with network.logs_on_failure(), mock.patch("sys.argv", [script, "--network", str(network.file)]):
-        runpy.run_module(script, run_name="__main__")
+        run_script(REPOSITORY / f"Tests/Clients/{script}.py", run_name="__main__")
 
 
 def test_dashboard(network):

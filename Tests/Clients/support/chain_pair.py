@@ -4,12 +4,12 @@ import json
 from contextlib import contextmanager
 
 from eth_account import Account
-from vyper import compile_code
 from web3 import Web3
 from web3.exceptions import ContractLogicError
 
 from nodes import Node, expect, fees, rangers, validated
 from support.client_network import ClientNetwork
+from support.compiler import compile_code
 from support.constants import KLAY, NOBODY
 from support.paths import CONTRACTS
 

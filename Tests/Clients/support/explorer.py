@@ -3,9 +3,8 @@
 import warnings
 from decimal import Decimal
 
-from vyper import compile_code
-
 from nodes import expect, fees
+from support.compiler import compile_code
 from support.dashboard import PHONE, PICTURES, PROJECTOR
 
 # It would reverse the text after it, and clear a terminal.

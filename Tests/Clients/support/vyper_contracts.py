@@ -2,8 +2,7 @@
 
 import functools
 
-from vyper import compile_code
-
+from support.compiler import compile_code
 from support.paths import REPOSITORY
 
 

@@ -20,13 +20,13 @@ from types import SimpleNamespace
 
 from eth_account import Account
 from eth_utils import keccak
-from vyper import compile_code
 
 import verdict
 from console import say, show_laws
 from contracts import MAILBOX, REGISTRY, event_topic
 from crew import Crew
 from rpc import Refused, Silent
+from support.compiler import compile_code
 from testbed import Testbed, Trouble
 from transactions import words
 

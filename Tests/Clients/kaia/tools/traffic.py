@@ -4,9 +4,9 @@ import rlp
 from eth_abi import encode
 from eth_account import Account
 from eth_utils import keccak, to_bytes, to_hex
-from vyper import compile_code
 
 from nodes import expect, fees
+from support.compiler import compile_code
 from support.paths import REPOSITORY
 
 SOURCE = REPOSITORY / "Tests/Clients/Token.vy"
