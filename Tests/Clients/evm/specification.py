@@ -11,7 +11,7 @@ from eth_utils import keccak
 
 from evm.random_transactions import FACTORY, SENDERS, SLOTS, RandomTransactions, initcode
 from evm.reference_chain import ReferenceChain, raw
-from nodes import expect
+from support.lazy_nodes import expect
 from support.network import Network
 
 PRICE = 10**10

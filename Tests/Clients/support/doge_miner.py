@@ -6,8 +6,8 @@ import itertools
 import json
 import struct
 
-from nodes import expect
 from support.fixtures import FIXTURES, is_available
+from support.lazy_nodes import expect
 
 # By their numbers, in the fixture's words where it has one.
 VERDICTS = ("holds", "malformed", "missing", "chain", "coinbase", "commitment", "index", "target", "pow")

@@ -6,7 +6,7 @@ import sys
 import time
 import venv
 
-from nodes import Difference, expect
+from support.lazy_nodes import expect
 from support.paths import REPOSITORY
 
 ENVIRONMENTS = REPOSITORY / ".venv/tools"
@@ -23,7 +23,7 @@ def execute(*words, folder=None, variables=None):
         done = subprocess.run(
             words, cwd=folder, env=VARIABLES | (variables or {}), capture_output=True, text=True, timeout=TIMEOUT)
     except subprocess.TimeoutExpired as error:
-        raise Difference(str(error)) from error
+        expect(False, str(error))
     expect(done.returncode == 0, f"{' '.join(words)} fails:\n{done.stdout[-8000:]}{done.stderr[-4000:]}")
     return done.stdout
 

@@ -5,9 +5,13 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from web3 import HTTPProvider
+from support.client import wait_until
+from support.lazy_nodes import LazyNode, expect
 
-from nodes import Node
+
+def announced_url(log):
+    lines = Path(log.name).read_text(encoding="utf-8").splitlines()
+    return next((line.split()[1].rstrip(",") for line in lines if line.startswith("gateway: ")), None)
 
 
 @contextlib.contextmanager
@@ -16,10 +20,9 @@ def gateway(program, *options, directory=None):
     with tempfile.NamedTemporaryFile("w+", encoding="utf-8") as log:
         process = subprocess.Popen([program, "gateway", "--port", "0", *options], cwd=directory, stdout=log)
         try:
-            line = Node("").wait("the gateway's URL", lambda: process.poll() or next(
-                (line for line in Path(log.name).read_text(encoding="utf-8").splitlines() if line.startswith("gateway: ")), None))
-            client = Node(line.split()[1].rstrip(","))
-            client.web3.provider = HTTPProvider(client.url, exception_retry_configuration=None)
+            wait_until("the gateway's URL", lambda: process.poll() is not None or announced_url(log))
+            expect(announced_url(log), f"the gateway exited with code {process.returncode}")
+            client = LazyNode(announced_url(log), retries=False)
             client.pid = process.pid
             yield client
         finally:

@@ -7,8 +7,8 @@ import tempfile
 import time
 from pathlib import Path
 
-from nodes import Node, expect
 from support.client import Client
+from support.lazy_nodes import LazyNode, expect
 from support.paths import STORES
 from support.program import program_path
 
@@ -40,7 +40,7 @@ class Network:
             self.__exit__(*sys.exc_info())
             raise
         record = json.loads((self.folder / "network.json").read_text(encoding="utf-8"))
-        self.nodes = {node["name"]: Node(node["rpcUrl"]) for node in record["nodes"]}
+        self.nodes = {node["name"]: LazyNode(node["rpcUrl"]) for node in record["nodes"]}
         self.names = {node["address"].lower(): node["name"] for node in record["nodes"]}
         self.url = self.nodes["cn1"].url
         return self
