@@ -4,7 +4,7 @@ import json
 import unittest
 
 from support.blob_transactions import Sidecar
-from support.client import wait_until
+from support.client import poll_command, wait_until
 from support.constants import STRANGER
 from support.network import Network
 
@@ -54,7 +54,7 @@ class BlobFaults(unittest.TestCase):
             wait_until("the restarted ranger reports it", lambda: unavailable(ranger) == [first])
             [blob] = ranger("council_status")["unavailableBlobs"][0]["versionedHashes"]
             self.assertEqual(network.json("inject", "--cancel")["cancelled"], 1)
-            wait_until("the blob arrives", lambda: network.health() == ("healthy", set()))
+            poll_command("the blob arrives", lambda: network.health() == ("healthy", set()))
             self.assertEqual(len(ranger("anvil_getBlobByHash", blob)), 2 + 2 * 131_072)
             self.assertEqual({entry["verdict"] for entry in network.json("inject", "--status")}, {"occurred"})
             self.assertEqual(network.faults(), [])
@@ -86,7 +86,7 @@ class BlobFaults(unittest.TestCase):
         with Network(council=1, rangers=1) as network:
             height = self.withhold(network)
             network.run("inject", "--cancel")
-            wait_until("the blob arrives", lambda: verdicts(network) == {height: "occurred"})
+            poll_command("the blob arrives", lambda: verdicts(network) == {height: "occurred"})
             network.run("resync", "cn1")
             self.assertEqual(verdicts(network), {height: "occurred"})
 

@@ -6,6 +6,7 @@ from eth_account import Account
 
 from bridge.odd_token import ODD_TOKEN
 from support.bridge_case import COLLECTIBLE, NOT_ARRIVED, NOT_SENT, PROXY, TOKEN, UNIT, USAGE, Networks
+from support.client import poll_command
 from support.paths import CONTRACTS
 from support.vyper_contracts import compiled
 
@@ -143,7 +144,7 @@ class Transfers(Networks):
     def test_a_transfer_survives_a_killed_relayer(self):
         token = self.token()
         wrapped = self.bridge("send", token.address, 10, "--to", "child")["destinationToken"]
-        self.parent.wait("earlier messages have arrived", lambda: not self.bridge("status")["parent"]["incomingMessages"])
+        poll_command("earlier messages have arrived", lambda: not self.bridge("status")["parent"]["incomingMessages"])
         # The relayer must not deliver this transfer before it is killed.
         self.firetower("pause", "rn1", "--child", "game")
         sending = self.start("bridge", "send", wrapped, 3, "--to", "parent")
@@ -219,7 +220,7 @@ class Deployment(Networks):
 
         # Its only validator signs a bad block, so the parent freezes the chain.
         self.firetower("inject", "hidden-mint", "--level", "S", "--child", "shop")
-        self.parent.wait("the child is frozen", lambda: "frozen" in (self.bridge("status", "--child", "shop")["problem"] or ""))
+        poll_command("the child is frozen", lambda: "frozen" in (self.bridge("status", "--child", "shop")["problem"] or ""))
         self.refused("frozen", *order, "--child", "shop")
         self.refused("frozen", "deploy", "--child", "shop")
 

@@ -14,6 +14,7 @@ import time
 from web3 import Web3
 
 from nodes import expect
+from support.client import poll_command
 from support.constants import KLAY
 from support.dashboard import PICTURES, Dashboard
 from support.network import Network
@@ -49,7 +50,7 @@ class Channels:
                 and int(one["net"]) == -int(channels[partner, name]["net"])
                 for (name, partner), one in channels.items()) and channels
 
-        channels = self.chain.wait("the channels come to rest", at_rest)
+        channels = poll_command("the channels come to rest", at_rest)
         return {name: sum(int(one["net"]) for (owner, _), one in channels.items() if owner == name) for name in NAMES}
 
     def wait_for_nets(self, **expected):
@@ -57,7 +58,7 @@ class Channels:
             nets = self.nets()
             return all(nets[name] == net for name, net in expected.items())
 
-        self.chain.wait(f"the results {expected}", are_reached)
+        poll_command(f"the results {expected}", are_reached)
 
 
 def commands_pay(channels):
@@ -94,16 +95,16 @@ def started_hub_is_usable_at_once(channels):
                 if one["partner"] == "hub1" for key in ("synced", "usable")]
 
     channels.run("kill", "hub1")
-    channels.chain.wait("the links are lost", lambda: not any(are_synced_and_usable()))
+    poll_command("the links are lost", lambda: not any(are_synced_and_usable()))
     channels.run("start", "hub1")
     expect(are_synced_and_usable() == [True] * 4, "start has returned too early")
 
 
 def stopped_tower_protects_nothing(channels):
     channels.run("kill", "tower")
-    channels.chain.wait("no protection", lambda: not any(one["protected"] for one in channels.channels().values()))
+    poll_command("no protection", lambda: not any(one["protected"] for one in channels.channels().values()))
     channels.run("start", "tower")
-    channels.chain.wait("protection", lambda: all(one["protected"] for one in channels.channels().values()))
+    poll_command("protection", lambda: all(one["protected"] for one in channels.channels().values()))
 
 
 def rolls_back(channels, block, keeps=False):
@@ -162,7 +163,7 @@ def unfunded_deposit_is_reported(channels):
     expect(rolls_back(channels, manual), "the second rollback was refused")
     channels.chain.ask("anvil_setBalance", account, hex(KLAY))
     channels.chain.ask("evm_setIntervalMining", 250)
-    channels.chain.wait("the finding", lambda: codes() == ["channel.depositUnfunded"])
+    poll_command("the finding", lambda: codes() == ["channel.depositUnfunded"])
     advice = next(text for text in channels.network.run("channel", "status").split("`")[1::2] if " fund " in text)
     subprocess.run(advice.replace("AMOUNT", "30000"), shell=True, check=True, cwd=channels.network.directory)
     channels.wait_for_nets(**nets)
@@ -179,7 +180,7 @@ def child_reset_waits_for_its_channels(channels):
     def balance():
         return int(channels.run("status", *child)[0]["status"]["balance"])
 
-    channels.chain.wait("the deposits of the child chain", lambda: balance() > 2 * KLAY)
+    poll_command("the deposits of the child chain", lambda: balance() > 2 * KLAY)
     channels.run("open", "alice", "bob", "1", *child)
     reset = channels.network.start("reset", *child)
     reset.communicate()
@@ -254,9 +255,9 @@ def rollback_costs_nothing(channels):
     before = channels.nets()
     channels.chain.ask("evm_revert", channels.snapshot)
     channels.run("kill", "alice")
-    channels.chain.wait("alice's deposit", lambda: channels.channels()["hub1", "alice"]["partnerDeposit"] == str(100 * KLAY))
+    poll_command("alice's deposit", lambda: channels.channels()["hub1", "alice"]["partnerDeposit"] == str(100 * KLAY))
     channels.run("start", "alice")
-    channels.chain.wait("the nodes notice", lambda: all(
+    poll_command("the nodes notice", lambda: all(
         node["status"]["counts"].get("channelRolledBack") for name, node in channels.nodes().items()
         if name not in ("alice", "tower")))
     channels.wait_for_nets(**before)
@@ -269,7 +270,7 @@ def rollback_costs_nothing(channels):
         prepaid = sum(eth.get_transaction(one["transactionHash"])["value"] for one in own if one["to"] == PROXY_CREATOR)
         return int(bob["gasSpent"]) == prepaid + sum(receipt["gasUsed"] * receipt["effectiveGasPrice"] for receipt in own)
 
-    channels.chain.wait("bob to forget the fees of discarded transactions", reports_only_fees_on_chain)
+    poll_command("bob to forget the fees of discarded transactions", reports_only_fees_on_chain)
 
 
 def snapshot_includes_the_nodes(channels):
@@ -374,7 +375,7 @@ def lost_log_is_reported(channels):
     for file in (channels.network.directory / ".testnet/channel-bob").glob("channels.sqlite*"):
         file.unlink()
     channels.run("start", "bob")
-    channels.chain.wait("the finding", lambda: "channel.logLost bob" in channels.network.health()[1])
+    poll_command("the finding", lambda: "channel.logLost bob" in channels.network.health()[1])
     findings = json.loads(channels.network.run("status", "--json", check=False))[0]["health"]["findings"]
     named = " ".join(one["message"] for one in findings if one["code"] == "channel.logLost")
     expect("hub1" in named and "hub2" in named, f"a channel is not named: {findings}")
@@ -391,7 +392,7 @@ def lost_log_is_reported(channels):
 def faulty_chain_is_not_trusted(channels):
     channels.network.run("inject", "wrong-state-root", "--wait", "30s")
     channels.run("close", "alice", "hub1", code=1)
-    channels.chain.wait("the nodes stop", lambda: not any(node["status"]["ready"] for node in channels.nodes().values()))
+    poll_command("the nodes stop", lambda: not any(node["status"]["ready"] for node in channels.nodes().values()))
 
 
 def test_channel_nodes(option):

@@ -7,7 +7,7 @@ import urllib.request
 
 from web3 import Web3
 
-from support.client import DEADLINE, wait_until
+from support.client import DEADLINE, poll_command, wait_until
 from support.constants import GWEI, KLAY
 from support.network import REAL_TIME, Network
 
@@ -274,7 +274,7 @@ class Rangers(unittest.TestCase):
             account = json.loads((network.folder / "network.json").read_text("utf-8"))["nodes"][-1]["rewardAddress"]
             network.set_balance(account, 0)
             network.run("inject", "double-commit", "--node", "cn4")
-            wait_until("the ranger is blocked", lambda: "staking.blocked rn1" in network.health()[1])
+            poll_command("the ranger is blocked", lambda: "staking.blocked rn1" in network.health()[1])
             network.set_balance(account, 100 * KLAY)
             wait_until("it has claimed", lambda: len(network.clients[0]("klay_getCouncil", "latest")) == 3)
-            wait_until("the network is healthy", lambda: network.health() == ("healthy", set()))
+            poll_command("the network is healthy", lambda: network.health() == ("healthy", set()))

@@ -9,7 +9,7 @@ from unittest import mock
 
 import firetower
 
-from support.client import Client, wait_until
+from support.client import Client, poll_command, wait_until
 from support.constants import FRIEND, KLAY
 from support.network import REAL_TIME, Network
 from support.sharded import ShardedNetwork
@@ -104,7 +104,7 @@ class Supervised(unittest.TestCase):
             self.assertEqual(network.exit_code("status", "--check"), 1)
             with subprocess.Popen([network.program, "run", "--config", network.folder / "cn1/config.json"], stderr=subprocess.DEVNULL) as node:
                 try:
-                    wait_until("status finds the node healthy", lambda: network.exit_code("status", "--check") == 0)
+                    poll_command("status finds the node healthy", lambda: network.exit_code("status", "--check") == 0)
                 finally:
                     node.terminate()
 

@@ -3,7 +3,7 @@
 import re
 import unittest
 
-from support.client import wait_until
+from support.client import poll_command, wait_until
 from support.constants import STRANGER
 from support.network import Network
 
@@ -58,7 +58,7 @@ class Verdicts(Case):
         silent = ("--set", "messages.0.node=cn1", "--set", "messages.0.do.repeat=1")
         self.assertEqual(self.inject(*silent, wait="1s", code=1)["verdict"], "undetected")
         self.inject("wrong-gas-used", "--level", "proposal", "--set", "expect.rule=stateRoot", wait="1s", code=1)
-        wait_until("it is proven", lambda: self.status()[0]["proofs"])
+        poll_command("it is proven", lambda: self.status()[0]["proofs"])
         self.assertEqual([one["verdict"] for one in self.status()], ["provenOtherwise", "occurred", "harmless", "harmless"])
 
     def test_a_file_takes_units_and_names(self):

@@ -310,7 +310,7 @@ class Pruned(WithNetwork):
 
 class Anvil(unittest.TestCase):
     def test_hard_forks_follow_the_evm_version_and_only_own_transactions_are_pending(self):
-        _, rpc, _ = start_anvil(self.addCleanup, "--port", "0", "--hardfork", "cancun", "--no-mining")
+        _, rpc, _ = start_anvil(self.addCleanup, "--port", "0", *ONE_NODE, "--hardfork", "cancun", "--no-mining")
         status, config = rpc("kaia_forkStatus", "latest"), rpc("kaia_getChainConfig")
         self.assertEqual((status["ChainID"], status["IsCancun"], status["IsPrague"]), (31337, True, False))
         self.assertEqual((config["cancunCompatibleBlock"], config.get("pragueCompatibleBlock")), (0, None))

@@ -5,6 +5,7 @@ import runpy
 import time
 
 from nodes import expect
+from support.client import poll_command
 from support.constants import KLAY
 from support.dashboard import PICTURES, Dashboard
 from support.network import Network
@@ -32,7 +33,7 @@ class Plasma:
             return is_covered and all(coin["status"] == "owned" for coin in coins) and {
                 coin["id"]: coin["wallet"] for coin in coins}
 
-        return self.chain.wait("the coins come to rest", at_rest)
+        return poll_command("the coins come to rest", at_rest)
 
     def delete_store(self, name):
         self.run("kill", name)
@@ -185,7 +186,7 @@ def child_reset_waits_for_its_coins(plasma):
     plasma.network.run("up", *child, "--council", "1", "--rangers", "1", "--block-time", "250ms")
     plasma.run("up", *child, code=1)
     plasma.run("up", "--force", *child)
-    plasma.chain.wait("the deposits of the child chain", lambda: int(plasma.run("status", *child)[0]["status"]["balance"]) > 2 * KLAY)
+    poll_command("the deposits of the child chain", lambda: int(plasma.run("status", *child)[0]["status"]["balance"]) > 2 * KLAY)
     plasma.run("deposit", "alice", "1", *child)
     plasma.run("pay", "alice", "bob", "1", *child)
     reset = plasma.network.start("reset", *child)
@@ -199,7 +200,7 @@ def exit_sees_the_latest_balance(plasma):
     carol = plasma.nodes()["carol"]
     coin = plasma.deposit("carol")
     plasma.network.set_balance(carol["status"]["account"], 0)
-    plasma.chain.wait("the empty account", lambda: plasma.nodes()["carol"]["status"]["balance"] == "0")
+    poll_command("the empty account", lambda: plasma.nodes()["carol"]["status"]["balance"] == "0")
     plasma.run("exit", "carol", coin, code=1)
     plasma.network.set_balance(carol["status"]["account"], 100 * KLAY)
     status, answer = request(f"{carol['url']}/v1/exits", {"coins": [coin]})
@@ -225,7 +226,7 @@ def wallet_without_its_store_takes_no_coin(plasma):
 def faulty_chain_is_not_trusted(plasma):
     plasma.network.run("inject", "wrong-state-root", "--wait", "30s")
     plasma.run("exit", "alice", "--all", code=1)
-    plasma.chain.wait("the nodes stop", lambda: not any(node["status"]["ready"] for node in plasma.nodes().values()))
+    poll_command("the nodes stop", lambda: not any(node["status"]["ready"] for node in plasma.nodes().values()))
 
 
 def test_plasma_nodes(option):

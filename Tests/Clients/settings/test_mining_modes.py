@@ -8,7 +8,7 @@ import unittest
 from eth_abi import encode
 from eth_utils import keccak
 
-from support.client import Client, wait_until
+from support.client import Client, poll_command, wait_until
 from support.constants import DEV0, MAILBOX, STRANGER
 from support.court_programs import ECHO
 from support.network import Network
@@ -79,14 +79,14 @@ class Automine(Case):
             [bob] = [node["status"] for node in self.network.json("channel", "status") if node["name"] == "bob"]
             return next(one["state"] for one in bob["channels"] if one["partner"] == "hub2")
 
-        wait_until("the channel is settled", lambda: state() == "settled")
+        poll_command("the channel is settled", lambda: state() == "settled")
 
     def test_channel_payments_stop_during_a_proven_fault(self):
         self.start(like="anvil")
         # With this timeout, a reading of the chain would stay current for hours.
         self.network.run("channel", "up", "--settlement-timeout", 100_000)
         self.network.run("inject", "hidden-mint", "--wait", "60s")
-        wait_until("alice knows of the fault", lambda: "channel.chainUnavailable alice" in self.network.health()[1])
+        poll_command("alice knows of the fault", lambda: "channel.chainUnavailable alice" in self.network.health()[1])
         self.assertEqual(self.network.exit_code("channel", "pay", "alice", "bob", 1), 1)
         self.network.run("recover", "--keep-validators")
         self.network.run("channel", "pay", "alice", "bob", 1)

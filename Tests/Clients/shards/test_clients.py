@@ -15,6 +15,7 @@ from web3.exceptions import ContractLogicError, Web3RPCError
 
 from nodes import Difference, Node, expect
 from support.bridge_case import TOKEN
+from support.client import poll_command
 from support.constants import KLAY, MAILBOX
 from support.dashboard import PICTURES, Dashboard
 from support.explorer import check_other_chain, check_transactions
@@ -284,7 +285,7 @@ def malicious_committee_is_replaced(network):
     pay_everywhere(router, accounts)
     expect(all(router.receipt(one)["status"] for one in sent), "a transfer has failed")
     network.audit(accounts, range(first, router.eth.block_number + 1))
-    router.wait("the network to be healthy", lambda: network.health() == ("healthy", set()))
+    poll_command("the network to be healthy", lambda: network.health() == ("healthy", set()))
 
 
 def handover_survives_a_snapshot_and_a_restart(network):

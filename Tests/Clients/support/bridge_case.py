@@ -7,6 +7,7 @@ import tempfile
 import unittest
 
 from nodes import Node
+from support.client import poll_command
 from support.paths import CONTRACTS, REPOSITORY
 from support.program import program_path
 from support.vyper_contracts import compiled
@@ -92,4 +93,4 @@ class Networks(unittest.TestCase):
         self.assertEqual((output, self.parent.eth.get_transaction_count(self.owner, "pending")), ("", nonce))
 
     def settled(self):
-        self.parent.wait("no transfer is in flight", lambda: not self.bridge("status")["transfers"])
+        poll_command("no transfer is in flight", lambda: not self.bridge("status")["transfers"])

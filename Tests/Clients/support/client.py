@@ -10,12 +10,18 @@ from support.constants import DEV0, STRANGER
 DEADLINE = 60
 
 
-def wait_until(what, condition):
+def wait_until(what, condition, pause=0.02):
     end = time.monotonic() + DEADLINE
-    while not condition():
+    while not (answer := condition()):
         if time.monotonic() > end:
             raise AssertionError(f"not within {DEADLINE} s: {what}")
-        time.sleep(0.02)
+        time.sleep(pause)
+    return answer
+
+
+def poll_command(what, condition):
+    """For a condition that starts a process, and stays true once it is. Asking without a long pause would fill a core."""
+    return wait_until(what, condition, pause=0.25)
 
 
 class Client:
