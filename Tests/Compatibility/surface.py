@@ -3,6 +3,7 @@
 
     surface.py PROGRAM               prints the surface of PROGRAM as JSON
     surface.py PROGRAM OLD.json...   lists what these files have and PROGRAM lacks; exit code 1 if anything
+    surface.py PROGRAM Tests/Stores  the same for the surface.json of each release
 """
 import json
 import re
@@ -79,7 +80,8 @@ if __name__ == "__main__":
     if len(sys.argv) == 2:
         print(json.dumps(now, indent=0))
         sys.exit()
-    old = {name for file in sys.argv[2:] for name in json.loads(Path(file).read_text())}
+    files = [file for path in map(Path, sys.argv[2:]) for file in list(path.glob("*/surface.json")) or [path]]
+    old = {name for file in files for name in json.loads(file.read_text())}
     gone = sorted(old - set(now))
     print(*gone, f"{len(old) - len(gone)} of {len(old)} kept", sep="\n")
     sys.exit(bool(gone))

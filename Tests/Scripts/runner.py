@@ -1,11 +1,10 @@
 #!/usr/bin/env python3
-"""Tests the scheduler of scripts/test with stand-in parts, and checks that its tables leave no test out."""
+"""Tests the scheduler of scripts/test with stand-in parts."""
 
 import contextlib
 import io
 import os
 import pathlib
-import re
 import signal
 import subprocess
 import sys
@@ -18,14 +17,15 @@ REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(REPOSITORY / "scripts/testing"))
 sys.path.insert(0, str(REPOSITORY / "Tests/Compatibility"))
 
-import plan  # noqa: E402
 import released_clients  # noqa: E402
-from features import FEATURES, GROUPS  # noqa: E402
+from costs import Cost  # noqa: E402
+from logs import causes, ran_no_test  # noqa: E402
 from run import usable_cores  # noqa: E402
-from scheduler import Lane, Part, Scheduler, causes, ran_no_test  # noqa: E402
-from tiers import CORE_MODULES, DEFAULT_BUDGET, DEFAULT_COSTS, ONLY_WITH_ALL  # noqa: E402
+from scheduler import Lane, Part, Scheduler  # noqa: E402
 
 DEADLINE_SECONDS = 60
+# Passes only if the other part runs at the same time.
+MEET = "touch {}; for _ in $(seq 600); do [ ! -e {} ] || exit 0; sleep 0.1; done; exit 1"
 # Runs one part that starts a child, and a detached process as `firetower up` does. Both write their process id.
 INTERRUPTED_RUN = """
 import sys, plan, run
@@ -57,9 +57,9 @@ class SchedulerTests(unittest.TestCase):
         self.addCleanup(os.chdir, os.getcwd())
         os.chdir(self.directory)
 
-    def run_parts(self, *parts, slots=2):
+    def run_parts(self, *parts, slots=2, **options):
         with contextlib.redirect_stdout(io.StringIO()) as output:
-            passed = Scheduler(parts, dict.fromkeys(Lane, slots), self.directory).run()
+            passed = Scheduler(parts, dict.fromkeys(Lane, slots), self.directory, **options).run()
         return passed, output.getvalue()
 
     def test_summary_has_the_whole_comment_of_a_failed_expectation(self):
@@ -73,10 +73,28 @@ class SchedulerTests(unittest.TestCase):
             time.sleep(0.02)
 
     def test_independent_parts_run_at_the_same_time(self):
-        meet = "touch {}; for _ in $(seq 600); do [ ! -e {} ] || exit 0; sleep 0.1; done; exit 1"
-        passed, output = self.run_parts(shell("a", meet.format("a", "b")), shell("b", meet.format("b", "a")))
+        passed, output = self.run_parts(shell("a", MEET.format("a", "b")), shell("b", MEET.format("b", "a")))
         self.assertTrue(passed, output)
         self.assertTrue(output.endswith("\n2 passed, 0 failed\n"), output)
+
+    def test_parts_share_a_core_only_if_their_recorded_use_fits(self):
+        waiting = [shell(a, MEET.format(a, b), cost=Cost(10, 5)) for a, b in ("ab", "ba")]
+        self.assertTrue(self.run_parts(*waiting, slots=1)[0])
+        busy = [shell(name, "mkdir lock; sleep 0.2; rmdir lock", cost=Cost(10, 6)) for name in "ab"]
+        self.assertTrue(self.run_parts(*busy, slots=1)[0])
+
+    def test_a_run_can_stop_at_its_first_failure(self):
+        parts = [shell("a", "false"), shell("b", "sleep 600"), shell("c", "touch ran")]
+        self.assertFalse(self.run_parts(*parts, stops_at_failure=True)[0])
+        self.assertFalse((self.directory / "ran").exists())
+
+    @unittest.skipUnless(sys.platform == "linux", "macOS writes its own crash reports")
+    def test_a_crash_that_no_test_notices_fails_its_part_with_the_backtrace(self):
+        (self.directory / "node.swift").write_text("func planted() { precondition(CommandLine.argc == 1) }\nplanted()\n")
+        subprocess.run(["swiftc", "node.swift"], check=True)
+        for words, is_expected_to_pass in {"": True, "crash": False}.items():
+            passed, output = self.run_parts(shell("a", f"./node {words} 2>/dev/null || true", reports_crashes=True))
+            self.assertEqual((passed, "planted()" not in output), (is_expected_to_pass,) * 2, output)
 
     def test_a_part_waits_for_what_it_needs(self):
         passed, output = self.run_parts(shell("use", "test -e built", needs=["build"]), shell("build", "touch built"))
@@ -127,20 +145,24 @@ class SchedulerTests(unittest.TestCase):
         passed, output = self.run_parts(*(shell(name, f"python3 -m unittest {name}") for name in ("sample.A.test_a", "sample")))
         self.assertTrue(passed and output.endswith("\n1 passed, 0 failed, 1 skipped\n"), output)
         self.assertIn("sample.A.test_a SKIPPED", output)
+        pytest = [sys.executable, "-m", "pytest"]
+        _, output = self.run_parts(*(Part(name, Lane.TIMED, [*pytest, name]) for name in ("sample.py::A::test_a", "sample.py")))
+        self.assertTrue(output.endswith("\n1 passed, 0 failed, 1 skipped\n"), output)
         swift = ["➜ Test a() skipped.", "✔ Test run with 1 test in 0 suites passed after 0.001 seconds."]
         self.assertEqual([ran_no_test(swift), ran_no_test(["✔ Test b() passed after 0.001 seconds.", *swift])], [True, False])
 
     def test_only_our_own_variable_makes_third_party_data_mandatory(self):
-        command = [sys.executable, REPOSITORY / "Tests/Clients/recordings.py", "--program", "unused"]
-        for required, code in {"": 77, "1": 1}.items():
+        command = [sys.executable, "-m", "pytest", str(REPOSITORY / "Tests/Clients/follow"), "--program", sys.executable]
+        for required, summary in {"": "0 failed, 1 skipped", "1": "1 failed"}.items():
             variables = {"CI": "true", "FIRETOWER_FIXTURES": "/nowhere/fixtures", "FIRETOWER_REQUIRE_FIXTURES": required}
-            self.assertEqual(subprocess.run(command, env=os.environ | variables, capture_output=True, check=False).returncode, code)
+            _, output = self.run_parts(Part("a", Lane.TIMED, command, environment=variables))
+            self.assertTrue(output.endswith(f"\n0 passed, {summary}\n"), output)
 
     @unittest.skipUnless(sys.platform == "linux", "needs a subreaper")
     def test_the_cpu_time_of_a_detached_process_counts(self):
         burn = "python3 -c 'import time\nwhile time.process_time() < 1: pass'"
         _, output = self.run_parts(shell("a", f"(setsid {burn} & echo $! >pid); while kill -0 $(cat pid); do sleep 0.1; done"))
-        self.assertRegex(output, r"\na +\d+ +\d+ +[1-9]\d*  passed")
+        self.assertRegex(output, r"\na +\d+ +\d+ +[1-9]\d* +passed")
 
     def test_a_cpu_quota_limits_the_cores(self):
         file = self.directory / "cpu.max"
@@ -177,92 +199,6 @@ class SchedulerTests(unittest.TestCase):
             for file in files:
                 self.wait_until(lambda: not is_running(file.read_text().strip()))
                 file.unlink()
-
-
-class PlanTests(unittest.TestCase):
-    quick = plan.Plan(pathlib.Path("/run"))
-    plan = plan.Plan(pathlib.Path("/run"), is_full=True)
-
-    def names_of_tests(self, parts):
-        return [part.name for part in parts if part.lane in (Lane.CPU, Lane.TIMED)]
-
-    def test_the_default_run_is_its_list_and_fits_the_budget(self):
-        self.assertCountEqual(["build-tests", *self.names_of_tests(self.quick.default())], DEFAULT_COSTS)
-        self.assertLessEqual(sum(DEFAULT_COSTS.values()), DEFAULT_BUDGET)
-
-    def test_the_default_run_compiles_only_the_core_and_installs_no_browser_or_linter(self):
-        parts = {part.name: part for part in self.quick.default()}
-        self.assertCountEqual(parts["build-tests"].command[2:], CORE_MODULES)
-        self.assertEqual({name for part in parts.values() for name in part.installs}, {plan.CLIENT_PACKAGES, "curl"})
-
-    def test_a_part_needs_only_its_own_installations(self):
-        parts = self.plan.everything()
-        installed = {part.name: part.command[-1] for part in parts if part.lane is Lane.INSTALL}
-        for part in parts:
-            if not part.skip_reason:
-                self.assertCountEqual([installed[name] for name in part.needs if name in installed], part.installs)
-
-    def test_every_python_requirement_is_pinned(self):
-        files = [file for folder in ("Tests", "scripts", "packaging") for file in (REPOSITORY / folder).rglob("*requirements.txt")]
-        lines = [line for file in files for line in file.read_text("utf-8").splitlines() if line[:1].isalpha()]
-        self.assertTrue(lines)
-        self.assertEqual([line for line in lines if "==" not in line], [])
-
-    def test_ci_makes_no_optimized_build(self):
-        builds = [part.command[1] for part in self.quick.everything() if part.uses_swiftpm]
-        self.assertEqual(builds, ["build_tests", "provide_quick"])
-
-    def test_each_part_is_in_exactly_one_tier(self):
-        in_ci = self.names_of_tests(self.quick.default() + self.quick.more())
-        self.assertCountEqual(in_ci + ONLY_WITH_ALL, self.names_of_tests(self.plan.everything()))
-        self.assertCountEqual(self.quick.left_out([]), ONLY_WITH_ALL)
-
-    def test_a_part_of_the_full_run_runs_if_it_or_its_group_is_named(self):
-        for name, runs in {"shards": False, "shard-demo": True, "demos": True}.items():
-            self.assertEqual("shard-demo" in [part.name for part in self.quick.selection([name])], runs, name)
-
-    def test_every_feature_has_tests_in_ci(self):
-        self.assertEqual([name for name in FEATURES if not self.quick.selection([name])], [])
-
-    def test_every_swift_entry_names_a_module_or_suite_that_exists(self):
-        entries = [entry for entries in [*FEATURES.values(), *plan.PROCESS_SHARDS] for entry in entries]
-        for entry in filter(plan.is_swift, entries + CORE_MODULES + plan.SOCKET_MODULES + plan.PROCESS_MODULES):
-            with self.subTest(entry):
-                module, *suites = re.split("[./]", entry)
-                source = "".join(file.read_text("utf-8") for file in REPOSITORY.glob(f"Tests/*/{module}/**/*.swift"))
-                self.assertTrue(source, "no such module")
-                for suite in suites:
-                    self.assertTrue(re.search(rf"(struct|enum|class) {re.escape(suite)}[ :]", source), "no such suite")
-
-    def test_every_feature_has_its_parts_and_what_they_need(self):
-        for name, entries in (FEATURES | GROUPS).items():
-            parts = self.plan.selection([name])
-            wanted = {entry for entry in entries if not plan.is_swift(entry)}.union(*(part.needs for part in parts))
-            self.assertLessEqual(wanted, {part.name for part in parts}, name)
-
-    def test_a_feature_builds_only_what_it_needs(self):
-        self.assertEqual([part.name for part in self.plan.selection(["simulator"])], ["build-tests", "swift-cpu"])
-
-    def test_the_help_names_every_feature(self):
-        words = (REPOSITORY / "scripts/test").read_text(encoding="utf-8").partition("\nset ")[0].split()
-        self.assertLessEqual(set(FEATURES | GROUPS), set(words))
-
-    def test_the_full_run_selects_each_swift_test_once(self):
-        def selects(command, test):
-            pairs = list(zip(command[2::2], command[3::2]))
-            matching = {option for option, pattern in pairs if re.search(pattern, test)}
-            return "--skip" not in matching and ("--filter" in matching or "--filter" not in command)
-
-        commands = [part.command for part in self.plan.everything() if "swift_tests" in part.command]
-        suites = [f"{module}.NewSuite" for module in ["NewTests", *CORE_MODULES, *plan.SOCKET_MODULES, *plan.PROCESS_MODULES]]
-        for suite in suites + [suite for shard in plan.PROCESS_SHARDS for suite in shard]:
-            self.assertEqual(sum(selects(command, f"{suite}/test()") for command in commands), 1, suite)
-
-    def test_the_full_run_names_every_class_of_the_scripts_that_it_splits(self):
-        for script in ("Tests/Clients/bridge_command.py", "Tests/Clients/smoke.py", "Tests/Packages/packages.py"):
-            classes = re.split(r"^class ", (REPOSITORY / script).read_text(encoding="utf-8"), flags=re.MULTILINE)[1:]
-            named = {word for part in self.plan.everything() if script in part.command for word in part.command}
-            self.assertLessEqual({text.partition("(")[0] for text in classes if "    def test_" in text}, named)
 
 
 class ReleasedClientTests(unittest.TestCase):

@@ -10,15 +10,17 @@ import tempfile
 from pathlib import Path
 from types import FrameType
 
-from features import FEATURES, GROUPS
-from plan import STEPS, Plan, UnknownNameError
+from catalog import DeclarationError
+from changes import ChangeError, Impact, changed_files, output_of
+from costs import UNKNOWN, read_costs, write_costs
+from plan import SHARES, Plan, UnknownNameError
 from scheduler import STOP_SIGNALS, Lane, Part, Scheduler
-from tiers import DEFAULT_COSTS, ONLY_WITH_ALL
+from swift_parts import STEPS
 
 LOGS = Path(".build/test-logs")
 CPU_QUOTA: Path = Path("/sys/fs/cgroup/cpu.max")
 MORE_ADDS: str = (
-    "`scripts/test more` adds the rest of what CI runs: linters, the other Swift tests, conformance suites, older stored "
+    "`scripts/test more` adds linters, the other Swift tests, conformance suites, older stored "
     "networks, and each feature in depth.")
 ALL_ADDS: str = (
     "`scripts/test all` runs everything on the optimized program, and adds all seeds, packages, third-party frameworks, "
@@ -33,8 +35,8 @@ def usable_cores(quota_file: Path = CPU_QUOTA) -> int:
 
 
 def slots(is_optimized: bool) -> dict[Lane, int]:
-    # Optimized nodes mostly wait, so there can be more timed parts than cores. A Swift test run uses all cores, and the
-    # second CPU slot fills its gaps.
+    # The recorded costs are those of the quick program, and the optimized one needs less. A Swift test run uses all cores,
+    # and the second CPU slot fills its gaps.
     return {Lane.TIMED: usable_cores() + is_optimized, Lane.CPU: 2, Lane.SETUP: 1, Lane.INSTALL: 1}
 
 
@@ -63,6 +65,44 @@ def kill_leftovers(directory: Path) -> None:
                 os.kill(int(line.split()[0]), signal.SIGKILL)
 
 
+def share(plan: Plan, words: list[str]) -> list[Part]:
+    numbers = [str(number) for number in range(1, SHARES + 1)]
+    words = words or [numbers[int(output_of("git", "rev-parse", "HEAD"), 16) % SHARES]]
+    if len(words) > 1 or words[0] not in numbers:
+        sys.exit(f"firetower: usage: scripts/test share [NUMBER from 1 to {SHARES}]")
+    names = plan.shares()[int(words[0]) - 1]
+    print(f"`scripts/test share {words[0]}` (of {SHARES}) runs: {' '.join(names)}", flush=True)
+    return plan.parts_of(names)
+
+
+def changed(plan: Plan, words: list[str], is_full: bool) -> tuple[list[Part], list[str]]:
+    commits = [word for word in words if word != "--list"] or ["HEAD"]
+    if len(commits) > 1:
+        sys.exit("firetower: usage: scripts/test [all] changed [COMMIT] [--list]")
+    files = changed_files(commits[0])
+    if not files:
+        sys.exit(f"firetower: nothing has changed since {commits[0]}; name an earlier commit, as in `scripts/test changed HEAD~1`")
+    impact = Impact(plan.catalog)
+    affected = {entry for file in files for entry in impact.of(file)} - set(plan.tier("by-name"))
+    left_out = set() if is_full else affected.intersection(plan.tier("all"))
+    if "--list" in words:
+        print(*sorted(affected - left_out), sep="\n")
+        sys.exit()
+    # The run stops at its first failure, so the short parts go first.
+    parts = sorted(plan.parts_of(sorted(affected - left_out)), key=lambda part: (part.cost or UNKNOWN).seconds)
+    return parts, [f"`scripts/test all changed {commits[0]}` also runs: {', '.join(sorted(left_out))}"] if left_out else []
+
+
+def print_names(plan: Plan) -> None:
+    for name, feature in sorted(plan.catalog.features.items()):
+        print(f"{name}: {feature.about}" if feature.about else name, *plan.catalog.entries(name), sep="\n    ")
+    print("the default run", *(part.name for part in plan.default() if part.lane in (Lane.CPU, Lane.TIMED)), sep="\n    ")
+    print("only with `all`", *plan.tier("all"), sep="\n    ")
+    for number, names in enumerate(plan.shares(), 1):
+        print(f"share {number}", *names, sep="\n    ")
+    print("all parts", *sorted(plan.catalog.parts), sep="\n    ")
+
+
 def choose(plan: Plan, names: list[str]) -> tuple[list[Part], list[str]]:
     """The parts to run, and the lines that say what longer runs add."""
     if not names:
@@ -74,6 +114,10 @@ def choose(plan: Plan, names: list[str]) -> tuple[list[Part], list[str]]:
     selected = [name for name in names if name != "all"]
     if not selected:
         return plan.everything(), []
+    if selected[0] == "share":
+        return share(plan, selected[1:]), []
+    if selected[0] == "changed":
+        return changed(plan, selected[1:], is_full="all" in names)
     left_out = plan.left_out(selected)
     advice = f"`scripts/test all {' '.join(selected)}` also runs: {', '.join(left_out)}"
     return plan.selection(selected), [advice] if left_out else []
@@ -82,15 +126,18 @@ def choose(plan: Plan, names: list[str]) -> tuple[list[Part], list[str]]:
 def run(names: list[str], directory: Path) -> bool:
     plan = Plan(directory, is_full="all" in names)
     if names == ["list"]:
-        tiers = {"the default run": list(DEFAULT_COSTS), "only with `all`": ONLY_WITH_ALL, "all parts": plan.script_names()}
-        for name, entries in (FEATURES | GROUPS | tiers).items():
-            print(name, *entries, sep="\n    ")
+        print_names(plan)
         return True
     parts, advice = choose(plan, names)
     if os.geteuid() != 0:
         install_in_foreground(parts)
     LOGS.mkdir(parents=True, exist_ok=True)
-    passed = Scheduler(parts, slots(is_optimized="all" in names), LOGS).run()
+    scheduler = Scheduler(parts, slots(is_optimized="all" in names), LOGS, stops_at_failure="changed" in names)
+    passed = scheduler.run()
+    if "all" not in names:
+        # In a selection, a Swift part has only some of its tests.
+        measured = {name: cost for name, cost in scheduler.measured().items() if name in plan.catalog.parts or names in ([], ["more"])}
+        write_costs(read_costs() | measured, LOGS / "costs.tsv")
     for line in advice:
         print(line)
     return passed
@@ -109,6 +156,8 @@ def main() -> None:
         sys.exit(0 if run(sys.argv[1:], directory) else 1)
     except UnknownNameError as error:
         sys.exit(f"firetower: there is no feature or part named {error}; `scripts/test list` prints them")
+    except (ChangeError, DeclarationError) as error:
+        sys.exit(f"firetower: {error}")
     finally:
         kill_leftovers(directory)
         shutil.rmtree(directory, ignore_errors=True)

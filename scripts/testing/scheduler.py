@@ -2,9 +2,7 @@
 
 import contextlib
 import enum
-import itertools
 import os
-import re
 import shutil
 import signal
 import subprocess
@@ -14,21 +12,17 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from costs import UNKNOWN, Cost
+from crashes import CrashReports
+from logs import NOTICE_LINE, causes, excerpt, ran_no_test
+
 # The exit code of a part that cannot run on this machine. The last line of its log says why.
 SKIPPED = 77
 REAPER: list[str] = [sys.executable, "-S", str(Path(__file__).with_name("reaper.py"))]
 POLL_SECONDS = 0.1
 # How long an interrupted part has to remove its networks before it is killed.
 CLEANUP_SECONDS_MAX = 15
-TAIL_LINES_MAX = 60
-ERROR_LINES_MAX = 40
 STOP_SIGNALS: list[signal.Signals] = [signal.SIGINT, signal.SIGTERM, signal.SIGHUP]
-# Of each part that fails, repeated at the end: a CI service may keep only the end of the output.
-SUMMARY_LINES_MAX = 6
-COMMENT_LENGTH_MAX: int = 1_000
-ERROR_LINE = re.compile(r"recorded an issue|^✘|Fatal error|error: |^(FAIL|ERROR): |^\w+\.py: |^\w+(\.\w+)+: |^\w+Error\b")
-# A part that passes can say in such a line what it left out.
-NOTICE_LINE = re.compile(r"\*\*\* .* \*\*\*|^OK \(skipped=\d+\)")
 # Each running part with deadlines gets one of these as FIRETOWER_PORTS, which also limits their number.
 PORT_RANGES: list[str] = [f"{first}-{first + 2_999}" for first in range(14_000, 32_000, 3_000)]
 
@@ -64,6 +58,14 @@ class Part:
     environment: Mapping[str, str] = field(default_factory=dict)
     # Why it cannot run on this machine.
     skip_reason: str | None = None
+    cost: Cost | None = None
+    # Whether it fails if a Swift program crashes, even one whose end no test notices.
+    reports_crashes: bool = False
+
+    @property
+    def load(self) -> float:
+        """How much of its lane it takes."""
+        return (self.cost or UNKNOWN).cores if self.lane is Lane.TIMED else 1
 
 
 class Outcome(enum.Enum):
@@ -87,12 +89,16 @@ class Job:
     process: subprocess.Popen[bytes]
     started: float
     ports: str | None
+    crashes: CrashReports | None
 
 
 class Scheduler:
     """Starts each part as soon as it can run. Among those that can, the earlier one in the list goes first."""
 
-    def __init__(self, parts: Sequence[Part], slots: Mapping[Lane, int], logs: Path) -> None:
+    def __init__(self, parts: Sequence[Part], slots: Mapping[Lane, int], logs: Path, stops_at_failure: bool = False) -> None:
+        """The slots of the lane with deadlines are cores, which parts share by their recorded CPU use."""
+        self._parts: dict[str, Part] = {part.name: part for part in parts}
+        self._stops_at_failure: bool = stops_at_failure
         self._waiting = list(parts)
         self._slots = slots
         self._logs = logs
@@ -104,7 +110,7 @@ class Scheduler:
     def run(self) -> bool:
         """Returns whether no part failed. Whatever ends the run also ends the running parts."""
         try:
-            while self._waiting or self._running:
+            while (self._waiting or self._running) and not (self._stops_at_failure and self._count(Outcome.FAILED)):
                 waiting = len(self._waiting)
                 with signals_deferred():
                     self._start_ready_parts()
@@ -116,6 +122,12 @@ class Scheduler:
             self._stop_running_jobs()
         self._print_summary()
         return self._count(Outcome.FAILED) == 0
+
+    def measured(self) -> dict[str, Cost]:
+        """The times of the tests that have passed."""
+        return {
+            name: Cost(result.seconds, result.cpu_seconds) for name, result in self._results.items()
+            if result.outcome is Outcome.PASSED and self._parts[name].lane in (Lane.CPU, Lane.TIMED)}
 
     def _now(self) -> float:
         return time.monotonic() - self._epoch
@@ -148,7 +160,7 @@ class Scheduler:
             is_building = any(other.uses_swiftpm for other in running + self._waiting)
             if (is_building and not part.uses_swiftpm) or not self._free_ports():
                 return False
-        return sum(other.lane is part.lane for other in running) < self._slots[part.lane]
+        return sum(other.load for other in running if other.lane is part.lane) + part.load <= self._slots[part.lane]
 
     def _free_ports(self) -> str | None:
         return next((ports for ports in PORT_RANGES if all(job.ports != ports for job in self._running)), None)
@@ -158,12 +170,14 @@ class Scheduler:
         prefix = lowest_priority() if part.lane is Lane.CPU else ["env"]
         ports = self._free_ports() if part.lane is Lane.TIMED else None
         environment = {**os.environ, **part.environment, **({"FIRETOWER_PORTS": ports} if ports else {})}
+        crashes = CrashReports(environment.get("TMPDIR")) if part.reports_crashes else None
+        environment |= crashes.environment if crashes else {}
         with self._log(part.name).open("wb") as log:
             # A process group, not a session: Linux compares nice values only within a session.
             process = subprocess.Popen(
                 [*REAPER, *prefix, *part.command], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 env=environment, preexec_fn=prepare_child)
-        self._running.append(Job(part, process, self._now(), ports))
+        self._running.append(Job(part, process, self._now(), ports, crashes))
         print(f"{self._now():5.0f} s  {part.name} started", flush=True)
 
     def _collect_finished_jobs(self) -> None:
@@ -174,14 +188,17 @@ class Scheduler:
             if code is None:
                 continue
             self._running.remove(job)
+            reports = job.crashes.take() if job.crashes else []
+            with self._log(job.part.name).open("ab") as log:
+                log.writelines(reports)
             lines = self._log(job.part.name).read_text(encoding="utf-8", errors="replace").splitlines()
             if code == 0 and ran_no_test(lines):
                 code, lines = SKIPPED, [" ".join(["no test ran", *dict.fromkeys(filter(NOTICE_LINE.search, lines))])]
-            outcome = {0: Outcome.PASSED, SKIPPED: Outcome.SKIPPED}.get(code, Outcome.FAILED)
+            outcome = Outcome.FAILED if reports else {0: Outcome.PASSED, SKIPPED: Outcome.SKIPPED}.get(code, Outcome.FAILED)
             notes = {
                 Outcome.PASSED: list(dict.fromkeys(filter(NOTICE_LINE.search, lines))),
                 Outcome.SKIPPED: lines[-1:],
-                Outcome.FAILED: [f"exit code {code}, see {self._log(job.part.name)}"],
+                Outcome.FAILED: ["a process crashed," if reports else f"exit code {code},", f"see {self._log(job.part.name)}"],
             }[outcome]
             seconds, cpu_seconds = self._now() - job.started, children_cpu_seconds() - cpu_before
             self._record(job.part, Result(outcome, job.started, seconds, cpu_seconds, " ".join(notes)))
@@ -208,14 +225,17 @@ class Scheduler:
     def _print_summary(self) -> None:
         print("".join(f"{line}\n" for line in self._causes), end="")
         width = max(len(name) for name in ["part", *self._results])
-        print(f"\n{'part':{width}}  start  seconds    CPU  result")
+        print(f"\n{'part':{width}}  start  seconds    CPU  recorded  result")
         for name, result in sorted(self._results.items(), key=lambda item: item[1].started):
+            cost = self._parts[name].cost
             print(
                 f"{name:{width}}  {result.started:5.0f}  {result.seconds:7.0f}  {result.cpu_seconds:5.0f}",
-                f" {result.outcome.value}  {result.note}".rstrip())
+                f"{cost.cpu_seconds:9.0f}" if cost else " " * 9, f" {result.outcome.value}  {result.note}".rstrip())
         print(f"{'total':{width}}  {'':5}  {self._now():7.0f}  {children_cpu_seconds():5.0f}\n")
         skipped = f", {self._count(Outcome.SKIPPED)} skipped" if self._count(Outcome.SKIPPED) else ""
-        print(f"{self._count(Outcome.PASSED)} passed, {self._count(Outcome.FAILED)} failed{skipped}", flush=True)
+        unfinished = len(self._parts) - len(self._results)
+        rest = f", {unfinished} not run" if unfinished else ""
+        print(f"{self._count(Outcome.PASSED)} passed, {self._count(Outcome.FAILED)} failed{skipped}{rest}", flush=True)
 
 
 @contextlib.contextmanager
@@ -248,34 +268,3 @@ def signal_group(job: Job, number: signal.Signals) -> None:
     # The group may have ended already.
     with contextlib.suppress(ProcessLookupError, PermissionError):
         os.killpg(job.process.pid, number)
-
-
-def ran_no_test(lines: Sequence[str]) -> bool:
-    """Swift Testing and unittest both report success if they have skipped every test."""
-    log = "\n".join(lines)
-    if re.search(r"^\S+ +Test run with \d+ test", log, re.MULTILINE):
-        return not re.search(r"^\S+ +Test (?!run with ).* passed after", log, re.MULTILINE)
-    runs = re.findall(r"^Ran (\d+) tests? in .*\n\nOK(?: \(skipped=(\d+)\))?$", log, re.MULTILINE)
-    return bool(runs) and all(int(total) <= int(skipped or 0) for total, skipped in runs)
-
-
-def excerpt(lines: Sequence[str]) -> list[str]:
-    """The end of a log, after the error messages that came before it."""
-    return [*error_lines(lines[:-TAIL_LINES_MAX])[:ERROR_LINES_MAX], *lines[-TAIL_LINES_MAX:]]
-
-
-def causes(lines: Sequence[str]) -> list[str]:
-    """The first errors and the last lines of a log. Python names an exception only after its traceback."""
-    return list(dict.fromkeys([*error_lines(lines)[:SUMMARY_LINES_MAX], *lines[-SUMMARY_LINES_MAX:]]))
-
-
-def error_lines(lines: Sequence[str]) -> list[str]:
-    errors = []
-    for index, (before, line) in enumerate(itertools.pairwise(["", *lines])):
-        # Swift Testing prints the comment of a failed expectation below it, with further lines indented.
-        if line.startswith("↳") and "recorded an issue" in before:
-            rest = itertools.takewhile(lambda text: text.startswith(" "), lines[index + 1:])
-            errors.append(" ".join([line, *map(str.strip, rest)])[:COMMENT_LENGTH_MAX])
-        elif ERROR_LINE.search(line):
-            errors.append(line)
-    return errors

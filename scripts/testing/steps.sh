@@ -1,12 +1,10 @@
 #!/usr/bin/env bash
-# The steps of scripts/test that need a shell. plan.py says which part runs which step.
+# The steps of scripts/test that need a shell.
 #   scripts/testing/steps.sh FUNCTION [ARGUMENT...]
 set -euo pipefail
 
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
-# shellcheck source-path=SCRIPTDIR source=clients.sh
-. "$(dirname "${BASH_SOURCE[0]}")/clients.sh"
 
 # provide_release DESTINATION and provide_quick DESTINATION copy a program for the tests. A build may replace the original
 # while they run, and an unprivileged user may be unable to read the checkout.
