@@ -21,9 +21,9 @@ from typing import NamedTuple
 REPOSITORY = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(REPOSITORY / "Tests/Clients"))
 
-import fixtures  # noqa: E402
+from support import fixtures  # noqa: E402
 
-RELEASE = "5d1ee48c"
+RELEASE = "52e008ef"
 PRINT_COMMAND = """
 import json, pathlib, sys, plan
 [part] = [part for part in plan.Plan(pathlib.Path(sys.argv[1])).selection([sys.argv[2]]) if part.name == sys.argv[2]]
@@ -39,17 +39,7 @@ class Difference(NamedTuple):
     wrong_result: str
 
 
-EXPECTED_DIFFERENCES = [
-    Difference(
-        "history", r"test_old_state_is_refused_and_the_network_continues.*KeyError: 'error'",
-        "with pruneHistory, evm_revert failed for a valid snapshot, which 575a88c had restored"),
-    Difference(
-        "anvil-compatibility", r"test_every_method_is_treated_as_listed.*AssertionError: Items in the second set but not the first",
-        "18 of anvil's methods were absent, and the script requires that they still are"),
-    Difference(
-        "anvil-compatibility", r"test_every_option_is_treated_as_listed.*assertLessEqual\(declared - own",
-        "some of anvil's options were refused, and the script allows no option that its manual lacks"),
-]
+EXPECTED_DIFFERENCES = []
 
 
 def failures(code, output):
@@ -87,19 +77,17 @@ def check_out(tree):
 def run(part, tree):
     directory = Path(os.environ["FIRETOWER_NODE"]).parent
     command = subprocess.check_output([sys.executable, "-c", PRINT_COMMAND, directory, part], cwd=tree / "scripts/testing")
-    # In that release, CI=true made the fixtures mandatory.
-    variables = {"FIRETOWER_FIXTURES": str(fixtures.FIXTURES), "CI": "true" if fixtures.ARE_REQUIRED else ""}
+    variables = {"FIRETOWER_FIXTURES": str(fixtures.FIXTURES)}
     done = subprocess.run(
         json.loads(command), cwd=tree, env=os.environ | variables, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
         text=True, errors="replace", check=False)
     print(done.stdout, end="")
+    if done.returncode == fixtures.SKIPPED:
+        sys.exit(done.returncode)
     return failures(done.returncode, done.stdout)
 
 
 def main(part):
-    if part == "follow-recordings":
-        # That script reported success if it ran nothing.
-        fixtures.exit_unless_available(fixtures.CASES / "follow.py")
     with tempfile.TemporaryDirectory(prefix="release-") as tree:
         # Some scripts run the nodes as another user.
         Path(tree).chmod(0o755)
