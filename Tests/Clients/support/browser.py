@@ -35,7 +35,7 @@ class Browser:
         try:
             port = self.wait("the browser listens", self.port)
             page = self.wait("the first tab", lambda: self.first_tab(port))
-            self.socket = connect(page["webSocketDebuggerUrl"], max_size=None)
+            self.socket = connect(page["webSocketDebuggerUrl"], max_size=None, legacy=True)
             for domain in ["Runtime", "Log", "Page"]:
                 self.command(f"{domain}.enable")
             self.resize(width, height)
