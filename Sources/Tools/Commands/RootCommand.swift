@@ -78,7 +78,8 @@ package struct RootCommand: AsyncParsableCommand {
                 let complaint: String = UsageHint.added(
                     to: ValueHint.added(to: text, about: arguments), about: arguments)
                 code.isSuccess
-                    ? Console.print(HelpText.withoutOlderSpellings(text)) : Console.complain(complaint + "\n")
+                    ? Console.print(HelpLayout.arranged(HelpText.withoutOlderSpellings(text), for: arguments))
+                    : Console.complain(complaint + "\n")
             }
             exit(withError: code)
         }

@@ -21,7 +21,7 @@ struct UpCommand: ResultCommand {
 
     @OptionGroup var settings: UpSettingOptions
     @Option(
-        help: ArgumentHelp("A JSON file with the network's settings. The options above override it.", valueName: "file")
+        help: ArgumentHelp("A JSON file with the network's settings. Other options override it.", valueName: "file")
     )
     var manifest: String?
     @Option(

@@ -64,6 +64,19 @@ class Tree(unittest.TestCase):
                 self.assertCountEqual(re.findall(r"^  (?:-\w, )?--([\w-]+)(?: |$)", text, re.M), options(command), path)
                 self.assertEqual("--wait [<time>]" in text, "wait" in options(command), path)
 
+    def test_long_help_starts_with_the_common_options(self):
+        for name, first in {"up": "validators", "prepare": "validators", "anvil": "port", "inject": "list", "simulate": "seed"}.items():
+            start = "\n".join(run(name, "--help").stdout.splitlines()[:12])
+            self.assertEqual(re.findall(r"COMMON OPTIONS:\n  (?:-\w, )?--([\w-]+)", start), [first], name)
+
+    def test_only_the_full_help_has_the_node_limits(self):
+        for name in ("up", "run"):
+            short = run(name, "--help").stdout
+            self.assertNotIn("callGasMax", short)
+            self.assertIn(f"`firetower help {name} --all`", short)
+            self.assertIn("callGasMax 50000000", run("help", name, "--all").stdout)
+            self.assertIn("callGasMax 50000000", self.commands[name]["discussion"])
+
     def test_one_screen_names_every_command(self):
         short, names = run("--help").stdout, {path.split()[0] for path in self.commands} - {"help"}
         self.assertLessEqual(len(short.splitlines()), 45)

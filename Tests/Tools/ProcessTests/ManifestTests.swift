@@ -77,7 +77,7 @@ extension Processes {
             #expect(!run.succeeded)
             let words = "limits.callGasMax: expected an integer from 21000 to 500000000, found 5"
             #expect(run.errors.contains(words), "\(run.testDescription)")
-            for command in [["testnet", "up", "--help"], ["run", "--help"]] {
+            for command in [["help", "testnet", "up", "--all"], ["help", "run", "--all"]] {
                 let help = try await NodeProgram.Job(command).end(within: NodeProgram.runDeadline)
                 for limit in NodeLimit.allCases {
                     #expect(help.output.contains("\(limit.rawValue) "), "\(help.output)")
