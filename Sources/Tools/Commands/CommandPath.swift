@@ -42,11 +42,11 @@ struct UnknownCommand: Error, CustomStringConvertible {
     let known: [String]
 
     var description: String {
-        let place = place.joined(separator: " ")
-        let hint =
-            nearest(to: word, among: known).map { "did you mean `\(place) \($0)`?" }
-            ?? "the commands are \(known.joined(separator: ", "))"
-        return "`\(place)` has no command \(word): \(hint)"
+        let path: String = place.joined(separator: " ")
+        let problem: String = "`\(path)` has no command \(word)"
+        if let name = nearest(to: word, among: known) { return "\(problem): did you mean `\(path) \(name)`?" }
+        guard place.count > 1 else { return "\(problem).\n\n\(HelpText.commands)" }
+        return "\(problem): the commands are \(known.joined(separator: ", "))"
     }
 }
 

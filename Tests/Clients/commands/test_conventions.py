@@ -77,6 +77,11 @@ class Tree(unittest.TestCase):
             self.assertIn("callGasMax 50000000", run("help", name, "--all").stdout)
             self.assertIn("callGasMax 50000000", self.commands[name]["discussion"])
 
+    def test_an_unknown_command_gets_the_grouped_list(self):
+        result, overview = run("zebra"), run("--help").stdout
+        self.assertEqual((result.returncode, result.stdout), (USAGE, ""))
+        self.assertEqual(result.stderr, "Error: `firetower` has no command zebra.\n\n" + overview[overview.index("DAILY"):])
+
     def test_one_screen_names_every_command(self):
         short, names = run("--help").stdout, {path.split()[0] for path in self.commands} - {"help"}
         self.assertLessEqual(len(short.splitlines()), 45)

@@ -25,10 +25,13 @@ enum HelpText {
 
     /// One screen: the daily commands, and the names of the others.
     static var overview: String {
+        "\(RootCommand.configuration.abstract)\n\nUSAGE: \(Invocation.name) <command> [options]\n\n\(commands)"
+    }
+
+    /// The program's commands in their groups.
+    static var commands: String {
         let root: CommandConfiguration = RootCommand.configuration
-        var lines: [String] = [
-            root.abstract, "", "USAGE: \(Invocation.name) <command> [options]", "", "DAILY COMMANDS:",
-        ]
+        var lines: [String] = ["DAILY COMMANDS:"]
         lines += daily.map { row($0.command._commandName, [$0.summary]) } + ["", "MORE COMMANDS:"]
         var features: [String] = []
         for group in root.groupedSubcommands {
