@@ -2,7 +2,9 @@ import ArgumentParser
 import ChainClient
 import Configuration
 import Examples
+import JSON
 import Launcher
+import Platform
 import Primitives
 
 /// `firetower example NAME`: the embedded manifests, scenarios and samples, for users without a checkout.
@@ -22,6 +24,8 @@ struct ExampleCommand: ParsableCommand {
     var name: String?
     @Option(help: ArgumentHelp("Write the example's files to this directory.", valueName: "directory"))
     var output: String?
+    @Flag(help: "List each scenario with its summary. This is the default in a terminal.")
+    var summaries: Bool = false
 
     private static let groups: [(title: String, examples: [Example])] = [
         ("manifests", configurations(areScenarios: false)), ("scenarios", configurations(areScenarios: true)),
@@ -37,13 +41,11 @@ struct ExampleCommand: ParsableCommand {
     func validate() throws {
         guard output != "" else { throw ValidationError("--output: expected a directory, found an empty string") }
         guard output == nil || name != nil else { throw ValidationError("--output needs the name of an example") }
+        guard !summaries || name == nil else { throw ValidationError("expected either a name or --summaries") }
     }
 
     func run() throws {
-        guard let name else {
-            for (title, examples) in Self.groups { say("\(title): \(examples.map(\.name).joined(separator: ", "))") }
-            return
-        }
+        guard let name else { return try list() }
         let all = Self.groups.flatMap(\.examples)
         guard let example = all.first(where: { $0.name == name }) else {
             let hint = nearest(to: name, among: all.map(\.name)).map { "did you mean \($0)?" }
@@ -53,6 +55,22 @@ struct ExampleCommand: ParsableCommand {
             return try write(example, to: output ?? name)
         }
         Console.print(text.hasSuffix("\n") ? String(text.dropLast()) : text)
+    }
+
+    private func list() throws {
+        // Scripts read one line of names for each group.
+        let showsSummaries: Bool = summaries || isatty(STDOUT_FILENO) == 1
+        for (title, examples) in Self.groups where !showsSummaries || title != "scenarios" {
+            say("\(title): \(examples.map(\.name).joined(separator: ", "))")
+        }
+        guard showsSummaries else {
+            return Console.complain("`\(Invocation.alone("example --summaries"))` describes each scenario.\n")
+        }
+        var table: Table = .init("SCENARIO", "SUMMARY")
+        for file in ShippedFile.all.filter(\.isScenario).sorted(by: { $0.name < $1.name }) {
+            table.add(file.name, try file.document()["summary"]?.string ?? "")
+        }
+        for line in [""] + table.lines { say(line) }
     }
 
     private func write(_ example: Example, to directory: String) throws(TestnetError) {

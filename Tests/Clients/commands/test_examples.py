@@ -1,5 +1,6 @@
 """Checks that `firetower example` gives the repository's files unchanged, and never overwrites a file. Needs no network."""
 
+import json
 import pathlib
 import subprocess
 import tempfile
@@ -39,6 +40,11 @@ class Examples(unittest.TestCase):
         self.assertEqual(sorted(groups["manifests"]), sorted(path.stem for path in REPOSITORY.glob("configs/*.json")))
         names = [name for group in groups.values() for name in group]
         self.assertEqual(len(names), len(set(names)))
+
+    def test_each_scenario_is_listed_with_its_summary(self):
+        rows = self.example("--summaries").split("SUMMARY\n")[1].splitlines()
+        summaries = {path.stem: json.loads(path.read_bytes())["summary"] for path in REPOSITORY.glob("configs/scenarios/**/*.json")}
+        self.assertEqual(dict(row.split(maxsplit=1) for row in rows), summaries)
 
     def test_a_single_file_is_printed_unchanged(self):
         configs = {"default": REPOSITORY / "configs/default.json", "overspend": REPOSITORY / "configs/scenarios/overspend.json"}
