@@ -5,6 +5,7 @@ import FaultProofs
 import IncidentClient
 import Incidents
 import JSON
+import Lab
 import LabRunner
 import Launcher
 import Misconduct
@@ -121,9 +122,10 @@ struct InjectCommand: AsyncParsableCommand {
                             ]
                         }))
             }
-            for line in Reports.faultKinds(Injection.Fault.builtIn.map(FaultLab.Kind.init)) { say(line) }
-            say("\nFault files, which --print shows:")
-            for file in FaultFile.shipped { say("  \(file.name): \(try FaultFile(file).settings["summary"] ?? "")") }
+            let files: [FaultLab.Kind] = try ShippedFault.all().map {
+                FaultLab.Kind(name: $0.name, levels: $0.levels.map(\.rawValue), proof: $0.rule, summary: $0.summary)
+            }
+            for line in Reports.faultKinds(Injection.Fault.builtIn.map(FaultLab.Kind.init) + files) { say(line) }
         } else if callOff {
             try await cancel()
         } else if status {

@@ -56,22 +56,27 @@ struct RunScenarioCommand: AsyncParsableCommand {
 struct LabCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "lab",
-        abstract: "Inject every known fault, each into a new network, and report which nodes detect it.",
+        abstract: "Inject faults, each into a new network, and report which nodes detect it.",
         discussion: """
-            Runs all scenarios in a directory, one at a time. FIRST and ALL are the times from the fault to its first \
+            Without names, runs all scenarios in a directory, by default the fault catalog. The other faults of \
+            `inject --list` run when you name them.
+
+            FIRST and ALL are the times from the fault to its first \
             and last detection, accurate to 10 ms. VERIFY is the time to verify the slowest proof. Exits with 0 if \
             every scenario passes (green), and with 1 otherwise.
             """)
 
     private static let usualFolder = "configs/scenarios"
 
+    @Argument(help: "Run only these: faults from `inject --list`, scenario names, or fault ids such as B1.")
+    var names: [String] = []
     @Flag(help: "Print only a JSON object with the results of all scenarios.")
     var json = false
     @Flag(help: "Print the table as Markdown.")
     var markdown = false
     @Option(
         parsing: .upToNextOption,
-        help: "Run only these scenarios: scenario names, fault names, or fault ids such as B1.")
+        help: "The same as giving the names as arguments.")
     var only: [String] = []
     @Option(
         help: ArgumentHelp(
@@ -105,16 +110,24 @@ struct LabCommand: AsyncParsableCommand {
     }
 
     private func choose(from all: [Scenario]) throws -> [Scenario] {
-        guard !only.isEmpty else { return all }
+        let wanted: [String] = names + only
+        guard !wanted.isEmpty else { return all }
         func matches(_ scenario: Scenario, _ name: String) -> Bool {
-            scenario.name == name || scenario.fault == name
+            scenario.name == name || scenario.faultName == name
                 || scenario.faultID == name.uppercased()
         }
-        if let stranger = only.first(where: { name in !all.contains { matches($0, name) } }) {
-            let known = all.map(\.name).joined(separator: ", ")
-            throw ValidationError("--only: unknown scenario \(stranger); the scenarios are \(known)")
+        let missing: [String] = wanted.filter { name in !all.contains { matches($0, name) } }
+        let builtIn: [Scenario] =
+            scenarios == nil && !missing.isEmpty ? try Scenario.shipped() + ShippedFault.all().flatMap(\.scenarios) : []
+        if let stranger = missing.first(where: { name in !builtIn.contains { matches($0, name) } }) {
+            let known: [String] = (all + builtIn).map(\.name)
+            let hint: String =
+                nearest(to: stranger, among: known).map { "did you mean \($0)?" }
+                ?? "the scenarios are \(Set(known).sorted().joined(separator: ", "))"
+            throw ValidationError("unknown scenario \(stranger); \(hint)")
         }
-        return all.filter { scenario in only.contains { matches(scenario, $0) } }
+        return all.filter { scenario in wanted.contains { matches(scenario, $0) } }
+            + builtIn.filter { scenario in missing.contains { matches(scenario, $0) } }
     }
 }
 

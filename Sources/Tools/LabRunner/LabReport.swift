@@ -5,6 +5,7 @@ public import Lab
 internal import Launcher
 internal import Load
 import Primitives
+internal import Scenarios
 
 /// What came of many scenarios: the table, the summary, and the same for programs.
 public struct LabReport: Sendable {
@@ -39,8 +40,8 @@ public struct LabReport: Sendable {
 
     /// Faults all of whose scenarios are green, of those that were run.
     private var faults: (green: Int, all: Int) {
-        let names = Set(rows.compactMap(\.scenario.fault))
-        let green = names.filter { name in rows.filter { $0.scenario.fault == name }.allSatisfy(\.isGreen) }
+        let names = Set(rows.compactMap(\.scenario.faultName))
+        let green = names.filter { name in rows.filter { $0.scenario.faultName == name }.allSatisfy(\.isGreen) }
         return (green.count, names.count)
     }
 
@@ -88,7 +89,8 @@ public struct LabReport: Sendable {
         }
         let verifying = proofs.compactMap(\.verifying).max()
         return [
-            row.scenario.fault ?? row.scenario.name, row.scenario.faultID ?? "-", row.scenario.level?.rawValue ?? "-",
+            row.scenario.faultName ?? row.scenario.name, row.scenario.faultID ?? "-",
+            row.scenario.level?.rawValue ?? "-",
             detectedBy(row), assessment?.first.map(Self.milliseconds) ?? "-",
             assessment?.all.map(Self.milliseconds) ?? "-",
             kinds.isEmpty ? "-" : kinds.joined(separator: ", "), Self.range(proofs.map(\.byteCount)),
@@ -155,7 +157,7 @@ public struct LabReport: Sendable {
         func time(_ duration: Duration?) -> JSONValue { duration.map { .integer($0.milliseconds) } ?? .null }
         let assessment = row.assessment
         return [
-            "name": .string(row.scenario.name), "fault": .string(row.scenario.fault ?? ""),
+            "name": .string(row.scenario.name), "fault": .string(row.scenario.faultName ?? ""),
             "id": .string(row.scenario.faultID ?? ""),
             "level": .string(row.scenario.level?.rawValue ?? ""), "green": .bool(row.isGreen),
             "explanation": .texts(row.assessment?.explanation ?? []),

@@ -1,12 +1,12 @@
 """Tests the verdicts on faults that the chain survives: repeated ones, silence and censorship."""
 
 import json
-import re
 import unittest
 
 from support.client import wait_until
 from support.constants import DEV0
 from support.network import Network
+from support.paths import REPOSITORY
 
 
 class Case(unittest.TestCase):
@@ -144,7 +144,7 @@ class EveryFault(Case):
                 if culprit == "rn1":
                     # This lifts the ban.
                     self.restart()
-        files = re.findall(r"^  ([a-z-]+): ", self.network.run("inject", "--list"), re.M)
+        files = sorted(path.stem for path in REPOSITORY.glob("configs/faults/*.json"))
         self.assertIn("oversized-block", files)
         for name in files:
             own = self.network.json("inject", name, "--print").get("level")

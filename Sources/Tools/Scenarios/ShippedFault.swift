@@ -1,0 +1,70 @@
+package import Configuration
+import FaultProofs
+package import Lab
+import Misconduct
+
+/// A fault file inside the program. All of them edit a block, and run on a network with the default settings.
+package struct ShippedFault: Sendable {
+    package let name: String
+    private let definition: FaultDefinition
+
+    /// Enough for a block of several megabytes on a busy machine.
+    private static let deadline: Duration = .seconds(30)
+
+    package static func all() throws(ConfigurationError) -> [ShippedFault] {
+        var faults: [ShippedFault] = []
+        for file in FaultFile.shipped {
+            let settings: FaultSettings = try FaultFile(file).settings
+            do throws(FaultFileError) {
+                faults.append(ShippedFault(name: file.name, definition: try FaultDefinition(settings)))
+            } catch {
+                throw .senseless(file: file.name, reason: error.description)
+            }
+        }
+        return faults
+    }
+
+    package var summary: String { definition.summary ?? "" }
+
+    /// The rule that its proof names. Nil if it has no proof.
+    package var rule: String? { definition.expectedRule }
+
+    /// The default comes first.
+    package var levels: [Level] { definition.level == .sealed ? [.sealed, .proposal] : [.proposal] }
+
+    /// One for each level, named like the scenarios of the catalog.
+    package var scenarios: [Scenario] {
+        levels.map { level in
+            var step: Scenario.Step = .init(
+                .height(5), .inject(fault: Injection.Fault.custom.rawValue, level: level, by: .proposer),
+                expecting: signs(at: level).map { Expectation($0, within: Self.deadline) })
+            step.edits = definition.settings.merging(["name": name, "level": level.rawValue]) { $1 }
+            step.isFlexible = true
+            return Scenario(
+                name: level == levels[0] ? name : "\(name)-proposed", summary: summary, fault: nil, level: level,
+                steps: [step])
+        }
+    }
+
+    /// How the nodes detect the fault, and whether the chain continues.
+    private func signs(at level: Level) -> [Expectation.What] {
+        let consequence: Expectation.What =
+            level == .sealed
+            ? .notice(.stoppedFollowing, by: .everyRanger, about: .anybody) : .progress(blocks: 1, by: .everyNode)
+        if let rule {
+            let kinds: [String] = FaultProof.Kind.allCases.filter(\.refutesBlock).map(\.name)
+            let guilty: Expectation.Guilty = level == .sealed ? .sealers : .proposer
+            return [.flagged(.init(kinds: kinds, rules: [rule], guilty: guilty)), consequence]
+        }
+        let notice: Expectation.What =
+            definition.hasOverrides
+            ? .notice(.unrequestedOverride, by: .everyRanger, about: .anybody)
+            : .notice(.proposalRefused, by: .someone, about: .culprits)
+        return [notice, consequence]
+    }
+}
+
+extension Scenario {
+    /// Its fault in the catalog, or the fault file that it is derived from. Only the latter gives a level but no `fault`.
+    package var faultName: String? { fault ?? (level == nil ? nil : steps.first?.edits?["name"]) }
+}
