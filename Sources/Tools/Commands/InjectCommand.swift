@@ -202,6 +202,9 @@ struct InjectCommand: AsyncParsableCommand {
         }
         if repeats { say("it repeats at every turn until \(network.command("inject --cancel"))") }
         if isIdle, !scheduled.isAtOnce { say("this chain reaches that block only with transactions or evm_mine") }
+        guard order.custom?.expectsProof ?? true else {
+            return say("no fault proof is expected; \(network.command("inject --status")) shows the result")
+        }
         let proof =
             fault.isProvable
             ? "\(network.command("faults")) lists the fault proof"
@@ -218,12 +221,7 @@ struct InjectCommand: AsyncParsableCommand {
         let place =
             scheduled.isAtOnce
             ? "now" : "at block \(scheduled.height)\(scheduled.mayMove ? " or later" : ""), round \(scheduled.round)"
-        // A fault without a summary, such as a random one, is described by its edits and rules.
-        let edits: [String] = (custom?.settings ?? [:]).filter {
-            $0.key.contains(".") && !$0.key.hasPrefix("expect.") && !$0.key.hasSuffix(".optional")
-        }
-        .map { "\($0.key)=\(WatchFrame.cut($0.value, valueLengthMax))" }.sorted()
-        let summary: String = custom?.summary ?? (edits.isEmpty ? fault.summary : edits.joined(separator: " "))
+        let summary: String = custom?.summary ?? custom?.derivedSummary(valueLengthMax: valueLengthMax) ?? fault.summary
         return WatchFrame.cut("\(custom?.name ?? fault.rawValue) \(place): \(summary)", .max)
     }
 

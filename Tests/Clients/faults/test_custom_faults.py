@@ -95,6 +95,15 @@ class Edits(Case):
             self.assertRegex(self.network.start("inject", "--file", "fault.json").communicate()[1], r"line 1, column \d+")
         self.assertEqual(self.network.everywhere("testnet_injections"), {"[]"})
 
+    def test_a_dropped_message_is_described_and_promises_no_proof(self):
+        rule = {"node": "cn2", "when": {"kind": "commit", "round": 0, "to": ["cn1", "cn3"]}, "do": "drop"}
+        for expectation in ({}, {"expect": {"rule": "none"}}):
+            (self.network.directory / "fault.json").write_text(json.dumps({"messages": [rule]} | expectation), "utf-8")
+            first, *_, last = self.network.run("inject", "--file", "fault.json", "--height", "+9").splitlines()
+            self.assertEqual(first.split(": ")[1], "commit messages from cn2 to cn1, cn3 in round 0 are dropped")
+            self.assertEqual(last.split("; ")[0], "no fault proof is expected")
+            self.network.run("inject", "--cancel")
+
     def test_a_message_rule_must_match(self):
         # Without a fourth validator, every vote is needed.
         self.network.run("stop", "cn4")
