@@ -66,7 +66,7 @@ struct DemoCommand: AsyncParsableCommand {
 }
 
 extension Demo: ExpressibleByArgument {
-    fileprivate static var all: [Demo] { Feature.installed.flatMap(\.demos) }
+    fileprivate static var all: [Demo] { [ConsensusDemo.demo] + Feature.installed.flatMap(\.demos) }
 
     package static var allValueStrings: [String] { all.map(\.name) }
     package var defaultValueDescription: String { name }
