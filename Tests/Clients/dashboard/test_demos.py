@@ -34,6 +34,37 @@ class Steps:
         self.page.press("#demo button")
 
 
+def consensus(page, network):
+    def shown_height():
+        page.find("#height-explanation")
+        page.find("#demo .lesson:not([hidden])")
+        return network.nodes["rn1"].ask("testnet_explain", hex(int(page.run("location.hash").split("/")[-1])))
+
+    steps = Steps(page, "consensus")
+    expect(page.attributes("button[data-demo]", "data-demo")[0] == "consensus", "another demo is listed first")
+    steps.next("explain")
+    expect(shown_height()["ending"] == "sealed", "the normal round has sealed no block")
+    steps.next("inject silent-proposer")
+    expect(len(shown_height()["rounds"]) > 1, "there was no round change")
+    steps.next("inject equivocating-proposer")
+    page.wait("two proposals", lambda: any(len(one["blocks"]) == 2 for one in shown_height()["rounds"]))
+    steps.next("partition")
+    page.find("#health[data-findings*='chain.stalled']")
+    steps.next("heal")
+    eth = network.nodes["rn1"].eth
+    steps.next("inject censorship")
+    expect(eth.get_transaction_count(eth.accounts[1]) == 0, "the censored transfer is in a block")
+    steps.next("inject --cancel")
+    page.wait("the transfer", lambda: eth.get_transaction_count(eth.accounts[1]) == 1)
+    for fault, ending in {"fork": "forked", "hidden-mint": "invalid"}.items():
+        steps.next(f"inject {fault}")
+        expect(shown_height()["ending"] == ending, f"the block that is shown is not {ending}")
+        page.picture(PICTURES / f"demo-{fault}.png")
+        steps.next("recover")
+    page.wait("a healthy network", lambda: network.health()[0] == "healthy")
+    steps.close()
+
+
 def faults(page, network):
     steps = Steps(page, "faults")
     steps.next("inject double-commit")
@@ -130,6 +161,7 @@ def child_chains(page, network):
 
 
 DEMOS = {
+    consensus: {"rangers": 1},
     faults: {"rangers": 1},
     court: {"council": 1, "rangers": 1, "blockTime": "250ms"},
     economy: {"blockTime": "250ms", "economy": {"epochLength": 20}},

@@ -85,7 +85,7 @@ const drawLoad = () =>
     actionButton(commandAction("Start", "load", "--tps", form.rate, "--kind", form.kind, "--duration", loadDuration)),
   );
 
-function partitionAction() {
+export function partitionAction() {
   const names = network.nodes.filter(({ address }) => network.council.has(address)).map(({ name }) => name);
   const half = Math.ceil(names.length / 2);
   const action = commandAction(

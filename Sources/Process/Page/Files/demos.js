@@ -5,13 +5,13 @@ import { card, el, hint } from "./dom.js";
 import { redraw } from "./events.js";
 import { extensions } from "./extensions.js";
 
-/** @type {{demo: import("./extensions.js").Demo, position: number} | null} */
+/** @type {{demo: import("./extensions.js").Demo, position: number, result?: string} | null} */
 let current = null;
 
 export function drawDemoList() {
   const demos = extensions
     .flatMap(({ demo }) => (demo && (demo.isAvailable?.() ?? true) ? [demo] : []))
-    .sort((one, other) => one.name.localeCompare(other.name));
+    .sort((one, other) => Number(other.isFirst ?? false) - Number(one.isFirst ?? false) || one.name.localeCompare(other.name));
   return card(
     "demos",
     "Step through a demo",
@@ -42,7 +42,10 @@ export function drawDemoBar() {
   /** @param {import("./actions.js").Action} action */
   const performStep = async (action) => {
     location.hash = step.href;
-    if (await perform(action)) advance();
+    run.result = undefined;
+    if (!(await perform(action))) return;
+    run.result = step.result;
+    advance();
   };
   const show = () => {
     location.hash = step.href;
@@ -51,6 +54,7 @@ export function drawDemoBar() {
   return el(
     "section",
     { id: "demo", class: "notice-bar demo", "data-step": position, "aria-label": "Demo" },
+    el("p", { class: "lesson", hidden: !run.result }, run.result),
     el(
       "p",
       {},

@@ -36,8 +36,11 @@
  * @property {() => boolean} [isInUse] If not, its tab is hidden unless the view is open. Links to it still work.
  */
 
-/** @typedef {{text: string, href: string, action?: () => Action}} DemoStep */
-/** @typedef {{name: string, title: string, steps: DemoStep[], isAvailable?: () => boolean}} Demo */
+/**
+ * `result` is shown once the action has succeeded, until the next step starts.
+ * @typedef {{text: string, href: string, action?: () => Action, result?: string}} DemoStep
+ */
+/** @typedef {{name: string, title: string, steps: DemoStep[], isFirst?: boolean, isAvailable?: () => boolean}} Demo */
 
 /**
  * @typedef {object} Extension

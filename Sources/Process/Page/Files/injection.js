@@ -66,11 +66,25 @@ const levels = {
   A: ["Sealed without its blob", "The chain stays live. The blob is unavailable until you cancel the injection."],
 };
 
+/** Requests a block if the chain mines only on demand. */
+export async function mineIfIdle() {
+  const isIdle = respondingNodes().some(({ status }) => status?.clock.blocks === "onDemand");
+  // An honest node never gets a faulty block, so the call that mines it fails. The next status tells the result.
+  if (isIdle) await briefly([call("evm_mine")]);
+}
+
+/** @param {string} fault @param {string[]} options @returns {Promise<{id: number, height: number}>} */
+export async function scheduleFault(fault, ...options) {
+  const scheduled = await commandOutput(["inject", fault, ...options, "--json"]);
+  if (scheduled === null) throw new Error("The nodes have not accepted the fault in time.");
+  return JSON.parse(scheduled);
+}
+
 /**
  * Waits until the injection has occurred, and describes the result. Throws if it cannot occur, or has not in time.
  * @param {number} id
  */
-async function awaitOccurrence(id) {
+export async function awaitOccurrence(id) {
   for (const deadline = now() + occurrenceSeconds; now() < deadline; await sleep(occurrenceInterval)) {
     /** @type {{id: number, verdict: string, reason: string | null}[] | null} */
     const injections = await tryCall("testnet_injectionStatus");
@@ -79,9 +93,7 @@ async function awaitOccurrence(id) {
     if (injection.reason) throw new Error(`The fault did not occur: ${injection.reason}.`);
     if (injection.verdict === "harmless") return "The edit was harmless: the block is valid.";
     if (injection.verdict !== "armed") return "The fault was injected.";
-    const isIdle = respondingNodes().some(({ status }) => status?.clock.blocks === "onDemand");
-    // An honest node never gets the faulty block, so the call that mines it fails. The next status tells the result.
-    if (isIdle) await briefly([call("evm_mine")]);
+    await mineIfIdle();
   }
   throw new Error(`The fault is scheduled, but the chain has not reached its block in ${occurrenceSeconds} seconds.`);
 }
@@ -94,9 +106,7 @@ export function injectAction(label, fault, ...options) {
     async run() {
       const [account] = network.accounts;
       if (needsTransaction) await transact({ from: account, to: account, value: 1n });
-      const scheduled = await commandOutput(["inject", fault, ...options, "--json"]);
-      if (scheduled === null) throw new Error("The nodes have not accepted the fault in time.");
-      return awaitOccurrence(JSON.parse(scheduled).id);
+      return awaitOccurrence((await scheduleFault(fault, ...options)).id);
     },
   };
 }

@@ -9,6 +9,7 @@ import "./features.js";
 import "./controls.js";
 import "./account.js";
 import "./chain-events.js";
+import "./consensus-demo.js";
 import "./health-incidents.js";
 import "./search.js";
 import "./transaction.js";
