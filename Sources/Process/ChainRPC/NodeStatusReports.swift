@@ -4,6 +4,7 @@ import EthRPC
 import Health
 import NodeAPI
 import RPCServer
+import Ranger
 
 /// What /health, /ready, /metrics and the page of methods say about a node.
 struct NodeStatusReports: ServerStatus {
@@ -77,6 +78,9 @@ struct NodeStatusReports: ServerStatus {
         if let rounds = await context.node.rounds(at: head + 1) {
             text.gauge("firetower_round", "Current consensus round.", rounds.currentRound)
         }
+        if let now = watch.wallClockMilliseconds {
+            text.gauge("firetower_clock_seconds", "Unix time by the clock of this node.", milliseconds: now)
+        }
         text.metric("firetower_peers", "gauge", "Connected peers, by link type.")
         text.sample("firetower_peers", [("link", "council")], UInt64(peers.count(where: \.isCouncilLink)))
         text.sample("firetower_peers", [("link", "other")], UInt64(peers.count { !$0.isCouncilLink }))
@@ -84,6 +88,8 @@ struct NodeStatusReports: ServerStatus {
         text.gauge(
             "firetower_stopped", "1 if the node has stopped because of a fault in the chain.",
             watch.stopped == nil ? 0 : 1)
+        let isForked: Bool = watch.stopped?.cause == Standstill.Cause.fork
+        text.gauge("firetower_forked", "1 if the fault that has stopped the node is a fork.", isForked ? 1 : 0)
         text.gauge(
             "firetower_halted", "1 if the node has halted because of a local error.", watch.haltedBecause == nil ? 0 : 1
         )

@@ -96,7 +96,11 @@ extension Host {
         readClock()
     }
 
+    var wallClockMilliseconds: UInt64 {
+        UInt64(clamping: Int64(clamping: WallClock.milliseconds) + clockSkew.milliseconds)
+    }
+
     func readClock() {
-        handle(.clockSet(UInt64(clamping: Int64(clamping: WallClock.milliseconds) + clockSkew.milliseconds)))
+        handle(.clockSet(wallClockMilliseconds))
     }
 }

@@ -58,6 +58,7 @@ extension Host {
             archivedVotes: node.ranger.archive.count, archivedHeights: node.ranger.archive.heightCount,
             keyClashes: node.keyClashes)
         report.headAgeMilliseconds = node.millisecondsSinceHead
+        report.wallClockMilliseconds = wallClockMilliseconds
         report.disturbances = linkDisturbances + byzantine.disturbances(skew: clockSkew)
         if let silence = node.votingSilence {
             (report.silentThrough, report.silentUntilHeard) = (silence.through, silence.waitsFor)

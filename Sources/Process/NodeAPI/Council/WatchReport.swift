@@ -20,6 +20,8 @@ public struct WatchReport: Sendable {
     package var disturbances: [ActiveDisturbance] = []
     /// For the node's own health check; it is not in the document.
     package var isFetchingBlobs: Bool = false
+    /// The node's Unix time, including an injected skew. It is for the metrics, and is not in the document.
+    package var wallClockMilliseconds: UInt64?
     /// The chain's recovery records, if it can have any. Only the node itself has them; they are not in the document.
     package var eras: Eras?
 

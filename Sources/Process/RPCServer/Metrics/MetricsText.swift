@@ -19,6 +19,13 @@ package struct MetricsText {
         sample(name, [], value)
     }
 
+    /// Writes the value in seconds, which is the unit of time in Prometheus.
+    package mutating func gauge(_ name: String, _ help: String, milliseconds: UInt64) {
+        let seconds: Double = Double(milliseconds) / 1_000
+        metric(name, "gauge", help)
+        sample(name, [], seconds.description)
+    }
+
     package mutating func counter(_ name: String, _ help: String, _ value: UInt64) {
         metric(name, "counter", help)
         sample(name, [], value)
