@@ -71,7 +71,11 @@ extension HeightExplanation {
         let reason: String = diagnosis?.reason.map { ": \($0)" } ?? ""
         let halted: [String] = views.filter { $0.halt != nil }.map(\.name)
         let stop: String? = halt.map { "\(halted.enumeration) halted after block \($0.lastGood): \($0.reason)." }
-        let unavailable: [String] = diagnosis?.unavailable.map { "\($0.node) (\($0.reason))" } ?? []
+        // The reason names the sides of a partition, none of which is more cut off than the others.
+        let sides: [[String]] = diagnosis.flatMap { $0.isPartitioned && $0.sides.count > 1 ? $0.sides : nil } ?? []
+        let unavailable: [String] =
+            diagnosis?.unavailable.filter { !sides.joined().contains($0.node) }.map { "\($0.node) (\($0.reason))" }
+            ?? []
         let absent: [String] = unavailable.isEmpty ? [] : ["Cannot vote: \(unavailable.enumeration)."]
         switch ending {
         case .sealed: return certificates.map { "Block \(height) was sealed in round \($0.round)." }
