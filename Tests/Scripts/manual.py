@@ -196,6 +196,9 @@ class ManualTests(unittest.TestCase):
                     # Scripts name their parts and options in their own text.
                     script = REPOSITORY / words[0]
                     text = read(script) if script.is_file() else ""
+                    if words[0] == "scripts/test":
+                        declarations = "".join(map(read, (REPOSITORY / "Tests").rglob("parts.toml")))
+                        text += " ".join(re.findall(r"^\[\w+\.(.+)\]", declarations, re.MULTILINE))
                     parts = [word for word in words[1:] if re.match(r"(--)?[a-z]+$", word)]
                     missing = [word for word in parts[:1] if not re.search(rf"{re.escape(word)}\b", text)]
                     fault = "no such script" if not text else f"no part {missing[0]}" if missing else None
