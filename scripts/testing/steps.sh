@@ -29,7 +29,7 @@ swift_tests() {
         run_built_tests --ignore-lock "$@"
     else
         # `swift test` would wait for the lock that a running build holds.
-        "$scratch_path/debug/firetowerPackageTests.xctest" --testing-library swift-testing "$@"
+        exec "$scratch_path/debug/firetowerPackageTests.xctest" --testing-library swift-testing "$@"
     fi
 }
 

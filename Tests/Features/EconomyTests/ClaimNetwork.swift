@@ -125,3 +125,8 @@ struct ClaimNetwork {
         return (block, sent)
     }
 }
+
+extension ClaimNetwork: CustomReflectable {
+    /// A failed expectation would spend minutes describing every byte of the blocks.
+    var customMirror: Mirror { Mirror(self, children: ["height": chain.head.number]) }
+}

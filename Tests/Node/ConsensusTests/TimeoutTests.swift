@@ -95,6 +95,14 @@ import Testing
         #expect(assembly.validators[0].round == 2)
     }
 
+    @Test func `a validator that enters a round alone starts its timer`() throws {
+        var assembly = try Assembly(count: 4)
+        assembly.begin()
+        assembly.fireTimer(of: 0)
+        #expect(assembly.timers[0]?.round == 1)
+        #expect(assembly.timers[0]?.after == .seconds(1))
+    }
+
     @Test func `a round has its full time once enough others have come to it`() throws {
         var assembly = try Assembly(count: 4)
         assembly.begin()

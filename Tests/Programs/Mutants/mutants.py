@@ -132,7 +132,7 @@ def build(*step):
 
 def run(command, bug):
     """The output and the exit code of a command with one bug in force; no code where it did not end."""
-    environment = os.environ | {VARIABLE: str(bug.number if bug else 0), "SWIFT_BACKTRACE": "enable=no"}
+    environment = os.environ | {VARIABLE: str(bug.number if bug else 0), "SWIFT_BACKTRACE": "enable=no", "NO_COLOR": "1"}
     try:
         done = subprocess.run(
             list(map(str, command)), env=environment, cwd=COPY, capture_output=True, text=True, timeout=PATIENCE,
@@ -159,6 +159,8 @@ def test(bug, witness):
     output, code = run([STEPS, "swift_tests", "--filter", "^" + re.escape(witness)], bug)
     if code == 0:
         return None
+    if code is None:
+        return f"{witness}: a run without end"
     failed = re.search(r'^✘ Test (.+?) (?:recorded an issue|failed)', output, re.MULTILINE)
     return f"{witness}: {failed[1]}" if failed else f"{witness}: a crash"
 
