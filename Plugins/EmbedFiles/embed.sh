@@ -20,7 +20,7 @@ commit=$(sh Plugins/EmbedFiles/commit.sh)
         configs/*.* | Sources/Process/Page/Files/* | Sources/Features/*/Dashboard/*) ;;
         Sources/*) continue ;;
         # Running a sample leaves other files beside its sources, such as bytecode caches and databases.
-        *.c | *.cpp | *.h | *.hex | *.py | *.rs | *.swift | *.vy) ;;
+        *.c | *.cpp | *.h | *.hex | *.py | *.rs | *.swift | *.vy | *.yml) ;;
         *) continue ;;
         esac
         printf '    ("%s", #"""\n' "$file"

@@ -15,6 +15,7 @@ SOURCES = {
 DIRECTORIES = {
     "bridge": {"BridgeDeployer.vy", "TokenBridge.vy", "TwinCollectible.vy", "TwinToken.vy"},
     "indexer": {"Token.vy", "careful.py", "check.py", "naive.py"},
+    "monitoring": {"alerts.yml", "prometheus.yml"},
     **{sample: {name for name, path in SOURCES.items() if path.parent.name == sample} for sample in ("court", "dogecoin", "shards", "shop")}}
 
 
