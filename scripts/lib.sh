@@ -143,7 +143,13 @@ install_programs() {
         *) has_command "$name" || missing+=("$name") ;;
         esac
     done
-    [ "${#missing[@]}" -eq 0 ] || install_packages "${missing[@]}"
+    [ "${#missing[@]}" -gt 0 ] || return 0
+    install_packages "${missing[@]}"
+    # Debian starts Prometheus as a service on all interfaces. The tests run their own.
+    if [[ " ${missing[*]} " = *" prometheus "* ]]; then
+        as_root update-rc.d prometheus disable >&2 || die "cannot disable the service prometheus"
+        as_root invoke-rc.d prometheus stop >&2 || die "cannot stop the service prometheus"
+    fi
 }
 
 has_command() { command -v "$1" >/dev/null 2>&1; }
