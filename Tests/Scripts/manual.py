@@ -32,7 +32,7 @@ PAGE_LINES_MAX = 300
 # How the program can be called. The manual says `firetower`.
 CALLS = ("firetower", "scripts/testnet", "node", ".build/scripts/release/node", ".build/scripts/debug/node")
 # Whoever reads these has the sources at hand, and may run the program from there.
-PAGES_FOR_BUILDERS = ("README.md", "contributing.md", "measurements.md")
+PAGES_FOR_BUILDERS = ("README.md", "changing-consensus.md", "contributing.md", "measurements.md")
 # A page and rows of its tables: "consensus.md 7 and 12", "faults.md B18 to B22".
 CITATION = re.compile(r"(?<![/\w-])(?:docs/(?:\w+/)?)?([\w-]+)\.md((?:(?:,| to| and|–)? ?[A-Z]?\d+)*)")
 FOLDERS = ("Sources", "Tests", "scripts", "configs", "docs", "docker", "packaging")
@@ -148,6 +148,11 @@ class ManualTests(unittest.TestCase):
         self.assertTrue(transcripts.matches(shown, printed.replace("7", "8"), varies=r"block \d"))
         for wrong in (printed.replace("5", "6"), printed.replace("7", "8"), printed + "Error\n", ""):
             self.assertFalse(transcripts.matches(shown, wrong), wrong)
+
+    def test_the_edits_that_pages_show_still_apply(self):
+        edits = [edit for page in PAGES for edit in re.findall(r"^```diff\n--- (.+)\n-(.+\n)", read(page), re.MULTILINE)]
+        self.assertTrue(edits)
+        self.expect_none([file for file, line in edits if line not in read(REPOSITORY / file)])
 
     def test_the_references_are_current(self):
         words = [sys.executable, REPOSITORY / "scripts/references.py", "--check", "--program", PROGRAM]
