@@ -79,10 +79,9 @@ struct ClaimNetwork {
     mutating func seal(_ block: Block, isSealed: Bool = true) throws {
         let accusation: Accusation =
             try isSealed ? .sealed(chain.certificate(of: block)) : .proposed(chain.proposal(of: block, round: 0))
-        let proof = try #require(
-            proveInvalid(
-                block, by: accusation, after: chain.ancestry, reading: chain.ledger,
-                on: chain.spec))
+        // Inside `#require`, a failure would spend minutes describing the arguments.
+        let found = proveInvalid(block, by: accusation, after: chain.ancestry, reading: chain.ledger, on: chain.spec)
+        let proof = try #require(found)
         reports.append((proof, try verify(FaultProof(checking: proof.rlp), on: chain.spec, scheme: P256())))
         startRanger()
     }
@@ -124,9 +123,4 @@ struct ClaimNetwork {
         try #require(sent?.transaction.envelope.count ?? 0 <= 96 << 10)
         return (block, sent)
     }
-}
-
-extension ClaimNetwork: CustomReflectable {
-    /// A failed expectation would spend minutes describing every byte of the blocks.
-    var customMirror: Mirror { Mirror(self, children: ["height": chain.head.number]) }
 }
