@@ -23,8 +23,8 @@ public actor Follower {
     private var current = 0
     /// Nodes that said that they had the next block, and did not give it.
     private var unreliable: Set<Int> = []
-    /// By node, the last height at which it had a block that cannot be verified.
-    private var unverifiable: [ObjectIdentifier: Height] = [:]
+    /// By node, its latest block that cannot be verified.
+    private var unverifiable: [ObjectIdentifier: Doubt] = [:]
     private var findings: [Discrepancy] = []
     private var known: Set<Discrepancy> = []
     /// Set when a block cannot be verified, which ends the audit.
@@ -125,13 +125,20 @@ public actor Follower {
             guard options.clock.now - silence >= options.patience else { continue }
             (silence, tried, unreliable) = (options.clock.now, tried + 1, [])
             current = (current + 1) % sources.count
-            if options.last != nil, tried == sources.count { break }
+            if options.last != nil, tried == sources.count {
+                doubt = doubt ?? doubtsAboutNext.first
+                break
+            }
         }
         try flush()
         return FollowEnd(
             height: audit.next - 1, isComplete: isComplete, executed: store.height, firstState: audit.firstState,
             accounts: try store.accountCount(), tally: audit.tally,
             untold: untoldAnswers, silent: silentNodes, findings: findings, doubt: doubt)
+    }
+
+    private var doubtsAboutNext: [Doubt] {
+        sources.compactMap { unverifiable[ObjectIdentifier($0)] }.filter { $0.height == audit.next }
     }
 
     private var silentNodes: [String] {
@@ -262,11 +269,10 @@ public actor Follower {
     private func wait(for source: BlockSource, _ failure: RemoteFailure) async {
         say(failure, of: source)
         if failure.kind == .unverifiable {
-            unverifiable[ObjectIdentifier(source)] = audit.next
+            unverifiable[ObjectIdentifier(source)] = Doubt(
+                at: audit.next, "an audit cannot check it", cause: failure.reason)
             // One node may be lying. An audit without an end keeps waiting, because a rollback may replace the block.
-            if options.last != nil, unverifiable.values.count(where: { $0 == audit.next }) == sources.count {
-                doubt = Doubt(at: audit.next, "an audit cannot check it", cause: failure.reason)
-            }
+            if options.last != nil, doubtsAboutNext.count == sources.count { doubt = doubtsAboutNext.first }
         }
         // Another may answer at once.
         if [.silent, .unverifiable].contains(failure.kind), source === self.source {

@@ -129,6 +129,15 @@ struct CouncilFollowTests {
         #expect(clock.elapsed < .seconds(10))
     }
 
+    @Test func `the run is also named if another node has kept the audit waiting`() async throws {
+        let network = try Network(blocks: 2, hasOverrides: true)
+        try network.mineRun()
+        let nodes = try [network.node(), network.node()]
+        nodes[1].change { method, _, _ in method == "council_sealedBlock" ? "" : nil }
+        let end = try await follow(network.network, nodes, in: network.folder, until: 3, patience: .seconds(5))
+        #expect(end.doubt?.height == 3, "\(end)")
+    }
+
     @Test func `a node that has no sealed blocks to give keeps it waiting, and is not accused`() async throws {
         let network = try Network(blocks: 2)
         let node = try network.node()
