@@ -20,7 +20,7 @@ struct AnvilStateOptions: ParsableArguments {
     var loadState: String?
     @Option(help: ArgumentHelp("Write the chain to this file periodically and at the end.", valueName: "path"))
     var dumpState: String?
-    @Option(help: ArgumentHelp("Both. The file need not exist.", valueName: "path"))
+    @Option(help: ArgumentHelp("Both --load-state and --dump-state. The file need not exist.", valueName: "path"))
     var state: String?
     @Option(name: [.customShort("s"), .long], help: ArgumentHelp("The time between two dumps.", valueName: "seconds"))
     var stateInterval: Int = 60
