@@ -16,8 +16,8 @@ def main() -> int:
         print("*** the CPU time of detached processes is not counted ***", flush=True)
     # The command gets an interrupt too, and is waited for while it cleans up.
     signal.signal(signal.SIGINT, signal.SIG_IGN)
-    # Python itself ignores the other two.
-    restored = [signal.SIGINT, signal.SIGPIPE, signal.SIGXFSZ]
+    # Python itself ignores the last two, and `nohup` must not change what a test of hanging up sees.
+    restored = [signal.SIGINT, signal.SIGHUP, signal.SIGPIPE, signal.SIGXFSZ]
     command = os.posix_spawnp(sys.argv[1], sys.argv[1:], os.environ, setsigdef=restored)
     while True:
         process, status = os.wait()
