@@ -7,11 +7,13 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(REPOSITORY / "scripts/testing"))
 
 import plan  # noqa: E402
+import run  # noqa: E402
 from catalog import CLIENT_PACKAGES, Catalog, DeclarationError  # noqa: E402
 from changes import ChangeError, Impact, changed_files  # noqa: E402
 from costs import Cost, divide  # noqa: E402
@@ -124,7 +126,7 @@ class DeclarationTests(unittest.TestCase):
 
     def test_a_mistake_is_refused_instead_of_dropping_tests(self):
         keys = ['tier = "al"', 'teir = "all"', 'also = ["shop"]', 'command = ["true"]', 'installs = "jq"', 'requires = ["x"]', "="]
-        others = ["[parts.till]", "[part.till]", '[parts.my-shop]\ntests = ["a"]']
+        others = ['words = "shop"', "[parts.till]", "[part.till]", '[parts.my-shop]\ntests = ["a"]']
         for text in [*(f'[parts.till]\ntests = ["a"]\n{key}' for key in keys), *others]:
             with self.subTest(text), self.assertRaisesRegex(DeclarationError, "my_shop/parts.toml"):
                 self.read(text)
@@ -175,6 +177,13 @@ class ChangeTests(unittest.TestCase):
 
     def test_a_page_selects_the_tests_that_read_it(self):
         self.expect("README.md", ["manual", "wording", "tour", "transcripts-readme"], ["anvil-fees"])
+
+    def test_a_long_part_runs_only_if_its_own_test_has_changed(self):
+        for path, runs in {"Tests/Clients/channels/test_contracts.py": True, "contracts/TokenNetwork.vy": False}.items():
+            with mock.patch.object(run, "changed_files", return_value=[path]):
+                parts, advice = run.changed(PlanTests.quick, [], is_full=False)
+            self.assertEqual("channel-contracts" in [part.name for part in parts], runs)
+            self.assertEqual("channel-contracts" in "".join(advice), not runs)
 
     def test_an_unknown_file_selects_everything(self):
         for path in ("Package.swift", "new/file"):

@@ -1,7 +1,7 @@
 """Reads the features and parts that the `parts.toml` files below Tests declare (docs/internals/testing.md)."""
 
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, fields, replace
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -13,7 +13,7 @@ CLIENT_PACKAGES: str = "Tests/Clients/requirements.txt"
 TIERS: list[str] = ["default", "more", "all", "by-name"]
 REQUIREMENTS: set[str] = {"debian", "root"}
 
-Entry = TypeVar("Entry")
+Entry = TypeVar("Entry", "Feature", "Declaration")
 
 
 class DeclarationError(Exception):
@@ -93,9 +93,9 @@ class Catalog:
             raise DeclarationError(f"unknown table {min(unknown)}")
         for kind in ("features", "groups"):
             for name, keys in tables.get(kind, {}).items():
-                self.features[name] = self._declare(name, lambda: Feature(is_group=kind == "groups", **keys))
+                self.features[name] = self._declare(name, Feature, keys | {"is_group": kind == "groups"})
         for name, keys in tables.get("parts", {}).items():
-            part = self._declare(name, lambda: Declaration(name, folder, **keys))
+            part = self._declare(name, Declaration, keys | {"name": name, "folder": folder})
             check(part)
             if folder.parent == CLIENTS:
                 part = replace(part, also=[*tables.get("features", {}), *part.also], installs=[CLIENT_PACKAGES, *part.installs])
@@ -103,13 +103,17 @@ class Catalog:
             if part.released:
                 self.parts[f"released-{name}"] = released(part)
 
-    def _declare(self, name: str, create: Callable[[], Entry]) -> Entry:
+    def _declare(self, name: str, kind: type[Entry], keys: dict[str, Any]) -> Entry:
         if name in self.features or name in self.parts:
-            raise DeclarationError(f"{name} is declared twice")
-        try:
-            return create()
-        except TypeError as error:
-            raise DeclarationError(f"{name}: {error}") from error
+            other = f"in {self.parts[name].folder}" if name in self.parts else "as a feature or group"
+            raise DeclarationError(f"{name} is also declared {other}")
+        defaults = {one.name: one.default for one in fields(kind)}
+        for key, value in keys.items():
+            if key not in defaults:
+                raise DeclarationError(f"{name} has the unknown key `{key}`")
+            if isinstance(defaults[key], tuple) and not isinstance(value, list):
+                raise DeclarationError(f"`{key}` of {name} must be a list")
+        return kind(**keys)
 
 
 def check(part: Declaration) -> None:
@@ -117,9 +121,6 @@ def check(part: Declaration) -> None:
         raise DeclarationError(f"{part.name} needs either `tests` or `command`")
     if part.tier not in TIERS:
         raise DeclarationError(f"the tier of {part.name} must be one of {', '.join(TIERS)}")
-    for key, value in vars(part).items():
-        if isinstance(getattr(Declaration, key, None), tuple) and not isinstance(value, list | tuple):
-            raise DeclarationError(f"`{key}` of {part.name} must be a list")
     if not set(part.requires) <= REQUIREMENTS:
         raise DeclarationError(f"{part.name} can require only {' and '.join(sorted(REQUIREMENTS))}")
 

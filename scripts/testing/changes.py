@@ -105,11 +105,17 @@ def files_of(part: Declaration) -> list[Path]:
 
 
 class Impact:
-    """Each method returns names of parts, and entries that select Swift tests."""
+    """A selection has names of parts, and entries that select Swift tests."""
 
     def __init__(self, catalog: Catalog) -> None:
         self._catalog: Catalog = catalog
         self._files: dict[str, list[Path]] = {name: files_of(part) for name, part in catalog.parts.items()}
+
+    def is_edited(self, name: str, paths: Sequence[str]) -> bool:
+        """Whether one of the paths is a test file of this part, or a page whose examples it runs."""
+        part = self._catalog.parts[name]
+        own = [test.partition("::")[0] for test in part.test_ids] + [pattern for pattern in part.inputs if pattern.startswith("docs/")]
+        return any(matches(path, own) for path in paths)
 
     def of(self, path: str) -> set[str]:
         parts = self._catalog.parts.values()

@@ -15,7 +15,7 @@ from changes import ChangeError, Impact, changed_files, output_of
 from costs import UNKNOWN, read_costs, write_costs
 from plan import SHARES, Plan, UnknownNameError
 from scheduler import STOP_SIGNALS, Lane, Part, Scheduler
-from swift_parts import STEPS
+from swift_parts import STEPS, without_subsets
 
 LOGS = Path(".build/test-logs")
 CPU_QUOTA: Path = Path("/sys/fs/cgroup/cpu.max")
@@ -84,13 +84,16 @@ def changed(plan: Plan, words: list[str], is_full: bool) -> tuple[list[Part], li
         sys.exit(f"firetower: nothing has changed since {commits[0]}; name an earlier commit, as in `scripts/test changed HEAD~1`")
     impact = Impact(plan.catalog)
     affected = {entry for file in files for entry in impact.of(file)} - set(plan.tier("by-name"))
-    left_out = set() if is_full else affected.intersection(plan.tier("all"))
+    # A changed test runs even if it belongs to `all`, provided that the quick build is enough for it.
+    edited = {name for names in plan.shares() for name in names if impact.is_edited(name, files)}
+    left_out = set() if is_full else affected.intersection(plan.tier("all")) - edited
+    advice = [f"`scripts/test all changed {commits[0]}` also runs: {', '.join(sorted(left_out))}"] if left_out else []
     if "--list" in words:
-        print(*sorted(affected - left_out), sep="\n")
+        print(*without_subsets(sorted(affected - left_out)), *advice, sep="\n")
         sys.exit()
     # The run stops at its first failure, so the short parts go first.
     parts = sorted(plan.parts_of(sorted(affected - left_out)), key=lambda part: (part.cost or UNKNOWN).seconds)
-    return parts, [f"`scripts/test all changed {commits[0]}` also runs: {', '.join(sorted(left_out))}"] if left_out else []
+    return parts, advice
 
 
 def print_names(plan: Plan) -> None:

@@ -43,8 +43,12 @@ def all_but_core() -> list[Part]:
     ]
 
 
+def without_subsets(entries: Sequence[str]) -> list[str]:
+    return [entry for entry in entries if entry == module_of(entry) or module_of(entry) not in entries]
+
+
 def selection(entries: Sequence[str]) -> list[Part]:
-    entries = [entry for entry in entries if entry == module_of(entry) or module_of(entry) not in entries]
+    entries = without_subsets(entries)
     with_processes = [entry for entry in entries if module_of(entry) in PROCESS_MODULES]
     with_sockets = [entry for entry in entries if module_of(entry) in SOCKET_MODULES]
     others = [entry for entry in entries if entry not in with_processes + with_sockets]
