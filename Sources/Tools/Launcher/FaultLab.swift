@@ -285,7 +285,9 @@ public struct FaultLab: Sendable {
         let flags = try await flags()
         let match = try match(id, among: flags)
         for flag in flags where flag.id == match {
-            let fault: FaultReport? = try await call(RangerAPI.fault(match), on: [network.record.node(flag.ranger)])[0]
+            let fault: FaultReport? = try await ask(network.record.node(flag.ranger)) { client throws(RPCClientError) in
+                try await client.faultWithProof(match)
+            }
             guard let evidence = fault?.evidenceFile else { continue }
             guard network.launched == nil else { return (match, evidence) }
             do {

@@ -4,6 +4,7 @@ import http.server
 import json
 import signal
 import threading
+import time
 import unittest
 import urllib.request
 from contextlib import contextmanager, suppress
@@ -68,6 +69,13 @@ class ByURL(unittest.TestCase):
             self.assertEqual(
                 network.exit_code("verify-fault", "elsewhere/proof", "--genesis", ".testnet/genesis.json"), 0
             )
+
+    def test_a_proof_may_take_longer_than_a_small_call(self):
+        with Network(rangers=1) as network:
+            proof = network.json("inject", "overspend", "--level", "proposal", "--wait", "10s")["proofs"][0]["id"]
+            with liar(network.url, replacing("evidence", lambda evidence: time.sleep(6) or evidence)) as url:
+                Remote(network, url).run("faults", "save", proof, "proof")
+            network.run("verify-fault", "elsewhere/proof", "--genesis", ".testnet/genesis.json")
 
     def test_a_proof_that_only_stopped_nodes_have_is_no_success(self):
         with Network() as network:

@@ -64,7 +64,7 @@ package actor ProofVerifier {
         if case .success(let fault?) = await checks[id]?.result { return fault }
         if checks.count >= Self.checksMax { checks = [:] }
         let check: Task<ProvenFault?, any Error> = Task {
-            guard let evidence = try await client.call(RangerAPI.fault(id))?.evidenceFile else {
+            guard let evidence = try await client.faultWithProof(id)?.evidenceFile else {
                 if let position = report.position, try await client.call(RangerAPI.faults(position, 1)).first?.id != id
                 {
                     return nil
