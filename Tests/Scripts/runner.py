@@ -78,9 +78,9 @@ class SchedulerTests(unittest.TestCase):
         self.assertTrue(output.endswith("\n2 passed, 0 failed\n"), output)
 
     def test_parts_share_a_core_only_if_their_recorded_use_fits(self):
-        waiting = [shell(a, MEET.format(a, b), cost=Cost(10, 5)) for a, b in ("ab", "ba")]
+        waiting = [shell(a, MEET.format(a, b), cost=Cost(20, 5)) for a, b in ("ab", "ba")]
         self.assertTrue(self.run_parts(*waiting, slots=1)[0])
-        busy = [shell(name, "mkdir lock; sleep 0.2; rmdir lock", cost=Cost(10, 6)) for name in "ab"]
+        busy = [shell(name, "mkdir lock; sleep 0.2; rmdir lock", cost=Cost(20, 6)) for name in "ab"]
         self.assertTrue(self.run_parts(*busy, slots=1)[0])
 
     def test_a_run_can_stop_at_its_first_failure(self):

@@ -8,6 +8,8 @@ RECORDED: Path = Path(__file__).with_name("costs.tsv")
 HEADING: str = "part\tseconds\tCPU seconds"
 # Even a part that mostly waits has bursts of work, and its deadlines must hold during them.
 CORES_MIN: float = 0.3
+# A recorded duration includes waiting for a core. Overbooking also adds work, because timed blocks continue meanwhile.
+HEADROOM: float = 2
 
 
 @dataclass(frozen=True)
@@ -17,7 +19,7 @@ class Cost:
 
     @property
     def cores(self) -> float:
-        return min(1, max(CORES_MIN, self.cpu_seconds / self.seconds)) if self.seconds else 1
+        return min(1, max(CORES_MIN, HEADROOM * self.cpu_seconds / self.seconds)) if self.seconds else 1
 
 
 UNKNOWN: Cost = Cost(60, 60)

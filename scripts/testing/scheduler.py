@@ -116,8 +116,10 @@ class Scheduler:
                     self._start_ready_parts()
                 if not self._running and len(self._waiting) == waiting:
                     raise ValueError(f"these parts can never start: {[part.name for part in self._waiting]}")
-                time.sleep(POLL_SECONDS)
-                self._collect_finished_jobs()
+                results = len(self._results)
+                while self._running and len(self._results) == results:
+                    time.sleep(POLL_SECONDS)
+                    self._collect_finished_jobs()
         finally:
             self._stop_running_jobs()
         self._print_summary()
