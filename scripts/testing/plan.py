@@ -15,7 +15,7 @@ from swift_parts import STEPS, is_swift
 
 PYTHON: str = ".venv/bin/python"
 # CI runs one of so many shares of the parts that only `all` has.
-SHARES: int = 6
+SHARES: int = 12
 # The test tools that `all` builds with optimization.
 OPTIMIZED_TOOLS: list[str] = ["conformance", "wasm-trial"]
 
