@@ -19,7 +19,7 @@ package struct NodeObservation: Sendable {
     /// The local error that has halted the node.
     package var halt: String?
     /// Set while the node is behind its peers.
-    package var sync: (current: UInt64, highest: UInt64)?
+    package var sync: SyncProgress?
     /// Why the next block is overdue.
     package var stall: String?
     /// Seconds since the head was made or the chain was rolled back.
@@ -45,8 +45,7 @@ package struct NodeObservation: Sendable {
             findings.append(HealthFinding(.nodeHalted, .warning, subject: name, "halted: \(halt)", advice: advice))
         }
         if let sync {
-            let message = "catching up: at block \(sync.current) of \(sync.highest)"
-            findings.append(HealthFinding(.nodeSyncing, .notice, subject: name, message))
+            findings.append(HealthFinding(.nodeSyncing, .notice, subject: name, sync.text))
         }
         // A node that has stopped or is behind cannot tell whether the chain is live.
         if findings.isEmpty, let stall {

@@ -26,11 +26,14 @@ package struct NetworkOperation: Sendable {
     package static let pauseLease: Duration = .seconds(3)
     /// Services have deadlines on chain, so no operation pauses them for longer.
     private static let pauseMax: Duration = .seconds(8)
+    /// A node whose sync will take longer is absent.
+    private static let syncWaitMax: Duration = .seconds(5)
 
     private let id: UInt64
     private let goal: OperationGoal
     private let end: Duration
     private let phases: [Phase]
+    private let indispensable: [String]
     private var step: Int = 0
     private var attendance: Attendance
     /// The coordinator's chain comes first.
@@ -43,9 +46,15 @@ package struct NetworkOperation: Sendable {
     private var isFinished: Bool = false
     private var actions: [OperationAction] = []
 
-    /// - Parameter participants: The coordinator's own node comes first.
-    package init(_ goal: OperationGoal, id: UInt64, among participants: [Participant], until end: Duration) {
+    /// - Parameters:
+    ///   - participants: The coordinator's own node comes first.
+    ///   - names: The nodes to wait for even during a long sync. By default all for a `connectedBarrier`, and otherwise none.
+    package init(
+        _ goal: OperationGoal, id: UInt64, among participants: [Participant], awaiting names: [String]? = nil,
+        until end: Duration
+    ) {
         (self.goal, self.id, self.end) = (goal, id, end)
+        indispensable = names ?? (goal == .connectedBarrier ? participants.map(\.name) : [])
         attendance = Attendance(entries: participants.map { Attendance.Entry(participant: $0) })
         let own: [Phase] =
             switch goal {
@@ -66,6 +75,7 @@ package struct NetworkOperation: Sendable {
         case .applied: beginNextPhase(at: now)
         case .objected(let reason): finish(.refused(reason))
         }
+        findSyncingNodes()
         while !isFinished, phase != .plan, phase != .apply, awaited.isEmpty, concludePhase() { beginNextPhase(at: now) }
         defer { actions = [] }
         return actions
@@ -88,7 +98,30 @@ package struct NetworkOperation: Sendable {
             case .dependents(let stage): entries.indices.filter { entries[$0].participant.stage == stage }
             case .plan, .apply: []
             }
-        return scope.filter { !entries[$0].hasConfirmed && entries[$0].excuse == nil }
+        return scope.filter {
+            !entries[$0].hasConfirmed && entries[$0].excuse == nil && !attendance.syncing.contains($0)
+        }
+    }
+
+    /// A validator is still awaited if the others have no quorum without it. Agents are absent with their node.
+    private mutating func findSyncingNodes() {
+        let entries: [Attendance.Entry] = attendance.entries
+        guard phase != .survey else { return }
+        var found: [Int] = entries.indices.dropFirst().filter { index in
+            guard let report = entries[index].report,
+                let target = targets.first(where: { $0.chainID == report.position?.chainID }),
+                let time = report.timeToSync(to: target.height)
+            else { return false }
+            return time > Self.syncWaitMax && !indispensable.contains(entries[index].participant.name)
+        }
+        guard !found.isEmpty else { return attendance.syncing = [] }
+        if !hasQuorum(attendance.reachable.filter { !found.contains($0) }, for: plan) {
+            let validators: [Address] =
+                (council?.members ?? []) + (plan?.decision.recovery.council.members.map(\.address) ?? [])
+            found.removeAll { !attendance.addresses(of: [$0]).isDisjoint(with: validators) }
+        }
+        let hosts: Set<Address> = attendance.addresses(of: found)
+        attendance.syncing = found + entries.indices.filter { entries[$0].participant.host.map(hosts.contains) == true }
     }
 
     private mutating func ask(_ index: Int) {
@@ -172,6 +205,7 @@ package struct NetworkOperation: Sendable {
                 known.contains(index) && report?.progress == .reached && report?.position?.includes(targets[0]) == true
         }
         if case .dependents = phase { attendance.excuseAgentsBehindPartition() }
+        findSyncingNodes()
         if phase == .pauseServices, !awaited.isEmpty { pause = (now, now) }
         if phase == .plan { actions.append(.plan(isRecovery: isRecovery)) }
         if phase == .apply, let plan { actions.append(.apply(plan)) }

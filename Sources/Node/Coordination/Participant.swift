@@ -52,6 +52,8 @@ struct Attendance: Sendable {
     }
 
     var entries: [Entry]
+    /// Those that are too far behind to wait for. Unlike an excuse, this can end within an operation.
+    var syncing: [Int] = []
 
     var nodes: [Int] { entries.indices.filter { entries[$0].participant.address != nil } }
 
@@ -80,11 +82,13 @@ struct Attendance: Sendable {
         }.compactMap { entries[$0].participant.endpoint }
     }
 
-    /// Those that are stopped, paused, blocked or partitioned.
+    /// Those that are stopped, paused, blocked, partitioned or syncing.
     var absent: [Absence] {
         let partitioned: Set<Int> = Set(responding).subtracting(reachable)
         return entries.indices.compactMap { index in
-            let reason: String? = entries[index].excuse ?? (partitioned.contains(index) ? "partitioned" : nil)
+            let reason: String? =
+                entries[index].excuse
+                ?? (partitioned.contains(index) ? "partitioned" : syncing.contains(index) ? "syncing" : nil)
             return reason.map { Absence(entries[index].participant.name, reason: $0) }
         }
     }

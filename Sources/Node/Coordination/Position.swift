@@ -66,6 +66,8 @@ package struct PositionReport: Hashable, Sendable {
         case blocked(String)
     }
 
+    private static let liveLagMax: Height = 2
+
     package var progress: Progress
     package var position: Position?
     /// How many blocks may be mined before a service must act. Nil if it has no deadline.
@@ -77,6 +79,14 @@ package struct PositionReport: Hashable, Sendable {
 
     package init(_ progress: Progress, at position: Position? = nil) {
         (self.progress, self.position) = (progress, position)
+    }
+
+    /// The estimated time until a node in a long sync has this block. Nil for any other, or if it is as close as a live one.
+    package func timeToSync(to height: Height) -> Duration? {
+        guard let pace = node?.syncTimePerBlock, let own = position?.height, height > own,
+            height - own > Self.liveLagMax
+        else { return nil }
+        return pace * UInt32(clamping: height - own)
     }
 }
 
@@ -92,6 +102,8 @@ package struct NodeFacts: Hashable, Sendable {
     package var hasPendingTransactions: Bool = false
     /// It has pruned the state of earlier blocks, so it cannot roll back to them.
     package var oldestState: Height = 0
+    /// Its recent pace, while it is in a long sync.
+    package var syncTimePerBlock: Duration?
     package var peers: [Address] = []
     /// The nodes that it has banned, or that an injected fault separates from it.
     package var cut: [Address] = []

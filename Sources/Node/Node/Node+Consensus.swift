@@ -260,6 +260,7 @@ extension Node {
         announce(certificate, to: listeners)
         // The next blocks travel while those that wait are executed.
         if wasFull { requestBlocks() }
+        sync.pace.headMoved(to: tail.height, isFetching: sync.isFetching, at: now)
         tellFinds()
         haltIfRulesAreUnknown()
         advance()

@@ -35,6 +35,7 @@ extension Node {
         (facts.hasProvenFault, facts.hasPendingTransactions) = (isFrozen, pool.pendingCount + pool.queuedCount > 0)
         facts.hasCommittedNext = takesPart && consensus.height == tail.height + 1 && consensus.prepared != nil
         (facts.peers, facts.cut) = (table.peers.filter { $0.hello != nil }.map(\.address), cut + banned)
+        facts.syncTimePerBlock = syncTimePerBlock
         var report: PositionReport = PositionReport(progress(towards: request), at: position)
         report.node = facts
         return report

@@ -35,6 +35,9 @@ extension Node {
     /// Whether sealed blocks wait to be executed.
     public var isCatchingUp: Bool { sync.next != nil }
 
+    /// Nil unless a sync has lasted for a while, and makes progress.
+    package var syncTimePerBlock: Duration? { isFrozen ? nil : sync.pace.timePerBlock(at: now) }
+
     /// Whether this peer was asked for blocks, and has several to give.
     public func awaitsBlocks(from number: PeerNumber) -> Bool {
         guard let request = sync.request, request.peer == number else { return false }

@@ -150,6 +150,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         voteQueue.dropUnstored(above: memory.tail.height)
         _ = next.voteQueue.addUnstored(voteQueue.takeUnstored())
         next.time.rolledBack()
+        if eras.latest?.height ?? 0 > tail.height, memory.tail.height == tail.height { next.sync.pace = sync.pace }
         next.proofQueue.rolledBack()
         let council = next.councils.council(at: memory.tail.height + 1)
         next.table.seat { council.member($0) != nil }

@@ -24,6 +24,7 @@ struct SyncState: Sendable {
     /// Peers that did not answer or had nothing, while there are others to ask.
     private var avoided: [PeerNumber] = []
     private var certificateRequested: Height?
+    var pace: SyncPace = .init()
 
     var next: Verified<CertifiedBlock>? { queue.first }
     var isFull: Bool { queue.count + Message.blocksMax > Self.queueMax }

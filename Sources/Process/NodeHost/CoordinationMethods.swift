@@ -34,10 +34,10 @@ extension Coordinator {
     }
 
     private var waitMethod: RPCMethod {
-        .asking(CoordinationAPI.wait) { timeout, isForNodesOnly throws(RPCError) in
+        .asking(CoordinationAPI.wait) { timeout, isForNodesOnly, names throws(RPCError) in
             let services: [Contact] = try isForNodesOnly == true ? [] : self.dependents(for: .wait)
             let done: OperationReceipt = try await self.run(
-                .connectedBarrier, with: services, timeout: timeout ?? NetworkOperation.timeout
+                .connectedBarrier, with: services, awaiting: names, timeout: timeout ?? NetworkOperation.timeout
             ).confirmed("timed out")
             return BarrierReceipt(done.position, absent: done.absent)
         }

@@ -64,27 +64,29 @@ final class Coordinator: BarrierService {
 
     /// It continues if the client disconnects, so that no rollback is left half done and no service paused.
     func run(
-        _ goal: OperationGoal, with dependents: [Contact] = [], timeout: Duration = NetworkOperation.timeout,
+        _ goal: OperationGoal, with dependents: [Contact] = [], awaiting names: [String]? = nil,
+        timeout: Duration = NetworkOperation.timeout,
         plan: Planner? = nil
     ) async -> OperationResult {
         let contacts: [Contact] = await nodes(for: goal) + dependents
-        return await drive(goal, contacts, timeout: timeout, plan: plan, on: host)
+        let operation: NetworkOperation = .init(
+            goal, id: .random(in: 0 ... .max), among: contacts.map(\.participant), awaiting: names, until: timeout)
+        return await drive(operation, contacts, plan: plan, on: host)
     }
 
     /// Runs on the host's thread, where most requests are sent and answered.
     private func drive(
-        _ goal: OperationGoal, _ contacts: [Contact], timeout: Duration, plan: Planner?, on host: isolated Host
+        _ operation: NetworkOperation, _ contacts: [Contact], plan: Planner?, on host: isolated Host
     ) async -> OperationResult {
-        await Task { await steps(of: goal, contacts, timeout: timeout, plan: plan, on: host) }.value
+        await Task { await steps(of: operation, contacts, plan: plan, on: host) }.value
     }
 
     private func steps(
-        of goal: OperationGoal, _ contacts: [Contact], timeout: Duration, plan: Planner?, on host: isolated Host
+        of operation: NetworkOperation, _ contacts: [Contact], plan: Planner?, on host: isolated Host
     ) async -> OperationResult {
         let (events, sink) = AsyncStream.makeStream(of: OperationEvent.self)
         let start: ContinuousClock.Instant = .now
-        var operation: NetworkOperation = NetworkOperation(
-            goal, id: .random(in: 0 ... .max), among: contacts.map(\.participant), until: timeout)
+        var operation: NetworkOperation = operation
         sink.yield(.tick)
         let interval: TimeAmount = TimeAmount(NetworkOperation.tickInterval)
         let ticks: RepeatedTask = host.loop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { [self] _ in

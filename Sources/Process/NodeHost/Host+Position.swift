@@ -17,6 +17,15 @@ extension Host {
     private static let surveyInterval: Duration = .milliseconds(600)
 
     func report(on request: PositionRequest) async -> PositionReport {
+        if node.syncTimePerBlock != nil, let target = request.target(on: node.position.chainID),
+            currentReport(on: request).timeToSync(to: target.height) ?? .zero > Self.holdMax * 3
+        {
+            // Waking after each block would slow the sync down, and none within this time can end the wait.
+            await pause(Self.holdMax / 2)
+            if case let report = currentReport(on: request), report.progress != .reached, patience.trouble == nil {
+                return report
+            }
+        }
         let hasEnded: Bool = await changes.wait(atMost: Self.holdMax) {
             if case .behind = node.progress(towards: request) { hasStopped } else { true }
         }

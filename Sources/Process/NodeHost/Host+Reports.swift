@@ -36,7 +36,9 @@ extension Host {
         guard node.standstill == nil else { return nil }
         let highest = node.peers.map(\.head).max() ?? 0
         guard highest > node.tail.height + 2 else { return nil }
-        return SyncReport(startingHeight: 0, currentHeight: node.tail.height, highestHeight: highest)
+        return SyncReport(
+            startingHeight: 0, currentHeight: node.tail.height, highestHeight: highest,
+            timeLeft: node.syncTimePerBlock.map { $0 * UInt32(clamping: highest - node.tail.height) })
     }
 
     func sealers(at height: Height) -> Sealers? {

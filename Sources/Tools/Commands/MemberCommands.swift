@@ -44,6 +44,8 @@ struct AddCommand: ResultCommand {
     func result() async throws -> JSONValue {
         let (network, executable): (any NetworkView, String) = (try await options.open(), try program.path())
         try check(network)
+        let progress: Task<Void, Never> = network.showSyncProgress()
+        defer { progress.cancel() }
         return try await interruptible { () throws(TestnetError) -> JSONValue in
             var all: [JSONValue] = []
             let names: [String?] = nodes.isEmpty ? Array(repeating: nil, count: count) : nodes.distinct.map { $0 }

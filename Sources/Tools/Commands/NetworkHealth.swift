@@ -70,7 +70,8 @@ struct NetworkHealth {
     var lines: [String] {
         var lines: [String] = []
         for check in report.checks {
-            for finding in check.findings where ![HealthCheck.chain, HealthCheck.nodes].contains(check.name) {
+            let isDescribed: Bool = [HealthCheck.chain, HealthCheck.nodes].contains(check.name)
+            for finding in check.findings where !isDescribed || finding.code == .nodeSyncing {
                 let text = "\(finding.subject): \(finding.message). \(finding.advice ?? "")"
                 lines.append("\(finding.isProblem ? "Problem" : "Note"): \(printable(text))")
             }

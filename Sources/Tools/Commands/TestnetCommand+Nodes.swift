@@ -95,6 +95,8 @@ struct RestartCommand: ResultCommand {
 }
 
 private func start(_ target: NetworkProcess, of network: LocalNetwork, executable: String) async throws -> JSONValue {
+    let progress: Task<Void, Never> = network.showSyncProgress()
+    defer { progress.cancel() }
     try await leavingRunning(in: network) { try await target.start(executable) }
     // A service may have moved to another port.
     let started: NetworkProcess = try network.process(named: target.name)
@@ -140,6 +142,7 @@ struct ResyncCommand: ResultCommand {
         // Only a node that has the chain can report whether it votes.
         let hasChain: Bool = await network.catchesUp(node, within: Self.shortSyncTime)
         say("\(node.name) is listening at \(node.url) and \(hasChain ? "has synced" : "syncing") from its peers")
+        if !hasChain { for line in await network.syncProgress() { say(line) } }
         if node.role == .council { say("it will resume voting as soon as that is safe") }
         say("to see its progress: \(Invocation.testnet("status", in: network.folder.path))")
         return process.json
@@ -188,6 +191,8 @@ struct ResumeCommand: ResultCommand {
 
     func result() async throws -> JSONValue {
         let (network, node) = try await target.resolve(to: "resume")
+        let progress: Task<Void, Never> = network.showSyncProgress()
+        defer { progress.cancel() }
         let wasPaused = node.process.state == .paused
         try await interruptible { () throws(TestnetError) in
             if let record = node.node {

@@ -129,7 +129,11 @@ public struct NetworkRollback: Sendable {
         let start = ContinuousClock.now
         try requireOwnDecision()
         let running: [NodeRecord] = Links(network).groups.first ?? []
-        guard let guide = running.first(where: { !guilty.contains($0) }) ?? running.first else {
+        guard
+            let guide = await network.preferringSynced(
+                running.filter { !guilty.contains($0) } + running.filter(guilty.contains)
+            ).first
+        else {
             throw .operation(
                 "cannot roll back", reason: "no node is running; start the network with \(network.command("up"))")
         }

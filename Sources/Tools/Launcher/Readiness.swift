@@ -140,12 +140,16 @@ extension RPCClient {
 extension NetworkView {
     /// Nil for a node that does not respond, or whose version reports none.
     package func positions(of nodes: [NodeRecord], timeout: Duration = .seconds(5)) async -> [Position?] {
-        let asked: [Task<Position?, Never>] = nodes.map { node in
-            Task { await client(node, timeout: timeout).reportOrFailure(on: PositionRequest()).position }
+        await positionReports(of: nodes, timeout: timeout).map(\.position)
+    }
+
+    func positionReports(of nodes: [NodeRecord], timeout: Duration) async -> [PositionReport] {
+        let asked: [Task<PositionReport, Never>] = nodes.map { node in
+            Task { await client(node, timeout: timeout).reportOrFailure(on: PositionRequest()) }
         }
-        var positions: [Position?] = []
-        for answer in asked { positions.append(await answer.value) }
-        return positions
+        var reports: [PositionReport] = []
+        for answer in asked { reports.append(await answer.value) }
+        return reports
     }
 
     /// Whether a node reaches the others' present block within the timeout.

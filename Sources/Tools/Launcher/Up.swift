@@ -250,6 +250,8 @@ public struct Up: Sendable {
             identities[node.name] = try network.process(node).start(executable: executable)
         }
         report("started \(nodes.map { "\($0.name) (\(identities[$0.name]?.id ?? 0))" }.joined(separator: ", "))")
+        let syncProgress: Task<Void, Never> = network.showSyncProgress()
+        defer { syncProgress.cancel() }
         let processes = identities
         let readiness = Readiness(network: network, report: report)
         let deadline = try timeout(for: network)
@@ -274,7 +276,9 @@ public struct Up: Sendable {
             report("\(progress) after \((clock.now - begin).seconds(digits: 2)) s")
         }
         let elapsed: Duration = clock.now - begin
-        do throws(TestnetError) { if !awaited.isEmpty { try await network.barrier(timeout: self.deadline) } } catch {
+        do throws(TestnetError) {
+            if !awaited.isEmpty { try await network.barrier(awaiting: awaited, timeout: self.deadline) }
+        } catch {
             throw Task.isCancelled ? .interrupted(running: [], directory: network.folder.path) : error
         }
         return .started(resumed: resumed, height: height, startToBlock: elapsed)

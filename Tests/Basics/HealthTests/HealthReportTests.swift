@@ -39,8 +39,8 @@ struct `The checks of one node` {
         ({ ($0.fault, $0.stall) = ((3, "fork"), "no block") }, ["chain.fault"], false),
         ({ $0.halt = "disk full" }, ["node.halted"], false),
         ({ $0.hasLostVotes = true }, ["validator.notVoting"], true),
-        ({ ($0.isRanger, $0.sync, $0.headAge) = (true, (1, 500), 1) }, [], false),
-        ({ ($0.isRanger, $0.sync, $0.headAge) = (true, (1, 500), 11) }, ["ranger.lagging"], false),
+        ({ ($0.isRanger, $0.sync, $0.headAge) = (true, SyncProgress(at: 1, of: 500), 1) }, [], false),
+        ({ ($0.isRanger, $0.sync, $0.headAge) = (true, SyncProgress(at: 1, of: 500), 11) }, ["ranger.lagging"], false),
         ({ $0.neighbors = [.init("rn1", isRanger: true, outage: .stopped)] }, ["ranger.down"], true),
         ({ $0.neighbors = [.init("cn2", isRanger: false, outage: .paused)] }, ["validator.down"], true),
         ({ $0.neighbors = [.init("rn1", isRanger: true, isBanned: true)] }, ["ranger.banned"], true),
@@ -55,7 +55,7 @@ struct `The checks of one node` {
 
     @Test func `are inconclusive while it catches up`() {
         var node = NodeObservation(chainID: 1)
-        node.sync = (1, 9)
+        node.sync = SyncProgress(at: 1, of: 9)
         #expect(HealthReport(node.checks).status == .unknown)
     }
 }

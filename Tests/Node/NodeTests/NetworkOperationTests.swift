@@ -14,6 +14,8 @@ private struct OperationBench {
     var heights: [Height] = [5, 5, 5, 5, 5]
     var committed: Set<Int> = []
     var objection: String?
+    /// The time per block of nodes that stay at their heights.
+    var syncing: [Int: Duration] = [:]
     /// The heights that the service reads when it is asked to catch up, before it reads the target.
     var outdatedReads: [Height] = []
     private(set) var isApplied = false
@@ -25,10 +27,11 @@ private struct OperationBench {
         council = try Council((0..<4).map { _ in CouncilMember(publicKey: NodeKey().publicKey, rewardAddress: .zero) })
     }
 
-    mutating func run(_ goal: OperationGoal) -> OperationResult {
+    mutating func run(_ goal: OperationGoal, awaiting names: [String]? = nil) -> OperationResult {
         let nodes = council.members.enumerated().map { Participant("cn\($0 + 1)", .node($1.address, endpoint: "")) }
         let hub = Participant("hub", .dependent(stage: 1, pausesForRollback: true))
-        var operation = NetworkOperation(goal, id: 1, among: nodes + [hub], until: NetworkOperation.timeout)
+        var operation = NetworkOperation(
+            goal, id: 1, among: nodes + [hub], awaiting: names, until: NetworkOperation.timeout)
         let record = Eras(chain).next(from: 2, .zero, council, decidedAt: 1, keepsTransactions: false)
         var events: [OperationEvent] = []
         while true {
@@ -69,6 +72,13 @@ private struct OperationBench {
         report.node = NodeFacts(council.members[index].address, headHash: .zero, council: VotingSet(council))
         report.node?.peers = council.members.map(\.address)
         report.node?.hasCommittedNext = committed.contains(index)
+        if let pace = syncing[index] {
+            report.node?.syncTimePerBlock = pace
+            if let target = request.targets.first, target.height > heights[index] {
+                report.progress = .behind("")
+                report.position?.height = heights[index]
+            }
+        }
         return report
     }
 }
@@ -106,6 +116,32 @@ extension OperationResult {
         bench.objection = objection
         #expect(bench.run(.rollback).isRefused == (objection != nil))
         #expect(bench.wasPausedForPlan && bench.gate.endOfPause(at: bench.now) == nil)
+    }
+
+    @Test(arguments: [OperationGoal.barrier, .cheatCode(eraID: .zero), .snapshot, .rollback])
+    func `a long sync holds up no operation`(goal: OperationGoal) throws {
+        var bench = try OperationBench()
+        (bench.heights, bench.syncing) = ([900, 900, 900, 5, 900], [3: .milliseconds(10)])
+        // The node has the block that the rollback keeps.
+        #expect(bench.run(goal).confirmation?.absent == (goal == .rollback ? [] : [Absence("cn4", reason: "syncing")]))
+        #expect(bench.now == NetworkOperation.tickInterval)
+    }
+
+    @Test func `a sync is awaited if it is short, asked for, or needed for a quorum`() throws {
+        func missing(_ goal: OperationGoal, _ names: [String]? = nil, pace: Int = 10, stopped: Set<Int> = []) throws
+            -> [String]?
+        {
+            var bench = try OperationBench()
+            (bench.heights, bench.syncing, bench.stopped) = (
+                [900, 900, 900, 5, 900], [3: .milliseconds(pace)], stopped
+            )
+            return bench.run(goal, awaiting: names).missing
+        }
+        #expect(try missing(.barrier, pace: 1) == ["cn4"])
+        #expect(try missing(.barrier, stopped: [2]) == ["cn4"])
+        #expect(try missing(.connectedBarrier) == ["cn4"])
+        #expect(try missing(.connectedBarrier, ["cn4"]) == ["cn4"])
+        #expect(try missing(.connectedBarrier, ["cn2"]) == nil)
     }
 
     @Test func `a barrier asks a service again that has changed to a lagging node`() throws {

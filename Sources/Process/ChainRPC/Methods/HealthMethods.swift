@@ -54,7 +54,9 @@ extension RPCContext {
         observation.fault = watch.stopped.map { ($0.lastGoodHeight, $0.reason) }
         (observation.halt, observation.hasLostVotes) = (watch.haltedBecause, watch.silentThrough != nil)
         (observation.unavailableBlobs, observation.isFetchingBlobs) = (watch.unavailableBlobs, watch.isFetchingBlobs)
-        observation.sync = await node.syncing().map { ($0.currentHeight, $0.highestHeight) }
+        observation.sync = await node.syncing().map {
+            SyncProgress(at: $0.currentHeight, of: $0.highestHeight, timeLeft: $0.timeLeft)
+        }
         guard let rhythm else { return observation }
         let head = chain.headHeight
         do {

@@ -42,10 +42,11 @@ public struct SyncReport: Sendable {
     public let startingHeight: Height
     public let currentHeight: Height
     public let highestHeight: Height
+    public let timeLeft: Duration?
 
-    public init(startingHeight: Height, currentHeight: Height, highestHeight: Height) {
+    public init(startingHeight: Height, currentHeight: Height, highestHeight: Height, timeLeft: Duration? = nil) {
         (self.startingHeight, self.currentHeight) = (startingHeight, currentHeight)
-        self.highestHeight = highestHeight
+        (self.highestHeight, self.timeLeft) = (highestHeight, timeLeft)
     }
 }
 

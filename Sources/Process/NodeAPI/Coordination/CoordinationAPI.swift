@@ -18,11 +18,14 @@ package enum CoordinationAPI {
             PositionReport.format)
     }
 
-    package static let wait: MethodDeclaration<(Duration?, Bool?), BarrierReceipt> = .init(
+    package static let wait: MethodDeclaration<(Duration?, Bool?, [String]?), BarrierReceipt> = .init(
         "testnet_wait",
         "Returns once every reachable node and service has all that any node had at the call. The result names those that are "
-            + "stopped, paused or partitioned. The timeout is at most 25 s.",
-        timeout, .optional("nodesOnly", .flagArgument), result: "object", BarrierReceipt.format)
+            + "stopped, paused or partitioned. The timeout is at most 25 s. With a list of names, it waits for a long "
+            + "sync of only these nodes.",
+        timeout, .optional("nodesOnly", .flagArgument),
+        .optional("syncing", JSONFormat<[String]>.array(.string).described(as: "array of node names")),
+        result: "object", BarrierReceipt.format)
 
     package static let waitForChange: MethodDeclaration<(ChainChange, UInt64?, Duration?), UInt64> = .init(
         "council_waitForChange",

@@ -71,6 +71,11 @@ extension NodeFacts {
         fields.defaulted("hasCommittedNext", \.hasCommittedNext, .bool)
         fields.defaulted("hasPendingTransactions", \.hasPendingTransactions, .bool)
         fields.defaulted("oldestState", \.oldestState, .quantity)
+        fields.computed("syncMicrosecondsPerBlock", .quantity) {
+            $0.syncTimePerBlock.map { UInt64(clamping: $0.microseconds) }
+        } set: { (facts: inout Self, count: UInt64) in
+            facts.syncTimePerBlock = .microseconds(UInt32(clamping: count))
+        }
     }
 }
 

@@ -13,20 +13,26 @@ extension NetworkView {
     ///
     /// - Parameters:
     ///   - node: The coordinator. By default, one on the side of a partition that has the most validators.
+    ///   - syncing: The nodes whose long sync it waits for, besides the coordinator. Nil stands for all.
     ///   - timeout: Nil to wait for as long as the late nodes make progress.
     /// - Returns: Nil if the nodes run a version without barriers.
     @discardableResult
-    package func barrier(through node: NodeRecord? = nil, includingServices: Bool = false, timeout: Duration? = nil)
+    package func barrier(
+        through node: NodeRecord? = nil, includingServices: Bool = false, awaiting syncing: [NodeRecord]? = [],
+        timeout: Duration? = nil
+    )
         async throws(TestnetError) -> (position: Position, absent: [Absence])?
     {
-        var candidates: ArraySlice<NodeRecord> = (node.map { [$0] } ?? Links(self).groups.first ?? [])[...]
+        var candidates: ArraySlice<NodeRecord> = await preferringSynced(
+            node.map { [$0] } ?? Links(self).groups.first ?? [])[...]
+        var names: [String]? = syncing?.map(\.name)
         let start: ContinuousClock.Instant = .now
         var patience: Patience = Patience(timeout ?? Readiness.deadline, from: start)
         while let coordinator = candidates.first {
             let slice: Duration = max(
                 .milliseconds(1),
                 min(NetworkOperation.timeout, timeout.map { start + $0 - .now } ?? NetworkOperation.timeout))
-            let request: RPCRequest<BarrierReceipt> = CoordinationAPI.wait(slice, !includingServices)
+            let request: RPCRequest<BarrierReceipt> = CoordinationAPI.wait(slice, !includingServices, names)
             do throws(ChainError) {
                 let result: BarrierReceipt = try await client(coordinator, timeout: slice + Self.responseMargin)
                     .cancellableResult(of: request)
@@ -34,10 +40,15 @@ extension NetworkView {
             } catch {
                 guard !Task.isCancelled else { throw .waitGivenUp }
                 if case .rejected(let rejection) = error, rejection.data == "incomplete" {
-                    guard patience.isOver(timeout == nil ? rejection.message : nil, at: .now) else { continue }
+                    // In "block 5 of 9", only the first number shows progress.
+                    let sign: String = rejection.message.split(separator: " of ").map { $0.drop(while: \.isNumber) }
+                        .joined()
+                    guard patience.isOver(timeout == nil ? sign : nil, at: .now) else { continue }
                     throw .operation(
                         "the network has not caught up", reason: "\(rejection.message). See \(command("status"))")
                 }
+                // Earlier releases refuse that parameter.
+                if error.rejection == .other, names.take() != nil { continue }
                 candidates.removeFirst()
                 if candidates.isEmpty, error.rejection == .unknownMethod { return nil }
                 if candidates.isEmpty { throw TestnetError(error) }
