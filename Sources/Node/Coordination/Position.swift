@@ -66,6 +66,8 @@ package struct PositionReport: Hashable, Sendable {
         case blocked(String)
     }
 
+    /// The start of the reason that a node gives while it discards blocks.
+    package static let rollingBack: String = "it is rolling back"
     private static let liveLagMax: Height = 2
 
     package var progress: Progress

@@ -13,7 +13,7 @@ extension Node {
 
     package func progress(towards request: PositionRequest) -> PositionReport.Progress {
         if let halted { return .blocked("halted: \(halted)") }
-        guard !runState.isRollingBack else { return .behind("it is rolling back") }
+        guard !runState.isRollingBack else { return .behind(PositionReport.rollingBack) }
         if let endpoint = table.missingLink(among: request.links, council: council(at: tail.height + 1)) {
             return .behind("it is not connected to \(endpoint)")
         }

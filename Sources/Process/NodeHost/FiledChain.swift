@@ -48,6 +48,11 @@ extension FiledChain {
         do { try readers.history.check(height) } catch { throw .notRetained(error.description) }
     }
 
+    package func heightWithTransactions(in range: ClosedRange<Height>, isLowest: Bool) throws(ChainReadError) -> Height?
+    {
+        try read { view throws(StorageError) in try view.heightWithTransactions(in: range, isLowest: isLowest) }
+    }
+
     package func heightsWithLogs(of addresses: [Address], in range: ClosedRange<Height>, countMax: Int)
         throws(ChainReadError) -> [Height]
     {

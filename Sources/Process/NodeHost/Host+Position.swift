@@ -3,6 +3,7 @@ import Coordination
 import Node
 import Primitives
 import Storage
+import Synchronization
 import Waiting
 
 // The running node as a participant of barriers.
@@ -31,7 +32,7 @@ extension Host {
         }
         if !hasEnded { handle(.foundBehind) }
         var report: PositionReport = currentReport(on: request)
-        if board.head < node.tail.height, !hasStopped { await writeSealed() }
+        if board.head < node.tail.height, !hasStopped, !node.isRollingBack { await writeSealed() }
         if let trouble = patience.trouble { report.progress = .blocked(trouble) }
         return report
     }
@@ -39,6 +40,10 @@ extension Host {
     func currentReport(on request: PositionRequest) -> PositionReport {
         var report: PositionReport = node.report(on: request, cut: cutLinks)
         report.node?.oldestState = crew.reader.history.forRollback.oldest
+        if report.progress == .behind(PositionReport.rollingBack) {
+            report.progress = .behind(
+                "\(PositionReport.rollingBack), at step \(ledger.rollbackSteps.load(ordering: .relaxed))")
+        }
         return report
     }
 

@@ -31,6 +31,8 @@ actor LedgerWorker {
     /// Blocks to build that wait. One is asked for in each round, and rounds go by while the disk refuses.
     private let builds = Atomic<Int>(0)
     private static let buildsMax = 8
+    /// Rises for as long as a rollback makes progress.
+    nonisolated let rollbackSteps: Atomic<Int> = .init(0)
     /// While the store holds blocks back: when they are written at the latest, and who hears if that fails.
     private var holding: (timer: Scheduled<Void>, fail: @Sendable (String) -> Void)?
     private static let holdingMax: TimeAmount = .milliseconds(50)
@@ -158,7 +160,10 @@ actor LedgerWorker {
         console?.drain()
         do throws(StorageError) {
             let left = try board.rollingBack { () throws(StorageError) in
-                let left = try store.rollBack(by: eras)
+                let tick: () -> Void = { self.rollbackSteps.add(1, ordering: .relaxed) }
+                let left = try store.reportingProgress(to: tick) { () throws(StorageError) in
+                    try store.rollBack(by: eras, transactionsMax: ReplayQueue.transactionsMax)
+                }
                 board.rolledBack(to: store.head.height, by: eras)
                 return left
             }

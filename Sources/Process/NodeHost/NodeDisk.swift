@@ -146,7 +146,7 @@ package struct NodeDisk {
             end = block.header.number - 1
         }
         seals.reverse()
-        for height in stride(from: head + 1, through: try view.followedHeight() ?? head, by: 1) {
+        for height in try view.latestFollowedHeights(countMax: RecentSeals.heightsMax) where height > head {
             for followed in try view.followed(at: height).prefix(1) {
                 seals.append(
                     SealedHeader(followed.block.header, hash: followed.block.hash, certificate: followed.certificate))

@@ -4,13 +4,13 @@ public import Primitives
 
 // The chain goes on from a block of its past.
 extension ChainStore {
-    /// What a chain has left behind.
+    /// What a replay needs of the blocks that a rollback has discarded. It is empty unless transactions are kept.
     public struct DiscardedBlocks: Sendable {
+        /// The first one, and those with transactions or cheat codes.
         public var blocks: [Block] = []
-        /// If transactions are kept: the sealed blocks from an invalid one on, which this node has not executed.
+        /// The same for the sealed blocks from an invalid one on, which this node has not executed.
         public var followed: [Block] = []
-        static let followedMax: Int = 1 << 16
-        /// If transactions are kept: the accounts that those blocks had changed and that had code.
+        /// The accounts that those blocks had changed and that had code.
         public var contracts: Set<Address> = []
         static let changedAccountsMax = 65_536
     }
@@ -19,35 +19,27 @@ extension ChainStore {
     ///
     /// Blocks above are kept aside, the latest `EraTable.leftBlocksMax` of them. Proven faults stay. It takes time and room
     /// by what those blocks have changed; a crash leaves the chain as it was or as it shall be.
-    public func rollBack(by eras: Eras) throws(StorageError) -> DiscardedBlocks {
+    ///
+    /// - Parameter transactionsMax: Once the result has this many transactions, later blocks count only for their cheat codes.
+    public func rollBack(by eras: Eras, transactionsMax: Int = 0) throws(StorageError) -> DiscardedBlocks {
         try writeHeld()
         let change = EraChange(from: try self.eras(of: eras.genesis), to: eras)
-        let (newHead, left, discarded) = try database.reading { () throws(StorageError) in
+        let (newHead, discarded) = try database.reading { () throws(StorageError) in
             let view = view
             let shared = try change.old.lastShared(with: change.new, head: head.height) {
                 (height) throws(StorageError) in try view.hash(at: height)
             }
             let target: Height = max(shared, try view.pin()?.number ?? 0)
             guard let newHead = try view.head(endingAt: target) else { throw view.missing("block \(target)") }
-            let left = try readBlocks(above: target)
-            var discarded = DiscardedBlocks(blocks: left.map(\.block))
-            if eras.latest?.keepsTransactions == true { try addReplayInputs(to: &discarded, above: target) }
-            return (newHead, left, discarded)
+            guard eras.latest?.keepsTransactions == true else { return (newHead, DiscardedBlocks()) }
+            return (newHead, try replayInputs(above: target, transactionsMax: transactionsMax))
         }
         try state.prepareRewind(to: newHead.height)
-        let (target, flushedHeight) = (newHead.height, flushedHeight)
+        let (target, before): (Height, StoreView) = (newHead.height, view)
         let endsSnapshot: Bool = history.snapshot?.isValid(in: eras) == false
         try state.rewind(to: target) { () throws(StorageError) in
-            for (block, encoded) in left {
-                if let encoded { try tables.eras.keep(encoded, hash: block.hash, at: block.number) }
-                guard block.number <= flushedHeight else { continue }
-                try tables.logs.delete(
-                    try tables.blocks.receipts(at: block.number)?.logAddresses ?? [], at: block.number)
-                for (prefix, position) in block.transactions.indexEntries {
-                    try tables.state.forgetTransaction(prefix: prefix, height: block.number, position: position)
-                }
-            }
-            try tables.eras.trim()
+            try before.keepLatestBlocks(above: target)
+            try before.deleteIndexEntries(above: target)
             try tables.eras.replace(change.old.decisions, by: change.new.decisions)
             try tables.blocks.forget(above: target)
             try tables.councils.forget(above: target)
@@ -68,20 +60,34 @@ extension ChainStore {
         return discarded
     }
 
-    /// Adds what is needed to replay the discarded transactions.
-    private func addReplayInputs(to discarded: inout DiscardedBlocks, above target: Height) throws(StorageError) {
+    private func replayInputs(above target: Height, transactionsMax: Int) throws(StorageError) -> DiscardedBlocks {
         let view = view
-        while discarded.followed.count < DiscardedBlocks.followedMax,
-            let next = try view.followed(at: (discarded.followed.last?.lastHeight ?? head.height) + 1).first
-        {
-            discarded.followed.append(next.block)
+        var (discarded, room, next): (DiscardedBlocks, Int, Height) = (.init(), transactionsMax, target + 1)
+        func add(_ outline: BlockOutline) throws(StorageError) {
+            // After a gap in the followed blocks, the order is not known.
+            guard case let height = outline.height, height == next else { return }
+            next = height + 1 &+ outline.extension.runLength
+            guard
+                height == target + 1 || (outline.hasTransactions && room > 0)
+                    || !outline.extension.cheats.overrides.isEmpty
+            else { return }
+            let isFollowed: Bool = height > head.height
+            guard let block = try isFollowed ? view.followed(at: height).first?.block : view.block(at: height) else {
+                throw view.missing("block \(height)")
+            }
+            room -= block.transactions.count
+            if isFollowed { discarded.followed.append(block) } else { discarded.blocks.append(block) }
         }
+        try tables.blocks.scan(above: target, add)
+        guard next > head.height else { throw view.missing("block \(next)") }
+        if mayFollow { try tables.reports.scanFollowed(above: head.height, add) }
         var changed: [Address] = try tables.history.accountsChanged(
             above: target, through: flushedHeight, countMax: DiscardedBlocks.changedAccountsMax)
         for block in view.recent where block.height > target { changed += block.changes.accounts.map(\.address) }
         for address in Set(changed) where try view.account(address, at: stateHeight)?.hasCode == true {
             discarded.contracts.insert(address)
         }
+        return discarded
     }
 
     /// The decisions that the chain has gone on by.
@@ -103,16 +109,13 @@ extension ChainStore {
     /// A block that the chain has left behind, as peers are sent it.
     public func leftBlock(_ hash: Hash32) throws(StorageError) -> Bytes? { try tables.eras.leftBlock(hash) }
 
-    private typealias LeftBlock = (block: Block, encoded: Bytes?)
-
-    private func readBlocks(above kept: Height) throws(StorageError) -> [LeftBlock] {
-        let view = view
-        var found: [LeftBlock] = []
-        while case let height = (found.last?.block.lastHeight ?? kept) + 1, height <= head.height {
-            guard let block = try view.block(at: height) else { throw view.missing("block \(height)") }
-            found.append((block, try view.encodedCertifiedBlock(at: height)))
-        }
-        return found
+    /// Calls `tick` now and then while `work` keeps the database busy.
+    public func reportingProgress<Value>(to tick: @escaping () -> Void, _ work: () throws(StorageError) -> Value)
+        throws(StorageError) -> Value
+    {
+        database.onProgress = tick
+        defer { database.onProgress = nil }
+        return try work()
     }
 }
 
@@ -147,6 +150,38 @@ private struct EraChange {
 }
 
 extension StoreView {
+    /// Copies the highest blocks above `target` to `left_blocks`.
+    fileprivate func keepLatestBlocks(above target: Height) throws(StorageError) {
+        var heights: [Height] = []
+        while heights.count < EraTable.leftBlocksMax,
+            let height = try tables.blocks.height(through: heights.last.map { $0 - 1 } ?? headHeight), height > target
+        {
+            heights.append(height)
+        }
+        for height in heights.reversed() {
+            guard let encoded = try encodedCertifiedBlock(at: height), let hash = try hash(at: height) else {
+                throw missing("block \(height)")
+            }
+            try tables.eras.keep(encoded, hash: hash, at: height)
+        }
+        try tables.eras.trim()
+    }
+
+    /// Removes the transactions and logs of the flushed blocks above `target` from their indexes.
+    fileprivate func deleteIndexEntries(above target: Height) throws(StorageError) {
+        var done: Height = target
+        while done < flushedHeight,
+            let height = try heightWithTransactions(in: done + 1...flushedHeight, isLowest: true)
+        {
+            guard let block = try block(at: height) else { throw missing("block \(height)") }
+            try tables.logs.delete(try tables.blocks.receipts(at: height)?.logAddresses ?? [], at: height)
+            for (prefix, position) in block.transactions.indexEntries {
+                try tables.state.forgetTransaction(prefix: prefix, height: height, position: position)
+            }
+            done = height
+        }
+    }
+
     /// The decisions that the chain of `genesis` has gone on by.
     public func eras(of genesis: ChainIdentity) throws(StorageError) -> Eras {
         var eras = Eras(genesis)

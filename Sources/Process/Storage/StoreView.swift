@@ -123,11 +123,19 @@ public struct StoreView {
             councils.follow(head)
         }
         for decision in decisions { councils.begin(decision) }
-        for height in stride(from: headHeight + 1, through: try followedHeight() ?? headHeight, by: 1) {
-            guard let block = try followed(at: height).first else { continue }
+        try tables.reports.scanFollowed(above: headHeight) { outline throws(StorageError) in
+            guard outline.extension.nextCouncil != nil, let block = try followed(at: outline.height).first else {
+                return
+            }
             councils.follow(ChainHead(block.block, certificate: block.certificate))
         }
         return councils
+    }
+
+    /// The lowest or the highest block in `range` that may have transactions. Nil if all are empty.
+    public func heightWithTransactions(in range: ClosedRange<Height>, isLowest: Bool) throws(StorageError) -> Height? {
+        guard range.lowerBound <= headHeight else { return nil }
+        return try tables.blocks.heightWithBody(in: range.clamped(to: 0...headHeight), isLowest: isLowest)
     }
 
     /// The certificate of block `height`; nil for genesis, which nobody sealed.
@@ -327,6 +335,11 @@ public struct StoreView {
     /// The certified blocks of `height` that are above a frozen head: not validated, or found invalid.
     public func followed(at height: Height) throws(StorageError) -> [CertifiedBlock] {
         try tables.reports.followed(at: height, countMax: Self.rivalsMax)
+    }
+
+    /// The highest heights with followed blocks, in ascending order.
+    public func latestFollowedHeights(countMax: Int) throws(StorageError) -> [Height] {
+        try tables.reports.latestFollowedHeights(countMax: countMax)
     }
 
     /// The highest followed block, or nil where the head is not frozen.

@@ -7,6 +7,7 @@ internal import JSON
 internal import NodeAPI
 public import Primitives
 internal import Providers
+internal import Waiting
 
 /// The launcher's side of `rollback` and `recover`. A node coordinates them.
 public struct NetworkRollback: Sendable {
@@ -140,8 +141,13 @@ public struct NetworkRollback: Sendable {
         let chain: ChainClient = network.chainClient(of: guide, timeout: Self.deadline)
         do throws(ChainError) {
             let discarded: [Hash32] = keepsTransactions ? try await transactions(above: height, of: running) : []
-            let absent: [Absence] = try await chain.rollBack(
-                to: height, without: guilty.map(\.address), keepsTransactions: keepsTransactions)
+            let absent: [Absence]
+            do throws(ChainError) {
+                absent = try await chain.rollBack(
+                    to: height, without: guilty.map(\.address), keepsTransactions: keepsTransactions)
+            } catch {
+                absent = try await awaitSlowRollback(after: error, through: guide, reaching: running)
+            }
             // If blocks come by themselves, the next one shows that the council works.
             let isTimed: Bool = try await chain.miningMode() == .timed
             if isTimed {
@@ -167,6 +173,38 @@ public struct NetworkRollback: Sendable {
                 reason: "its nodes have no key to sign a recovery record. Run \(network.command("down")) and "
                     + "\(network.command("up")) to create one; this requires that the manifest allows fault injection")
         }
+    }
+
+    /// Discarding many blocks can take longer than a request may. This waits for as long as the nodes make progress.
+    ///
+    /// - Throws: `failure`, if it has another cause.
+    private func awaitSlowRollback(after failure: ChainError, through guide: NodeRecord, reaching running: [NodeRecord])
+        async throws(ChainError) -> [Absence]
+    {
+        guard case .rejected(let rejection) = failure, rejection.data == "incomplete",
+            rejection.message.contains(PositionReport.rollingBack)
+        else { throw failure }
+        Console.complain("the nodes are still discarding blocks\n")
+        let chain: ChainClient = network.chainClient(of: guide, timeout: Self.deadline)
+        func barrier() async throws(ChainError) -> (position: Position, absent: [Absence]) {
+            do throws(TestnetError) {
+                if let result = try await network.barrier(through: guide, includingServices: true) { return result }
+            } catch { throw .failed("the rollback is incomplete", reason: "\(error)") }
+            throw failure
+        }
+        let (position, absent): (Position, [Absence]) = try await barrier()
+        let present: [NodeRecord] = running.filter { !absent.map(\.name).contains($0.name) }
+        guard present.contains(guide), await quorumAdvice(on: chain, reaching: present) == nil else { throw failure }
+        var request: PositionRequest = .init([position])
+        request.awaitsReplay = true
+        let client: RPCClient = network.client(guide)
+        let isReplayed: Bool = await Poll(every: .milliseconds(50), atMost: Self.deadline).until {
+            await client.reportOrFailure(on: request).progress == .reached
+        }
+        guard isReplayed else {
+            throw .failed("the rollback is incomplete", reason: "the kept transactions are not in blocks yet")
+        }
+        return try await barrier().absent
     }
 
     /// Explains how to restore the quorum after a rollback. Nil if `reachable` has one.
@@ -217,7 +255,8 @@ public struct NetworkRollback: Sendable {
         let chain: ChainClient = network.chainClient(of: node)
         var (hashes, last): ([Hash32], Height) = ([], height)
         while last < head.height, hashes.count < Self.transactionsMax,
-            let block = try await chain.transactionHashes(at: last + 1)
+            let next = try await chain.skipEmptyBlocks(above: last),
+            let block = try await chain.transactionHashes(at: next)
         {
             (hashes, last) = (hashes + block.hashes, block.last)
         }

@@ -20,9 +20,8 @@ struct `A chain that goes on from a block of its past` {
         Decision(
             RecoveryRecord(
                 era: era, height: height, block: chain.blocks.prefix(Int(height)).last?.hash ?? chain.genesis.hash,
-                council: chain.genesis.council, decidedAt: era, keepsTransactions: false,
-                previous: eras.identity.genesis),
-            seals: [])
+                council: chain.genesis.council, decidedAt: era, keepsTransactions: true, previous: eras.identity.genesis
+            ), seals: [])
     }
 
     /// Both go on from `height`.
@@ -30,9 +29,25 @@ struct `A chain that goes on from a block of its past` {
         _ store: ChainStore, _ chain: inout TestChain, to height: Height, _ eras: inout Eras
     ) throws -> ChainStore.DiscardedBlocks {
         eras.begin(decision((eras.latest?.era ?? 0) + 1, chain, from: height, after: eras))
-        let left = try store.rollBack(by: eras)
+        let left = try store.rollBack(by: eras, transactionsMax: .max)
         try chain.rollBack(to: height)
         return left
+    }
+
+    @Test(arguments: zip([3, 100], [[1, 3, 6], [1, 3, 6, 8]] as [[Height]]))
+    func `reads only the blocks that a replay needs`(transactionsMax: Int, needed: [Height]) throws {
+        var chain = try TestChain(seed: 1)
+        var eras = Eras(chain.genesis.identity)
+        let store = try tries.open(chain)
+        for transfers in [0, 0, 2, 0] { try store.append(chain.grow(transfers: transfers)) }
+        for transfers in [0, 2, 0, 2, 0] {
+            let next = try chain.grow(transfers: transfers)
+            try store.follow(CertifiedBlock(block: next.block, certificate: next.certificate))
+        }
+        eras.begin(decision(1, chain, from: 0, after: eras))
+        let left = try store.rollBack(by: eras, transactionsMax: transactionsMax)
+        #expect(left.blocks.map(\.number) == [1, 3])
+        #expect((left.blocks + left.followed).map(\.number) == needed)
     }
 
     @Test(arguments: 1...8)
@@ -132,7 +147,7 @@ struct `A chain that goes on from a block of its past` {
         #expect(try store.reader().read { $0.headHeight } == 8)
         try tries.expectProofs(store, chain, at: 0...8)
         try store.database.execute("DROP TRIGGER refuse")
-        #expect(try store.rollBack(by: eras).blocks.count == 8 - Int(target))
+        #expect(try store.rollBack(by: eras, transactionsMax: .max).blocks.count == 8 - Int(target))
         try chain.rollBack(to: target)
         for address in chain.addresses { #expect(try store.ledger.account(address) == chain.ledger.account(address)) }
     }

@@ -41,6 +41,12 @@ private func sealMethods(_ context: RPCContext) -> [RPCMethod] {
             guard let certificate = found else { return nil }
             return CertificateReport(certificate, of: await context.node.sealers(at: height)?.committee)
         },
+        .asking(CouncilAPI.skipEmptyBlocks) { height throws(RPCError) in
+            guard case let head = context.chain.headHeight, height < head else { return nil }
+            return try reading { () throws(ChainReadError) in
+                try context.chain.heightWithTransactions(in: height + 1...head, isLowest: true)
+            }
+        },
         // The stored bytes are written without decoding them.
         RPCMethod(
             CouncilAPI.sealedBlock.description,

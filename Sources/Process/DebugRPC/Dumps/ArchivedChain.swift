@@ -104,6 +104,11 @@ struct ArchivedChain: ChainReader {
         if let found = try archived(block.header.number) { found.senders } else { try base.senders(of: block) }
     }
 
+    func heightWithTransactions(in range: ClosedRange<Height>, isLowest: Bool) throws(ChainReadError) -> Height? {
+        guard range.lowerBound > genesis.height else { return isLowest ? range.lowerBound : range.upperBound }
+        return try base.heightWithTransactions(in: range, isLowest: isLowest)
+    }
+
     func milliseconds(at height: Height) throws(ChainReadError) -> UInt64? {
         isArchived(height) ? nil : try base.milliseconds(at: height)
     }

@@ -56,7 +56,7 @@ struct AccountSearch {
                 let limit = count >= blocksMax ? "searchBlocksMax" : "searchTimeout"
                 notice = "beyond block \(current), only blocks that changed the account were searched (\(limit))"
             }
-            next = readsAll ? neighbour(of: current) : try change(beyond: current)
+            next = try readsAll ? neighbour(of: current) : change(beyond: current)
         }
         if isForward { hasNewest = true } else { hasOldest = true }
     }
@@ -72,9 +72,14 @@ struct AccountSearch {
                 + "blockNumber \(further)")
     }
 
-    private func neighbour(of height: Height) -> Height? {
-        let next = isForward ? height + 1 : height - 1
-        return next > known.lowerBound && next <= known.upperBound ? next : nil
+    /// The next block that may have transactions.
+    private func neighbour(of height: Height) throws(RPCError) -> Height? {
+        let (first, last): (Height, Height) =
+            isForward ? (height + 1, known.upperBound) : (known.lowerBound + 1, height - 1)
+        guard first <= last else { return nil }
+        return try reading { () throws(ChainReadError) in
+            try context.chain.heightWithTransactions(in: first...last, isLowest: isForward)
+        }
     }
 
     /// The next block that changed the account.

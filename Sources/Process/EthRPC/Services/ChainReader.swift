@@ -51,6 +51,9 @@ public protocol ChainReader: StateHistory {
     /// The first block whose receipts are known.
     var oldestReceipts: Height { get }
 
+    /// The lowest or the highest block in `range` that may have transactions. Nil if all are known to be empty.
+    func heightWithTransactions(in range: ClosedRange<Height>, isLowest: Bool) throws(ChainReadError) -> Height?
+
     /// Whether `heightsWithLogs` is available.
     var hasLogIndex: Bool { get }
 
@@ -163,6 +166,11 @@ extension ChainReader {
 
     /// A block's receipts come from executing it on the state before.
     public var oldestReceipts: Height { oldestState == 0 ? 0 : oldestState + 1 }
+
+    public func heightWithTransactions(in range: ClosedRange<Height>, isLowest: Bool) throws(ChainReadError) -> Height?
+    {
+        isLowest ? range.lowerBound : range.upperBound
+    }
 
     public var hasLogIndex: Bool { false }
 

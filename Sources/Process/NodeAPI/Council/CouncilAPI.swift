@@ -55,6 +55,11 @@ package enum CouncilAPI {
         "council_certificate", "Returns the commit seals of a block: which validators signed it and which did not.",
         .required("block", .blockOrHash), result: "object or null", .nullable(CertificateReport.format))
 
+    package static let skipEmptyBlocks: MethodDeclaration<UInt64, UInt64?> = .init(
+        "council_skipEmptyBlocks",
+        "Returns the first sealed block above a height that may have transactions, or null if all are empty.",
+        .required("height", .quantityArgument), result: "quantity or null", .nullable(.quantity))
+
     package static let sealedBlock: MethodDeclaration<BlockReference, CertifiedBlock?> = .init(
         "council_sealedBlock",
         "Returns the RLP of a block with its extension and certificate, as sent to peers. Null for the genesis "

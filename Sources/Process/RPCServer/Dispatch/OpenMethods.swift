@@ -24,6 +24,7 @@ package enum OpenMethods {
             "links",
             "members", "nodeHealth", "notices",
             "parent", "position", "proposer", "publicKey", "relay", "roster", "roundSummary", "scores", "sealedBlock",
+            "skipEmptyBlocks",
             "status", "storedFaults",
             "subscribe", "unsubscribe", "waitForChange",
         ],

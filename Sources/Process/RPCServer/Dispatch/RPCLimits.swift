@@ -99,7 +99,7 @@ public struct RPCLimits: Sendable {
     public var traceSelectorsMax = 10_000
     /// Blocks that one eth_getLogs looks at.
     public var logBlocksMax: UInt64 = 100_000
-    /// Blocks that one ots_searchTransactions* reads one after the other, at 0.05 to 0.1 ms for an empty one. Beyond them
+    /// Blocks that one ots_searchTransactions* reads one after the other, not counting empty ones. Beyond them
     /// it reads those that changed the nonce, balance or code of the account, however far away they are.
     public var searchBlocksMax = 20_000
     /// For one ots_searchTransactions*, which then says how far it has come. Half of it is for blocks one after the other.

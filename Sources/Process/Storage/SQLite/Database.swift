@@ -24,6 +24,21 @@ final class Database {
         didSet { unsafe sqlite3_busy_timeout(handle, Self.busyMillisecondsMaxOfPatient) }
     }
 
+    /// Called after every few thousand steps of SQLite's virtual machine, also within one long statement.
+    var onProgress: (() -> Void)? {
+        didSet {
+            unsafe sqlite3_progress_handler(
+                handle, onProgress == nil ? 0 : Self.progressSteps,
+                { context in
+                    if let context = unsafe context {
+                        unsafe Unmanaged<Database>.fromOpaque(context).takeUnretainedValue().onProgress?()
+                    }
+                    return 0
+                }, Unmanaged.passUnretained(self).toOpaque())
+        }
+    }
+    private static let progressSteps: Int32 = 10_000
+
     /// How long a statement waits for a lock that another process (somebody's `sqlite3`) holds.
     static let busyMillisecondsMax: Int32 = 5_000
     /// The same where it is tried again: people are told soon, and the end does not wait long.

@@ -11,7 +11,7 @@ final class BlockTables {
     private let insertBlock, insertBody, insertReceipts: Statement
     private let forgetTables: [Statement]
     private let lastHeight, heightByHashRange, readBlock, readHash, readBody, readReceipts: Statement
-    private let heightThrough, readIsEmpty: Statement
+    private let heightThrough, readIsEmpty, bodyFrom, bodyThrough, readOutlines: Statement
     private let meta: MetaTable
     private var knownCompression: BlockCompression?
 
@@ -39,6 +39,11 @@ final class BlockTables {
         readIsEmpty = database.prepare("SELECT transaction_count = 0 FROM blocks WHERE height = ?1")
         readBlock = database.prepare(
             "SELECT hash, header, extension, certificate, crc FROM blocks WHERE height = ?1")
+        bodyFrom = database.prepare("SELECT height FROM bodies WHERE height BETWEEN ?1 AND ?2 ORDER BY height LIMIT 1")
+        bodyThrough = database.prepare(
+            "SELECT height FROM bodies WHERE height BETWEEN ?1 AND ?2 ORDER BY height DESC LIMIT 1")
+        readOutlines = database.prepare(
+            "SELECT height, transaction_count, extension FROM blocks WHERE height > ?1 ORDER BY height")
         readHash = database.prepare("SELECT hash FROM blocks WHERE height = ?1")
         readBody = database.prepare("SELECT transactions, crc FROM bodies WHERE height = ?1")
         readReceipts = database.prepare("SELECT receipts, senders, crc FROM receipts WHERE height = ?1")
@@ -152,6 +157,27 @@ final class BlockTables {
     func height(through height: Height, skipping count: Int = 0) throws(StorageError) -> Height? {
         heightThrough.bind(1, height).bind(2, Int64(count))
         return try heightThrough.first { (row) throws(StorageError) in row.uint64(0) }
+    }
+
+    /// Stores from before version 5 also have bodies for empty blocks.
+    func heightWithBody(in range: ClosedRange<Height>, isLowest: Bool) throws(StorageError) -> Height? {
+        try (isLowest ? bodyFrom : bodyThrough).bind(1, range.lowerBound).bind(2, range.upperBound).first {
+            $0.uint64(0)
+        }
+    }
+
+    /// Visits the blocks above `height` in ascending order.
+    func scan(above height: Height, _ visit: (BlockOutline) throws(StorageError) -> Void) throws(StorageError) {
+        let dictionary: Bytes = try compression().dictionary
+        try readOutlines.bind(1, height).rows { row throws(StorageError) in
+            let stored: Bytes = row.bytes(2)
+            let found: BlockExtension
+            do throws(RLPError) {
+                found = try BlockExtension(rlp: Delta.decode(stored, reference: dictionary) ?? stored)
+            } catch { throw row.damaged(2, "\(error)") }
+            try visit(BlockOutline(height: row.uint64(0), hasTransactions: row.int64(1) > 0, extension: found))
+            return true
+        }
     }
 
     /// The block whose hash differs from this one only in its last eight bytes.

@@ -7,7 +7,7 @@ internal import Primitives
 final class ReportTables {
     private let path: String
     private let insertFault, countFaults, dropFault, readFault, readFaults, readNewest, readProof: Statement
-    private let insertFollowed, readFollowed, lastFollowed, forgetFollowed: Statement
+    private let insertFollowed, readFollowed, lastFollowed, forgetFollowed, allFollowed: Statement
 
     private static let faultColumns = """
         id, kind, rule, height, round, block, guilty, expected, found, origin, first_seen_ms
@@ -31,7 +31,8 @@ final class ReportTables {
             "INSERT OR REPLACE INTO followed(height, hash, block, crc) VALUES (?1, ?2, ?3, ?4)")
         readFollowed = database.prepare(
             "SELECT block, crc FROM followed WHERE height = ?1 ORDER BY hash LIMIT ?2")
-        lastFollowed = database.prepare("SELECT height FROM followed ORDER BY height DESC LIMIT 1")
+        lastFollowed = database.prepare("SELECT DISTINCT height FROM followed ORDER BY height DESC LIMIT ?1")
+        allFollowed = database.prepare("SELECT height, block FROM followed WHERE height > ?1 ORDER BY height, hash")
         forgetFollowed = database.prepare("DELETE FROM followed WHERE height <= ?1")
     }
 
@@ -119,8 +120,31 @@ final class ReportTables {
         return found
     }
 
-    func followedHeight() throws(StorageError) -> Height? {
-        try lastFollowed.first { (row) throws(StorageError) in row.uint64(0) }
+    func followedHeight() throws(StorageError) -> Height? { try latestFollowedHeights(countMax: 1).first }
+
+    /// In ascending order.
+    func latestFollowedHeights(countMax: Int) throws(StorageError) -> [Height] {
+        var found: [Height] = []
+        try lastFollowed.bind(1, Int64(countMax)).rows { row in
+            found.append(row.uint64(0))
+            return true
+        }
+        return found.reversed()
+    }
+
+    /// Visits the first followed block of each height above `height`, in ascending order.
+    func scanFollowed(above height: Height, _ visit: (BlockOutline) throws(StorageError) -> Void) throws(StorageError) {
+        var last: Height = height
+        try allFollowed.bind(1, height).rows { row throws(StorageError) in
+            guard row.uint64(0) > last else { return true }
+            last = row.uint64(0)
+            let outline: BlockOutline
+            do throws(RLPError) { outline = try BlockOutline(at: last, certified: row.bytes(1)) } catch {
+                throw row.damaged(1, "\(error)")
+            }
+            try visit(outline)
+            return true
+        }
     }
 
     func forgetFollowed(through height: Height) throws(StorageError) {
