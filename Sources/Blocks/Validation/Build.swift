@@ -14,6 +14,8 @@ public struct BuildRequest: Sendable {
     /// When to stop adding transactions, so that the block fits into a round. The first one is always tried: a block
     /// may take longer by that one. nil: only gas and bytes bound the block.
     public var timeMax: Duration?
+    /// No transaction is added once the block has used this much gas.
+    public var gasBudget: Gas?
     /// The version of the rules that the council takes up with this block; nil: all stays as it is.
     public var rulesVersion: UInt64?
     /// They must be within the chain's limits for one block.
@@ -119,7 +121,7 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
         encodedBytes = cheats.overrides.reduce(Self.frameBytesMax) { $0 + $1.weight }
     }
 
-    var isFull: Bool { execution.gasLeft < GasSchedule.transaction }
+    var isFull: Bool { execution.gasLeft < GasSchedule.transaction || gasUsed >= request.gasBudget ?? .max }
 
     var gasUsed: Gas { execution.gasUsed }
 

@@ -47,6 +47,7 @@ struct BlobExecutor: BlockExecutor {
         for others in mayDisplaceOthers ? [all, own] : [all] {
             for added in variants {
                 var request: BuildRequest = request
+                request.gasBudget = nil
                 (request.candidates, request.timeMax) = (others + [SentTransaction(added, from: sponsor.address)], nil)
                 let built: ValidatedBlock = try RuleExecutor().build(
                     request, reading: ledger, on: chain, elapsed: elapsed)

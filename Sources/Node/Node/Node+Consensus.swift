@@ -28,7 +28,7 @@ extension Node {
     }
 
     mutating func roundTimedOut() {
-        guard takesPart, !extendRoundForSidecars() else { return }
+        guard takesPart, !extendRoundForSidecars(), !extendRoundForOverload() else { return }
         let summary = consensus.summary
         let actions = consensus.timeout(round: consensus.round, height: consensus.height)
         if consensus.round > summary.round {
@@ -82,8 +82,9 @@ extension Node {
     }
 
     mutating func candidateValidated(_ block: Hash32, _ outcome: ValidationOutcome) {
-        endWork(on: block)
-        let isValid: Bool = if case .valid = outcome { true } else { false }
+        let valid: ValidatedBlock? = if case .valid(let validated) = outcome { validated } else { nil }
+        endWork(on: block, valid)
+        let isValid: Bool = valid != nil
         suspects.endCandidate(block, isValid: isValid)
         defer { if !isValid { examineSuspects() } }
         switch outcome {
@@ -118,8 +119,8 @@ extension Node {
     }
 
     /// What a block has taken tells how long rounds must last.
-    private mutating func endWork(on block: Hash32?) {
-        time.endWork(on: block)
+    private mutating func endWork(on block: Hash32?, _ result: ValidatedBlock?) {
+        if let taken = time.endWork(on: block), let result { gasBudget.record(result.block.header.gasUsed, in: taken) }
         consensus.work = time.longestWork
     }
 
@@ -149,6 +150,7 @@ extension Node {
             request.candidates.removeAll { lacksSidecar($0.transaction) }
             return request
         }
+        if request.timeMax != nil { request.gasBudget = gasForNextBlock }
         let baseFee = cheats.settings.baseFee ?? chain.baseFee(after: tail.header)
         let isAutomined: Bool = clock.rhythm == .onDemand && cheats.overrides.last?.isMining != true
         let count: Int = min(candidatesMax, isAutomined ? pool.limits.autominedMax : .max)
@@ -160,7 +162,7 @@ extension Node {
     private var candidatesMax: Int { max(3_000, Int(nextGasLimit / 20_000)) }
 
     mutating func built(_ block: ValidatedBlock?, height: Height, round: UInt64) {
-        endWork(on: nil)
+        endWork(on: nil, block)
         guard let block, height == tail.height + 1, block.block.header.parentHash == tail.hash else { return }
         for hash in block.oversizedCandidates where mempool.drop(hash) {
             note(.remark("dropped transaction \(hash): it reads more state than a block may"))

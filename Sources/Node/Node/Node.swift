@@ -36,6 +36,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     var proofQueue = ProofQueue()
     var forks = ForkTracker()
     var faultyHeights: FaultyHeights = .init()
+    var gasBudget: GasBudget = .init()
     var inclusion: InclusionTrials = .init()
     var investigations = BlockInvestigations()
     var suspects: SuspectProposals = SuspectProposals()

@@ -73,7 +73,8 @@ struct NodeTime: Sendable {
         workPace.begin(block, at: now)
     }
 
-    mutating func endWork(on block: Hash32?) {
+    @discardableResult
+    mutating func endWork(on block: Hash32?) -> Duration? {
         workPace.end(block, at: now)
     }
 }
