@@ -64,7 +64,7 @@ public struct RangerState: Sendable {
     /// A block is the head now.
     public mutating func sealed(_ block: SealedHeader, at now: Duration) {
         seals.add(block)
-        participation.sealed(block.height, at: now, keepingFrom: seals.headers[0].height)
+        participation.sealed(block.height, at: now, keepingFrom: seals.headers[seals.headers.startIndex].height)
     }
 
     /// A sealed block above the standstill, which nobody here has executed.

@@ -23,7 +23,9 @@ public struct RecentSeals: Sendable {
     public static let heightsMax = 256
 
     /// Ascending by height. Runs of derived blocks leave gaps.
-    public private(set) var headers: [SealedHeader] = []
+    ///
+    /// A slice drops its first element without moving the others.
+    public private(set) var headers: ArraySlice<SealedHeader> = []
 
     /// - Parameter headers: In ascending order.
     public init(_ headers: [SealedHeader] = []) {
@@ -41,5 +43,6 @@ public struct RecentSeals: Sendable {
         if let last = headers.last, header.height <= last.height { headers = [] }
         headers.append(header)
         if headers.count > Self.heightsMax { headers.removeFirst() }
+        if headers.startIndex > Self.heightsMax { headers = Array(headers)[...] }
     }
 }

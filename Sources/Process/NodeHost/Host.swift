@@ -236,7 +236,7 @@ actor Host {
         case .setTimer(let timer, let after): set(timer, after: after)
         case .cancelTimer(let timer): timers.cancel(timer)
         case .note(let note):
-            log.write(note)
+            log.write(note, isInLongSync: isSaidToSync && node.syncTimePerBlock != nil)
             board.add(note)
             announce(note)
             consensusEvents.notify()

@@ -187,9 +187,7 @@ actor LedgerWorker {
     nonisolated func follow(_ block: CertifiedBlock, orElse fail: @escaping @Sendable (String) -> Void) {
         guard followed.add([block]) else { return }
         enqueue { worker in
-            for block in worker.followed.take() {
-                if let reason = worker.attempt({ try worker.store.follow(block) }) { return fail(reason) }
-            }
+            if let reason = worker.attempt({ try worker.store.follow(worker.followed.take()) }) { fail(reason) }
         }
     }
 

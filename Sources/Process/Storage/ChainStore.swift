@@ -233,14 +233,16 @@ public final class ChainStore {
         try database.transaction { () throws(StorageError) in try tables.votes.insert(votes) }
     }
 
-    /// Keeps a certified block above a head that a fault has frozen, without taking it for valid.
-    public func follow(_ block: CertifiedBlock) throws(StorageError) {
-        guard block.block.number > head.height else {
+    /// Keeps certified blocks above a head that a fault has frozen, without taking them for valid.
+    public func follow(_ blocks: [CertifiedBlock]) throws(StorageError) {
+        for block in blocks where block.block.number <= head.height {
             throw .outOfOrder(
                 expectedHeight: head.height + 1, expectedParent: head.hash, foundHeight: block.block.number,
                 foundParent: block.block.header.parentHash)
         }
-        try database.transaction { () throws(StorageError) in try tables.reports.insertFollowed(block) }
+        try database.transaction { () throws(StorageError) in
+            for block in blocks { try tables.reports.insertFollowed(block) }
+        }
         (mayFollow, knownCouncils) = (true, nil)
     }
 }

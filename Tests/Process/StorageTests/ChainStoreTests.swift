@@ -263,7 +263,7 @@ struct `A chain on disk` {
         #expect(store.head == head)
         try expectEqual(store, chain.ledgers[1], chain)
         #expect(throws: StorageError.diskFull(path: store.path)) {
-            for _ in 0..<100 { try store.follow(CertifiedBlock(block: next.block, certificate: next.certificate)) }
+            for _ in 0..<100 { try store.follow([CertifiedBlock(block: next.block, certificate: next.certificate)]) }
         }
         try store.database.execute("PRAGMA max_page_count = 1000000")
         try store.append(next)

@@ -42,7 +42,7 @@ struct `A chain that goes on from a block of its past` {
         for transfers in [0, 0, 2, 0] { try store.append(chain.grow(transfers: transfers)) }
         for transfers in [0, 2, 0, 2, 0] {
             let next = try chain.grow(transfers: transfers)
-            try store.follow(CertifiedBlock(block: next.block, certificate: next.certificate))
+            try store.follow([CertifiedBlock(block: next.block, certificate: next.certificate)])
         }
         eras.begin(decision(1, chain, from: 0, after: eras))
         let left = try store.rollBack(by: eras, transactionsMax: transactionsMax)

@@ -251,13 +251,12 @@ struct `A view of a chain on disk` {
         let third = try chain.grow(transfers: 2)
         let followed = CertifiedBlock(block: third.block, certificate: third.certificate)
         #expect(try store.view.followedHeight() == nil)
-        try store.follow(followed)
+        try store.follow([followed])
         #expect(try store.view.followed(at: 3) == [followed])
         #expect(try store.view.followedHeight() == 3)
         #expect(store.head.height == 2)
         #expect(throws: StorageError.self) {
-            try store.follow(
-                CertifiedBlock(block: chain.blocks[0].block, certificate: chain.blocks[0].certificate))
+            try store.follow([CertifiedBlock(block: chain.blocks[0].block, certificate: chain.blocks[0].certificate)])
         }
         try store.append(third)
         #expect(try store.view.followedHeight() == nil)
