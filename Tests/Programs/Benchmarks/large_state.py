@@ -53,16 +53,16 @@ class StoredNetwork:
             raise Failure(f"{arguments[0]}: {done.stdout}{done.stderr}")
 
     @contextlib.contextmanager
-    def running(self, manifest: dict[str, Any] | None = None) -> Iterator[int]:
+    def running(self, manifest: dict[str, Any] | None = None, *options: str) -> Iterator[int]:
         """Creates the network if there is a manifest. Yields the process id of cn1."""
         file = self.folder.with_suffix(".json")
         try:
             if manifest:
                 file.write_text(json.dumps(manifest))
-                self.run("up", "--manifest", file, "--base-port", 0)
+                self.run("up", "--manifest", file, "--base-port", 0, *options)
             else:
-                self.run("up", "--base-port", random_base_port())
-            yield int((self.folder / "cn1/pid").read_text().split()[0])
+                self.run("up", "--base-port", random_base_port(), *options)
+            yield self.pid("cn1")
         finally:
             file.unlink(missing_ok=True)
             if (self.folder / "network.json").exists():
@@ -71,6 +71,9 @@ class StoredNetwork:
     @property
     def settings(self) -> dict[str, Any]:
         return json.loads((self.folder / "cn1/config.json").read_text())
+
+    def pid(self, name: str) -> int:
+        return int((self.folder / name / "pid").read_text().split()[0])
 
     def client(self) -> Client:
         return Client(f"http://{self.settings['rpc']}")
@@ -111,6 +114,15 @@ class StoredNetwork:
         if done.returncode != 0:
             print(f"  the load fell short: {report}")
         return report["perSecond"]
+
+    def share_chain(self) -> None:
+        """Gives the stopped rangers copies of cn1's store."""
+        for data in self.folder.glob("rn*/data"):
+            for file in data.glob("*.sqlite*"):
+                file.unlink()
+            for file in self.folder.glob("cn1/data/*.sqlite*"):
+                shutil.copy(file, data)
+        os.sync()
 
     def copy(self, folder: pathlib.Path, program: str) -> "StoredNetwork":
         shutil.copytree(self.folder, folder)
@@ -167,12 +179,7 @@ def watch_load(network: StoredNetwork, generator: str, rate: float, seconds: int
 
 
 def block_gaps(network: StoredNetwork, generator: str, accounts: int, seconds: int) -> dict[str, float]:
-    for data in network.folder.glob("rn*/data"):
-        for file in data.glob("*.sqlite*"):
-            file.unlink()
-        for file in network.folder.glob("cn1/data/*.sqlite*"):
-            shutil.copy(file, data)
-    os.sync()
+    network.share_chain()
     with network.running() as pid:
         for name in ("rn1", "rn2", "rn3"):
             network.run("add", "validator", name)

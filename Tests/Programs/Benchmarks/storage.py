@@ -20,7 +20,8 @@ import time
 from collections.abc import Iterator
 
 import large_state
-from calls import ONE_VALIDATOR, SETTLE_SECONDS, Anvil, in_turn, print_table, started
+from calls import ONE_VALIDATOR, SETTLE_SECONDS, Anvil, started
+from comparison import Figures, compare, parse_rows, row_parser
 from large_state import LOAD_MANIFEST, PAYMENTS_PER_BLOCK, StoredNetwork, words
 from network import Failure
 from usage import Usage, profiled
@@ -40,8 +41,6 @@ WARM_UP_SENDS = 8
 SENDS = 256
 STARTS = 5
 IDLE_SECONDS = 0.5
-
-Figures = dict[str, float]
 
 
 def fill(anvil: Anvil, blocks: int) -> list[float]:
@@ -203,25 +202,14 @@ ROWS = {row.__name__: row for row in ROUNDS}
 
 
 def parse() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        prog="scripts/bench storage", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter,
-        epilog="rows:\n" + "\n".join(f"  {name:11}{row.__doc__}" for name, row in ROWS.items()))
-    parser.add_argument("rows", nargs="*", metavar="ROW", help="default: all")
-    parser.add_argument("--node", required=True, help="the program to measure, which also generates the load")
-    parser.add_argument("--baseline", help="an earlier build of the program")
-    parser.add_argument("--keep", type=pathlib.Path, metavar="DIR", help="keep the large state here, and reuse it")
+    parser = row_parser("storage", __doc__, ROWS)
     parser.add_argument("--prepare", action="store_true", help="only build the large state for --keep")
-    parser.add_argument("--rounds", type=int, help="runs of each program (default 1 or 3, by row)")
     parser.add_argument("--accounts", type=int, default=1_000_000, help="the size of the large state (default %(default)s)")
     parser.add_argument("--changes", type=int, default=210_000, help="for `change` (default %(default)s)")
     parser.add_argument("--file-accounts", type=int, default=200_000, help="for `files` (default %(default)s)")
     parser.add_argument(
         "--seconds", type=int, default=40, help="for each load of `gap`; `transfers` takes a quarter (default %(default)s)")
-    options = parser.parse_intermixed_args()
-    if unknown := [name for name in options.rows if name not in ROWS]:
-        parser.error(f"there is no row {unknown[0]}; choose from {', '.join(ROWS)}")
-    if any(type(value) is int and value < 1 for value in vars(options).values()):
-        parser.error("numbers must be positive")
+    options = parse_rows(parser, ROWS)
     if options.accounts % PAYMENTS_PER_BLOCK or options.changes % PAYMENTS_PER_BLOCK:
         parser.error(f"--accounts and --changes must be multiples of {PAYMENTS_PER_BLOCK}")
     if options.prepare and not options.keep:
@@ -231,32 +219,12 @@ def parse() -> argparse.Namespace:
 
 def main() -> None:
     options = parse()
-    programs = [options.node, *filter(None, [options.baseline])]
-    table: list[tuple[str, list[float | None]]] = []
-    failed: list[str] = []
-
-    def measure(name: str, program: str) -> Figures:
-        """A failure leaves a gap in the table, so that the other results are not lost."""
-        print(f"{name}, {program}", flush=True)
-        try:
-            figures = ROWS[name](rows, program)
-        except (Failure, OSError, subprocess.CalledProcessError) as error:
-            failed.append(f"{name} of {program}")
-            print(f"  NOT MEASURED: {error}", flush=True)
-            return {}
-        print("  " + "; ".join(f"{label.strip()}: {value:.2f}" for label, value in figures.items()), flush=True)
-        return figures
-
     with tempfile.TemporaryDirectory(prefix="storage-bench-") as scratch:
         rows = Rows(options, pathlib.Path(scratch))
         if options.prepare:
             print(f"the large state is in {rows.build().folder}")
             return
-        for name in options.rows or ROWS:
-            table += in_turn(programs, options.rounds or ROUNDS[ROWS[name]], lambda program: measure(name, program))
-    print_table(table)
-    if failed:
-        raise Failure(f"not measured: {', '.join(failed)}")
+        compare(options, {name: (getattr(rows, name), ROUNDS[row]) for name, row in ROWS.items()})
 
 
 if __name__ == "__main__":
