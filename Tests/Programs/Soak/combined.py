@@ -24,6 +24,7 @@ import traceback
 import combination
 import settings
 import verdict
+from aged_run import AgedRun
 from combination import FEATURES
 from commands import COMMANDS
 from console import allow_interrupts, ignore_interrupts, say, show_laws
@@ -49,6 +50,7 @@ def parse_options():
     add("--features", help=f"comma-separated features, or {NO_FEATURES} (default: drawn for each network)")
     add("--settings", help=f"comma-separated settings and features, or {ALL_PAIRS}")
     add("--by-url", action="store_true", help="with --settings: give commands only the URL of a random node")
+    add("--aged", type=int, metavar="BLOCKS", help="with --settings timed: first seal so many blocks, with snapshots, recoveries and a repeated fault")
     add("--only", help="comma-separated operations (default: all)")
     add("--rate", type=float, default=4, help="transactions per second, over all chains (default 4)")
     add("--block-time", default="500ms", help="minimum time between blocks (default 500ms)")
@@ -65,6 +67,8 @@ def parse_options():
         parser.error("with --settings, name the features there")
     if options.by_url and not options.settings:
         parser.error("--by-url requires --settings")
+    if options.aged is not None and (options.settings != "timed" or options.aged < 1 or options.only):
+        parser.error("--aged requires a positive number, --settings timed, and all operations")
     for choice in settings.CHOICES:
         if len(set(choice) & set(chosen)) > 1:
             parser.error(f"--settings takes only one of {', '.join(choice)}")
@@ -88,6 +92,7 @@ def repeat_command(options, run):
     words = [
         "scripts/soak", "--combined", "--seed", str(run.seed), "--settings" if options.settings else "--features",
         ",".join(run.features) or NO_FEATURES, "--steps", str(max(run.step, 1)), "--rate", f"{options.rate:g}", "--block-time", options.block_time]
+    words += ["--settings", "timed", "--aged", str(options.aged)] if options.aged else []
     return shlex.join(words + ["--by-url"] * options.by_url + (["--only", options.only] if options.only else []))
 
 
@@ -100,7 +105,7 @@ def configurations(options):
             continue
         chosen = [*settings.CONFLICTS, *settings.covering(seed)] if options.settings == ALL_PAIRS else [options.settings.split(",")]
         for names in map(settings.complete, chosen):
-            yield RefusedRun if settings.pairs(names) & settings.CONFLICTS.keys() else SettingsRun, names
+            yield RefusedRun if settings.pairs(names) & settings.CONFLICTS.keys() else AgedRun if options.aged else SettingsRun, names
 
 
 def run_network(options, seed, walk, features, folder, tally, end):
