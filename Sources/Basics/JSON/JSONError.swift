@@ -10,6 +10,8 @@ public enum JSONError: Error, Equatable, Sendable, CustomStringConvertible {
     case trailingBytes(at: Int)
     case tooDeep(limit: Int)
     case tooManyValues(limit: Int)
+    case treeTooLarge(limit: Int)
+    case tooManyMarks(limit: Int)
     case numberTooLong(limit: Int)
     /// Every error of the lenient mode. Lines and columns count from 1, columns in characters.
     indirect case misplaced(line: Int, column: Int, reason: String)
@@ -24,6 +26,8 @@ public enum JSONError: Error, Equatable, Sendable, CustomStringConvertible {
         case .trailingBytes(let offset): "trailing bytes at offset \(offset)"
         case .tooDeep(let limit): "nested deeper than \(limit) levels"
         case .tooManyValues(let limit): "more than \(limit.counted("value"))"
+        case .treeTooLarge(let limit): "too many values: they need more than \(limit >> 20) MiB (treeBytesMax)"
+        case .tooManyMarks(let limit): "more than \(limit.counted("stacked combining mark")) (stackedMarksMax)"
         case .numberTooLong(let limit): "number longer than \(limit.counted("digit"))"
         case .misplaced(let line, let column, let reason): "line \(line), column \(column): \(reason)"
         }

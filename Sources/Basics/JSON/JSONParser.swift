@@ -8,6 +8,12 @@ public struct JSONLimits: Sendable {
     public var valuesMax = 1_000_000
     /// Bytes of one number.
     public var numberBytesMax = 128
+    /// The estimated memory of the parsed values, without their text. Five bytes of input can take 200.
+    package var treeBytesMax: Int = .max
+    /// Combining marks in the whole document that follow `usualMarks` others. Swift sorts the marks of a character
+    /// whenever it compares or hashes a string, which takes quadratic time.
+    package var stackedMarksMax: Int = .max
+    static let usualMarks: Int = 4
 
     public init() {}
 
@@ -15,6 +21,22 @@ public struct JSONLimits: Sendable {
     package static var file: JSONLimits {
         var limits = JSONLimits()
         limits.valuesMax = .max
+        return limits
+    }
+
+    /// For what a client has sent.
+    package static var request: JSONLimits {
+        var limits: JSONLimits = .init()
+        (limits.treeBytesMax, limits.stackedMarksMax) = (64 << 20, 64)
+        return limits
+    }
+
+    /// For a file of `byteCount` bytes, which may be compressed, inside a request.
+    ///
+    /// The limit grows only for requests above the default 5 MiB, which the node's user must have allowed.
+    package static func attachment(byteCount: Int) -> JSONLimits {
+        var limits: JSONLimits = .request
+        (limits.valuesMax, limits.treeBytesMax) = (.max, max(512 << 20, 200 * byteCount))
         return limits
     }
 }
@@ -32,6 +54,8 @@ public struct JSONParser {
     private let limits: JSONLimits
     private var position = 0
     private var valuesLeft: Int
+    private var treeBytes: Int = 0
+    private var stackedMarks: Int = 0
     private let mode: Mode
     private var search: Search?
 
@@ -41,6 +65,17 @@ public struct JSONParser {
         case lenient
         /// A key that occurs twice is an error, because only one of its values could count.
         case lenientWithUniqueKeys
+    }
+
+    /// Bytes of memory, with the average spare capacity of an array.
+    private enum Cost {
+        static var value: Int { 40 }
+        static var key: Int { 24 }
+        static var array: Int { 32 }
+        static var object: Int { 144 }
+
+        /// Up to 15 bytes need no allocation.
+        static func text(_ byteCount: Int) -> Int { byteCount > 15 ? 48 : 0 }
     }
 
     private var isLenient: Bool { mode != .strict }
@@ -72,6 +107,8 @@ public struct JSONParser {
         guard position < input.count else { throw unexpected(Self.anyValue) }
         guard valuesLeft > 0 else { throw .tooManyValues(limit: limits.valuesMax) }
         valuesLeft -= 1
+        treeBytes += Cost.value
+        guard treeBytes <= limits.treeBytesMax else { throw .treeTooLarge(limit: limits.treeBytesMax) }
         switch input[position] {
         case UInt8(ascii: "{"): return try .object(object(depth: depth + 1))
         case UInt8(ascii: "["): return try .array(array(depth: depth + 1))
@@ -99,7 +136,9 @@ public struct JSONParser {
         if mode == .lenientWithUniqueKeys { names = [] }
         try skipSpace()
         if take("}") { return members }
+        treeBytes += Cost.object
         while true {
+            treeBytes += Cost.key
             guard isAt("\"") else { throw unexpected("a key in double quotes, or }") }
             let start = position
             let name = try string()
@@ -128,6 +167,7 @@ public struct JSONParser {
         var elements: [JSONValue] = []
         try skipSpace()
         if take("]") { return elements }
+        treeBytes += Cost.array
         while true {
             if isLenient {
                 let index = elements.count
@@ -170,6 +210,7 @@ public struct JSONParser {
             try digits(from: start)
         }
         guard position - start <= limits.numberBytesMax else { throw .numberTooLong(limit: limits.numberBytesMax) }
+        treeBytes += Cost.text(position - start)
         return String(decoding: input[start..<position], as: UTF8.self)
     }
 
@@ -187,6 +228,7 @@ public struct JSONParser {
             switch input[position] {
             case UInt8(ascii: "\""):
                 let units = input[start..<position]
+                treeBytes += Cost.text(units.count)
                 // ASCII, as nearly all texts are here, needs no second look.
                 let text = try bits < 0x80 ? String(decoding: units, as: UTF8.self) : text(units, from: start)
                 position += 1
@@ -208,6 +250,7 @@ public struct JSONParser {
             let byte = input[position]
             switch byte {
             case UInt8(ascii: "\""):
+                treeBytes += Cost.text(units.count)
                 let text = try text(units[...], from: start)
                 position += 1
                 return text
@@ -275,12 +318,27 @@ public struct JSONParser {
         return value
     }
 
-    private func text(_ units: ArraySlice<UInt8>, from start: Int) throws(JSONError) -> String {
+    private mutating func text(_ units: ArraySlice<UInt8>, from start: Int) throws(JSONError) -> String {
         guard let text = String(validating: units, as: UTF8.self) else {
             if isLenient { try lenientText.checkUTF8(in: start..<position) }
             throw .invalidUTF8(at: start)
         }
+        if limits.stackedMarksMax < .max { try countStackedMarks(in: text) }
         return text
+    }
+
+    private mutating func countStackedMarks(in text: String) throws(JSONError) {
+        var run: Int = 0
+        for scalar in text.unicodeScalars {
+            switch scalar.value {
+            case ..<0x300: run = 0
+            // These Tibetan vowels have no combining class, but decompose into marks.
+            case 0xf73, 0xf75, 0xf81: run += 1
+            default: run = scalar.properties.canonicalCombiningClass == .notReordered ? 0 : run + 1
+            }
+            if run > JSONLimits.usualMarks { stackedMarks += 1 }
+            guard stackedMarks <= limits.stackedMarksMax else { throw .tooManyMarks(limit: limits.stackedMarksMax) }
+        }
     }
 
     @inline(__always)

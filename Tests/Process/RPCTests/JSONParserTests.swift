@@ -82,6 +82,33 @@ import Testing
         }
     }
 
+    @Test func `small objects count more towards the memory limit than numbers`() throws {
+        var limits = JSONLimits()
+        limits.treeBytesMax = 400
+        #expect(try JSONParser.parse(Bytes("[0,0,0]".utf8), limits: limits).array?.count == 3)
+        #expect(throws: JSONError.treeTooLarge(limit: 400)) {
+            try JSONParser.parse(Bytes(#"{"":{"":{"":0}}}"#.utf8), limits: limits)
+        }
+    }
+
+    @Test func `an attachment gets more memory only in a request above the default size`() {
+        #expect(JSONLimits.attachment(byteCount: 5 << 19).treeBytesMax == 512 << 20)
+        #expect(JSONLimits.attachment(byteCount: 10 << 20).treeBytesMax == 2_000 << 20)
+    }
+
+    @Test(arguments: ["\u{301}", #"\u0316"#, "\u{f73}"])
+    func `a request may have many combining marks, but no tall stacks of them`(mark: String) throws {
+        func text(marks: Int, letters: Int) -> Bytes {
+            Bytes("\"\(String(repeating: "a" + String(repeating: mark, count: marks), count: letters))\"".utf8)
+        }
+        _ = try JSONParser.parse(text(marks: 4, letters: 100), limits: .request)
+        _ = try JSONParser.parse(text(marks: 68, letters: 1), limits: .request)
+        for tall in [text(marks: 69, letters: 1), text(marks: 5, letters: 65)] {
+            #expect(throws: JSONError.tooManyMarks(limit: 64)) { try JSONParser.parse(tall, limits: .request) }
+            _ = try JSONParser.parse(tall)
+        }
+    }
+
     @Test func `more values or longer numbers than the limits are refused`() {
         var limits = JSONLimits()
         limits.valuesMax = 3

@@ -48,16 +48,17 @@ package struct AnvilDump: Sendable {
     }
 
     package init(argument: JSONValue) throws(JSONMismatch) {
-        try self.init(dataArgument(argument), bytesMax: Self.bytesMax)
+        let data: Bytes = try dataArgument(argument)
+        try self.init(data, bytesMax: Self.bytesMax, limits: .attachment(byteCount: data.count))
     }
 
     /// Like anvil, it takes the JSON with or without gzip.
-    package init(_ data: Bytes, bytesMax: Int = Self.fileBytesMax) throws(JSONMismatch) {
+    package init(_ data: Bytes, bytesMax: Int = Self.fileBytesMax, limits: JSONLimits = .file) throws(JSONMismatch) {
         let text: Bytes
         do { text = TextEncoding.utf8(isGzip(data) ? try gunzipped(data, limit: bytesMax) : data) } catch {
             throw JSONMismatch("expected a state dump: \(error)")
         }
-        (document, id) = (try JSONValue(dumpText: text), keccak256(text))
+        (document, id) = (try JSONValue(dumpText: text, limits: limits), keccak256(text))
         let root: JSONReader = try .init(document)
         let block: JSONReader? = try root.object("block")
         let number: Height? = try block?.optional("number", .looseNumber)
@@ -180,8 +181,8 @@ extension JSONWriter {
 
 extension JSONValue {
     /// A syntax error names its line.
-    init(dumpText text: Bytes) throws(JSONMismatch) {
-        do { self = try JSONParser.parse(text, limits: .file) } catch {
+    init(dumpText text: Bytes, limits: JSONLimits = .file) throws(JSONMismatch) {
+        do { self = try JSONParser.parse(text, limits: limits) } catch {
             let offset: Int
             switch error {
             case .unexpectedEnd: offset = text.count

@@ -46,7 +46,7 @@ public struct RPCError: Error, Equatable, Sendable {
 
     static func parse(_ error: JSONError) -> RPCError {
         switch error {
-        case .tooManyValues: RPCError(code: -32600, message: "invalid request: \(error)")
+        case .tooManyValues, .treeTooLarge, .tooManyMarks: RPCError(code: -32600, message: "invalid request: \(error)")
         default: RPCError(code: -32700, message: "parse error: \(error)")
         }
     }

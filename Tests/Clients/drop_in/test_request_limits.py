@@ -1,0 +1,31 @@
+"""Tests requests of a legal size whose shape could make them cost far more time or memory than their size suggests."""
+
+import gzip
+import json
+import unittest
+import urllib.request
+
+from support.anvil import ONE_NODE, start_anvil
+from support.client import DEADLINE, refusal
+from support.constants import DEV0
+
+
+class Requests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        _, cls.rpc, _ = start_anvil(cls.addClassCleanup, *ONE_NODE)
+
+    def post(self, method, argument):
+        body = f'{{"jsonrpc":"2.0","id":1,"method":"{method}","params":[{argument}]}}'.encode()
+        request = urllib.request.Request(self.rpc.url, body, {"content-type": "application/json"})
+        with urllib.request.urlopen(request, timeout=DEADLINE) as response:
+            return json.load(response)
+
+    def test_the_values_of_a_request_and_of_its_dump_have_a_memory_limit(self):
+        nested = '{"":' * 50 + "0" + "}" * 50 + ","
+        self.assertEqual(self.post("eth_call", f"[{nested * 7_000}0]")["error"]["code"], -32600)
+        dump = gzip.compress(f'{{"accounts":{{}},"other":[{nested * 53_000}0]}}'.encode(), 1)
+        self.assertIn("treeBytesMax", refusal(self.rpc, "anvil_loadState", "0x" + dump.hex()))
+
+    def test_a_stack_of_combining_marks_is_refused(self):
+        self.assertEqual(self.rpc.error_code("a" + "\u0301\u0316" * 50, DEV0), -32600)
