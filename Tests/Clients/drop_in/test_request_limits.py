@@ -29,3 +29,11 @@ class Requests(unittest.TestCase):
 
     def test_a_stack_of_combining_marks_is_refused(self):
         self.assertEqual(self.rpc.error_code("a" + "\u0301\u0316" * 50, DEV0), -32600)
+
+    def test_typed_data_cannot_multiply_its_values(self):
+        name = "a" * 1_000
+        types = {"EIP712Domain": [], "A": [{"name": name, "type": "A"}] * 20}
+        # Each level multiplies the searches through the innermost object.
+        message = {name: {name: {str(key): 0 for key in range(10)}}}
+        data = {"types": types, "primaryType": "A", "message": message}
+        self.assertIn("typedDataBytesMax", refusal(self.rpc, "eth_signTypedData_v4", DEV0, data))

@@ -17,6 +17,23 @@ struct TypedData {
     /// Structs and arrays within each other.
     static let depthMax = 32
 
+    /// Counts the bytes that are hashed or compared. A type that names a field twice has its value hashed twice, so
+    /// the size of a request does not bound them.
+    private struct Work {
+        static let typedDataBytesMax: Int = 32 << 20
+        /// What a value costs besides its text and its type.
+        static let valueBytes: Int = 128
+        private var bytes: Int = 0
+
+        mutating func add(_ count: Int) throws(JSONMismatch) {
+            bytes += count
+            guard bytes <= Self.typedDataBytesMax else {
+                throw JSONMismatch(
+                    "the typed data expands to more than \(Self.typedDataBytesMax >> 20) MiB (typedDataBytesMax)")
+            }
+        }
+    }
+
     private static let domainType = "EIP712Domain"
 
     private let primaryType: String
@@ -31,10 +48,9 @@ struct TypedData {
     init(_ argument: JSONValue) throws(JSONMismatch) {
         var object = argument
         if let text = argument.string {
-            guard let parsed = try? JSONParser.parse(Bytes(text.utf8)) else {
-                throw JSONMismatch("expected typed data, found a string that is not valid JSON")
+            do { object = try JSONParser.parse(Bytes(text.utf8), limits: .request) } catch {
+                throw JSONMismatch("expected typed data, found a string that is not valid JSON: \(error)")
             }
-            object = parsed
         }
         primaryType = try Self.text(object, "primaryType")
         domain = object["domain"] ?? .object(JSONObject())
@@ -49,7 +65,12 @@ struct TypedData {
         for name in [primaryType, Self.domainType] where types[name] == nil {
             throw JSONMismatch("types: \(name.prefix(RPCError.echoedTextMax)) is missing")
         }
-        for name in types.keys { typeHashes[name] = keccak256(Bytes(description(of: name).utf8)) }
+        var work: Work = .init()
+        for name in types.keys {
+            let text: Bytes = .init(description(of: name).utf8)
+            try work.add(text.count)
+            typeHashes[name] = keccak256(text)
+        }
     }
 
     private static func text(_ object: JSONValue, _ name: String) throws(JSONMismatch) -> String {
@@ -87,12 +108,15 @@ struct TypedData {
     /// What is signed.
     func digest() throws(JSONMismatch) -> Hash32 {
         var bytes: Bytes = [0x19, 0x01]
-        bytes += try hash(domain, of: Self.domainType, depth: 0).bytes
-        if primaryType != Self.domainType { bytes += try hash(message, of: primaryType, depth: 0).bytes }
+        var work: Work = .init()
+        bytes += try hash(domain, of: Self.domainType, depth: 0, &work).bytes
+        if primaryType != Self.domainType { bytes += try hash(message, of: primaryType, depth: 0, &work).bytes }
         return keccak256(bytes)
     }
 
-    private func hash(_ value: JSONValue, of type: String, depth: Int) throws(JSONMismatch) -> Hash32 {
+    private func hash(_ value: JSONValue, of type: String, depth: Int, _ work: inout Work) throws(JSONMismatch)
+        -> Hash32
+    {
         guard depth < Self.depthMax else {
             throw JSONMismatch("structs are nested more than \(Self.depthMax) levels deep")
         }
@@ -102,8 +126,9 @@ struct TypedData {
         }
         var words = typeHash.bytes
         for field in fields {
+            try work.add(object.members.count * (field.name.utf8.count + 1))
             do {
-                words += try word(object[field.name] ?? .null, of: field.type[...], depth: depth + 1).bytes
+                words += try word(object[field.name] ?? .null, of: field.type[...], depth: depth + 1, &work).bytes
             } catch {
                 throw JSONMismatch("\(field.name.prefix(RPCError.echoedTextMax)): \(error.description)")
             }
@@ -112,19 +137,24 @@ struct TypedData {
     }
 
     /// The 32 bytes that stand for a value in the struct around it.
-    private func word(_ value: JSONValue, of type: Substring, depth: Int) throws(JSONMismatch) -> Hash32 {
+    private func word(_ value: JSONValue, of type: Substring, depth: Int, _ work: inout Work) throws(JSONMismatch)
+        -> Hash32
+    {
         guard depth < Self.depthMax else {
             throw JSONMismatch("values are nested more than \(Self.depthMax) levels deep")
         }
-        if type.hasSuffix("]") { return try arrayHash(value, of: type, depth: depth) }
+        try work.add(Work.valueBytes + type.utf8.count + (value.string?.utf8.count ?? 0))
+        if type.hasSuffix("]") { return try arrayHash(value, of: type, depth: depth, &work) }
         if types[String(type)] != nil {
             // What is not there counts as nothing, so that types may refer to themselves.
-            return value.isNull ? .zero : try hash(value, of: String(type), depth: depth)
+            return value.isNull ? .zero : try hash(value, of: String(type), depth: depth, &work)
         }
         return try AtomicType(type).word(value)
     }
 
-    private func arrayHash(_ value: JSONValue, of type: Substring, depth: Int) throws(JSONMismatch) -> Hash32 {
+    private func arrayHash(_ value: JSONValue, of type: Substring, depth: Int, _ work: inout Work) throws(JSONMismatch)
+        -> Hash32
+    {
         guard let open = type.lastIndex(of: "["), let elements = value.array else {
             throw JSONMismatch("expected \(type.prefix(RPCError.echoedTextMax)), found \(value.kind)")
         }
@@ -134,7 +164,7 @@ struct TypedData {
                 "expected \(type.prefix(RPCError.echoedTextMax)), found \(elements.count.counted("element"))")
         }
         var words: Bytes = []
-        for element in elements { words += try word(element, of: type[..<open], depth: depth + 1).bytes }
+        for element in elements { words += try word(element, of: type[..<open], depth: depth + 1, &work).bytes }
         return keccak256(words)
     }
 }
