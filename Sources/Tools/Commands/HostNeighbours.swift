@@ -39,6 +39,9 @@ final class HostNeighbours: LaunchedNetwork {
         let parent: String? = names.count > 1 ? names.dropLast().joined(separator: "/") : nil
         let network: any NetworkView = network
         if parent == network.location.child, names.last == name[...] { return RPCAddress(own.endpoint) }
+        if let parent, parent != network.location.child, try !network.chain(at: nil).descendantNames.contains(parent) {
+            throw TestnetError.operation("cannot find the member", reason: "the network has no such chain")
+        }
         let chain: any NetworkView = parent == network.location.child ? network : try network.chain(at: parent)
         if path == NetworkFolder.routerName, try chain.rules().shards != nil { return chain.routerAddress }
         return chain.address(of: try chain.record.node(String(names.last ?? "")))

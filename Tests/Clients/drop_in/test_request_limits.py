@@ -6,7 +6,7 @@ import unittest
 import urllib.request
 
 from support.anvil import ONE_NODE, start_anvil
-from support.client import DEADLINE, refusal
+from support.client import DEADLINE, refusal, request
 from support.constants import DEV0
 
 
@@ -17,8 +17,8 @@ class Requests(unittest.TestCase):
 
     def post(self, method, argument):
         body = f'{{"jsonrpc":"2.0","id":1,"method":"{method}","params":[{argument}]}}'.encode()
-        request = urllib.request.Request(self.rpc.url, body, {"content-type": "application/json"})
-        with urllib.request.urlopen(request, timeout=DEADLINE) as response:
+        message = urllib.request.Request(self.rpc.url, body, {"content-type": "application/json"})
+        with urllib.request.urlopen(message, timeout=DEADLINE) as response:
             return json.load(response)
 
     def test_the_values_of_a_request_and_of_its_dump_have_a_memory_limit(self):
@@ -37,3 +37,7 @@ class Requests(unittest.TestCase):
         message = {name: {name: {str(key): 0 for key in range(10)}}}
         data = {"types": types, "primaryType": "A", "message": message}
         self.assertIn("typedDataBytesMax", refusal(self.rpc, "eth_signTypedData_v4", DEV0, data))
+
+    def test_repeated_keys_and_long_paths_do_not_time_out(self):
+        self.assertEqual(self.post("eth_call", "{" + '"data":"",' * 150_000 + f'"to":"{DEV0}"}}').get("result"), "0x")
+        self.assertEqual(self.rpc.error_code("council_relay", "a/" * 100_000, request("eth_chainId")), -32602)

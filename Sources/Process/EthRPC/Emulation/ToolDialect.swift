@@ -75,9 +75,10 @@ struct ToolDialect: RequestDialect {
 
     private static func call(_ value: JSONValue) -> JSONValue {
         func has(_ name: String) -> Bool { value[name]?.isNull == false }
+        // A lookup scans the object, and a client can repeat a key.
+        let (hasFees, hasInput): (Bool, Bool) = (has("maxFeePerGas") || has("maxPriorityFeePerGas"), has("input"))
         return value.mappingFields { name, field in
-            if name == "gasPrice", has("maxFeePerGas") || has("maxPriorityFeePerGas") { return .null }
-            if name == "data", has("input") { return .null }
+            if (hasFees && name == "gasPrice") || (hasInput && name == "data") { return .null }
             return numericFields.contains(name)
                 ? quantity(field) : name == "data" || name == "input" ? data(field) : field
         }

@@ -6,14 +6,14 @@ extension NetworkFolder {
 
     /// Where the chain of that name is, or would be: "shop" of this network, "shop/till" below that one.
     public func child(_ names: String) throws(TestnetError) -> NetworkFolder {
-        var folder = self
+        var place: String = path
         for name in names.split(separator: "/", omittingEmptySubsequences: false).map(String.init) {
             guard PlainName.isOne(name) else {
                 throw .operation("\"\(name)\" is not a valid chain name", reason: "expected \(PlainName.words)")
             }
-            folder = NetworkFolder("\(folder.path)/\(Self.childrenName)/\(name)")
+            place += "/\(Self.childrenName)/\(name)"
         }
-        return folder
+        return NetworkFolder(place)
     }
 
     /// The folder of the chain at the top, and the name by which this one is known there; nil for that chain itself.
