@@ -12,7 +12,7 @@ package struct LogFilter: Sendable {
     }
 
     var span: Span
-    /// As the client has written it.
+    /// The fields that were read. A filter outlives its request, so it must not keep whatever else the client sent.
     package let json: JSONValue
     /// Logs of any of these; of all contracts where it is empty.
     package let addresses: [Address]
@@ -41,7 +41,6 @@ package struct LogFilter: Sendable {
             guard let value = object[name], !value.isNull else { return nil }
             return value
         }
-        json = argument
         let (from, to) = (present("fromBlock"), present("toBlock"))
         if let hash = present("blockHash") {
             guard from == nil, to == nil else {
@@ -57,6 +56,12 @@ package struct LogFilter: Sendable {
                 try alternatives(value, addressArgument)
             } ?? []
         topics = try topicsArgument(present("topics"))
+        var fields: JSONObject = .init()
+        for name in ["fromBlock", "toBlock", "blockHash", "address"] { fields[name] = present(name) }
+        if let given = present("topics")?.array {
+            fields["topics"] = .array(zip(given, topics).map { $1.isEmpty ? .null : $0 })
+        }
+        json = .object(fields)
     }
 
     /// What of that part of the chain the filter means; nil where it means none of it.
