@@ -41,3 +41,11 @@ class Requests(unittest.TestCase):
     def test_repeated_keys_and_long_paths_do_not_time_out(self):
         self.assertEqual(self.post("eth_call", "{" + '"data":"",' * 150_000 + f'"to":"{DEV0}"}}').get("result"), "0x")
         self.assertEqual(self.rpc.error_code("council_relay", "a/" * 100_000, request("eth_chainId")), -32602)
+
+    def test_calls_are_counted_before_they_are_decoded(self):
+        invalid = [0] * 5_001
+        for method, argument in [
+            ("eth_simulateV1", {"blockStateCalls": invalid}), ("eth_simulateV1", {"blockStateCalls": [{"calls": invalid}]}),
+            ("eth_callMany", [{"transactions": invalid}]),
+        ]:
+            self.assertEqual(self.rpc.error_code(method, argument), -38026)

@@ -43,6 +43,12 @@ extension RPCContext {
     }
 
     fileprivate func simulate(_ arguments: Arguments, _ writer: inout JSONWriter) async throws(RPCError) {
+        // A decoded call is a hundred times as large as `{}`, so the counts are checked first.
+        let given: [JSONValue] = arguments[0]?["blockStateCalls"]?.array ?? []
+        guard given.count <= limits.simulatedBlocksMax else {
+            throw CallError.simulation(.tooManyBlocks).inRPCTerms(limits)
+        }
+        try checkSimulatedCalls(given.reduce(0) { $0 + ($1["calls"]?.array?.count ?? 0) })
         let simulation: SimulationArgument = try arguments.read(0, SimulationArgument.init)
         let reference: BlockReference = try arguments.blockOrHash(1)
         var request: SimulationRequest = simulation.request

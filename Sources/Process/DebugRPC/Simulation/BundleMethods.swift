@@ -88,6 +88,8 @@ private struct CoinbaseIncome {
 
 extension RPCContext {
     fileprivate func runCallBundles(_ arguments: Arguments, _ writer: inout JSONWriter) async throws(RPCError) {
+        let given: [JSONValue] = arguments[0]?.array ?? []
+        try checkSimulatedCalls(given.reduce(0) { $0 + max($1["transactions"]?.array?.count ?? 0, 1) })
         let bundles: [CallBundle] = try arguments.read(0) { value throws(JSONMismatch) in
             guard let items = value.array else {
                 throw JSONMismatch("expected an array of bundles, found \(value.kind)")
@@ -95,7 +97,6 @@ extension RPCContext {
             return try items.map(CallBundle.init)
         }
         guard !bundles.isEmpty else { throw .invalidParameters("bundles are empty.") }
-        try checkBundleSize(bundles.reduce(0) { $0 + max($1.calls.count, 1) })
         let reference: BlockReference =
             try arguments.readOptional(1) { value throws(JSONMismatch) in try stateBlock("blockNumber", in: value) }
             ?? .latest
@@ -125,7 +126,7 @@ extension RPCContext {
         let bundle: SignedBundle = try arguments.read(0, SignedBundle.init)
         guard !bundle.envelopes.isEmpty else { throw .invalidParameters("bundle missing txs") }
         guard bundle.overrides.number ?? 0 > 0 else { throw .invalidParameters("bundle missing blockNumber") }
-        try checkBundleSize(bundle.envelopes.count)
+        try checkSimulatedCalls(bundle.envelopes.count)
         if let base = try EarlierBlock(bundle.state, in: self) {
             let pinned: JSONValue = try arguments.required(0).setting(["stateBlockNumber": base.selector])
             return writer.value(try base.result(of: callBundleMethod, [pinned]))
@@ -168,7 +169,7 @@ extension RPCContext {
         writer.endObject()
     }
 
-    private func checkBundleSize(_ count: Int) throws(RPCError) {
+    func checkSimulatedCalls(_ count: Int) throws(RPCError) {
         guard count > limits.simulatedCallsMax else { return }
         throw CallError.simulation(.tooManyCalls(limit: limits.simulatedCallsMax, found: count)).inRPCTerms(limits)
     }
