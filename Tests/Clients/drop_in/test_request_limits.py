@@ -7,7 +7,7 @@ import urllib.request
 
 from support.anvil import ONE_NODE, start_anvil
 from support.client import DEADLINE, refusal, request
-from support.constants import DEV0
+from support.constants import DEV0, GWEI, STRANGER
 
 
 class Requests(unittest.TestCase):
@@ -49,3 +49,10 @@ class Requests(unittest.TestCase):
             ("eth_callMany", [{"transactions": invalid}]),
         ]:
             self.assertEqual(self.rpc.error_code(method, argument), -38026)
+
+    def test_a_simulated_withdrawal_is_paid(self):
+        withdrawal = {"index": "0x0", "validatorIndex": "0x0", "address": STRANGER, "amount": "0x2"}
+        returns_balance = {"data": f"0x73{STRANGER[2:]}315f52595ff3"}
+        blocks = [{"blockOverrides": {"withdrawals": [withdrawal]}}, {"calls": [returns_balance]}]
+        [call] = self.rpc("eth_simulateV1", {"blockStateCalls": blocks})[1]["calls"]
+        self.assertEqual(int(call["returnData"], 16), 2 * GWEI)

@@ -111,6 +111,7 @@ struct SimulatedBlockRun: ~Copyable {
             let paysReward: Bool = !followsAnvil || chain.rules.economy != nil
             try reading { () throws(CallState.Failure) in
                 for withdrawal in withdrawals { try journal.credit(withdrawal.address, withdrawal.amountInWei) }
+                _ = journal.closeTransaction()
                 for message in chain.closing(block, 0)
                 where paysReward || message.target != .call(SystemAddress.rewards) {
                     let environment = Environment(
