@@ -148,8 +148,7 @@ package final class SidecarStore: Sendable {
         let database: Database = try .init(path: path, mode: .owner)
         let found: Int = try database.text("PRAGMA user_version").flatMap { Int($0) } ?? 0
         guard found <= version else { throw .newerVersion(path: path, newest: version, found: found) }
-        let syncs: String = TemporaryDirectories.contain(path) ? "OFF" : "FULL"
-        try database.execute("PRAGMA synchronous = \(syncs); PRAGMA fullfsync = ON; PRAGMA journal_mode = WAL")
+        try database.execute(Schema.ownerPragmas(for: path))
         if found == 0 { try database.transaction { () throws(StorageError) in try database.execute(schema) } }
         return database
     }

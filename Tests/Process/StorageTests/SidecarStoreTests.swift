@@ -1,7 +1,8 @@
 import Chain
 import Primitives
-import Storage
 import Testing
+
+@testable import Storage
 
 @Suite struct SidecarStoreTests {
     private let transaction: Hash32 = .init(0, 0, 0, 1)
@@ -13,6 +14,17 @@ import Testing
         #expect(try store.inventory() == SidecarInventory())
         #expect(try !store.hasExpired(blob))
         #expect(!scratch.exists("blobs.sqlite"))
+    }
+
+    @Test func `the write-ahead log shrinks again`() throws {
+        let scratch: Scratch = try .init()
+        let store: SidecarStore = .init(in: scratch.path)
+        defer { store.close() }
+        _ = try store.insert(
+            Bytes(repeating: 1, count: Schema.walBytesKept), of: blob, versionedHashes: [], digests: [])
+        _ = try store.insert([1], of: transaction, versionedHashes: [], digests: [])
+        let size = try scratch.read("blobs.sqlite-wal").count
+        #expect(size <= Schema.walBytesKept)
     }
 
     @Test func `a late deletion spares a sidecar that was stored again`() throws {
