@@ -26,13 +26,11 @@ extension ChainStore {
     /// Opens the chain of `genesis` at `path`, or makes it if there is no file. A store of an earlier version is
     /// converted (`conversion`), one of a later version is refused and left as it is.
     ///
-    /// - Parameter checkingAllPages: Reads the whole file first (`PRAGMA quick_check`): about a second a gigabyte.
-    ///   Without it, only what is read later is checked.
     /// - Parameter patience: Waits, once the chain is open, where the disk refuses for now; without it that is an error.
     /// - Parameter progress: Receives lines about a conversion while it runs.
     /// - Throws: A `StorageError` that names the file, what was expected and found, and what to do.
     public static func open(
-        path: String, genesis: Genesis, checkingAllPages: Bool = false, patience: DiskPatience<StorageError>? = nil,
+        path: String, genesis: Genesis, patience: DiskPatience<StorageError>? = nil,
         progress: @escaping (String) -> Void = { _ in }
     ) throws(StorageError) -> ChainStore {
         let identity = genesis.identity
@@ -46,7 +44,6 @@ extension ChainStore {
         }
         try checkIdentity(of: database, identity)
         try database.execute(Schema.ownerPragmas(for: database.path))
-        if checkingAllPages { try checkPages(of: database) }
         let conversion = try Migration.run(
             on: database,
             Migration.Context(compression: { BlockCompression(genesis) }, report: Migration.Context.throttled(progress))
@@ -143,13 +140,6 @@ extension ChainStore {
         let hash = try meta.text(.genesisHash) ?? "none"
         guard hash == identity.genesis.hex else {
             throw .otherChain(path: path, expected: "genesis block \(identity.genesis.hex)", found: hash)
-        }
-    }
-
-    private static func checkPages(of database: Database) throws(StorageError) {
-        let found = try database.text("PRAGMA quick_check(1)") ?? "nothing"
-        guard found == "ok" else {
-            throw .corrupted(path: database.path, what: "pages", expected: "ok", found: found)
         }
     }
 

@@ -234,22 +234,6 @@ struct `A chain's file that is not what it should be` {
         }
     }
 
-    @Test func `whose pages do not fit together is found when all are checked`() throws {
-        let (store, chain) = try store(blocks: 4)
-        #expect(try store.database.text("PRAGMA wal_checkpoint(TRUNCATE)") == "0")
-        var bytes = try scratch.read("chain.sqlite")
-        try scratch.write(bytes, to: "whole.sqlite")
-        _ = try ChainStore.open(path: scratch["whole.sqlite"], genesis: chain.genesis, checkingAllPages: true)
-        let root = try #require(
-            try store.database.text("SELECT rootpage FROM sqlite_schema WHERE name = 'faults_by_height'"))
-        let page = try #require(Int(root))
-        for position in 0..<100 { bytes[(page - 1) * 4_096 + position] = 0x77 }
-        try scratch.write(bytes, to: "copy.sqlite")
-        #expect(throws: StorageError.self) {
-            try ChainStore.open(path: scratch["copy.sqlite"], genesis: chain.genesis, checkingAllPages: true)
-        }
-    }
-
     @Test func `whose vote log was made says so for ever`() throws {
         let (store, chain) = try store(blocks: 1)
         #expect(!store.hasVoteLog)
