@@ -10,6 +10,8 @@ public struct JSONLimits: Sendable {
     public var numberBytesMax = 128
     /// The estimated memory of the parsed values, without their text. Five bytes of input can take 200.
     package var treeBytesMax: Int = .max
+    /// Whether the text counts towards `treeBytesMax` too, because the size of the request does not bound it.
+    fileprivate var countsText: Bool = false
     /// Combining marks in the whole document that follow `usualMarks` others. Swift sorts the marks of a character
     /// whenever it compares or hashes a string, which takes quadratic time.
     package var stackedMarksMax: Int = .max
@@ -37,6 +39,7 @@ public struct JSONLimits: Sendable {
     package static func attachment(byteCount: Int) -> JSONLimits {
         var limits: JSONLimits = .request
         (limits.valuesMax, limits.treeBytesMax) = (.max, max(512 << 20, 200 * byteCount))
+        limits.countsText = true
         return limits
     }
 }
@@ -84,6 +87,7 @@ public struct JSONParser {
     private init(_ input: Bytes, _ limits: JSONLimits, mode: Mode = .strict) {
         (self.input, self.limits, self.mode) = (input, limits, mode)
         valuesLeft = limits.valuesMax
+        if limits.countsText { treeBytes = input.count }
     }
 
     /// The value that `input` is, and nothing but white space around it.

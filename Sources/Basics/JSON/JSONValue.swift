@@ -75,9 +75,14 @@ public enum JSONValue: Hashable, Sendable {
 
     /// The object with these fields added or replaced. Any other value is returned as it is.
     package func setting(_ changes: [String: JSONValue]) -> JSONValue {
-        guard var fields = object else { return self }
-        for (key, value) in changes.sorted(by: { $0.key < $1.key }) { fields[key] = value }
-        return .object(fields)
+        guard let fields = object else { return self }
+        // One pass, because a client's state dump can supply any number of changes.
+        var unused: [String: JSONValue] = changes
+        let kept: [JSONObject.Member] = fields.members.compactMap { field in
+            guard changes.keys.contains(field.name) else { return field }
+            return unused.removeValue(forKey: field.name).map { JSONObject.Member(field.name, $0) }
+        }
+        return .object(JSONObject(kept + unused.sorted { $0.key < $1.key }.map { JSONObject.Member($0.key, $0.value) }))
     }
 
     /// The member of that name, or nil where there is none or this is no object.

@@ -109,6 +109,20 @@ import Testing
         }
     }
 
+    @Test func `the text of an attachment counts towards its memory limit`() {
+        var limits = JSONLimits.attachment(byteCount: 1)
+        limits.treeBytesMax = 100
+        #expect(throws: JSONError.treeTooLarge(limit: 100)) {
+            try JSONParser.parse(Bytes(repeating: 0x20, count: 100) + [0x30], limits: limits)
+        }
+    }
+
+    @Test func `setting fields keeps their places and removes their repetitions`() throws {
+        let changed = try parse(#"{"c":0,"d":0,"c":1}"#).setting(["c": .null, "b": true, "a": false])
+        let expected = try parse(#"{"c":null,"d":0,"a":false,"b":true}"#)
+        #expect(changed.object?.members == expected.object?.members)
+    }
+
     @Test func `more values or longer numbers than the limits are refused`() {
         var limits = JSONLimits()
         limits.valuesMax = 3
