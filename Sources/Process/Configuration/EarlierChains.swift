@@ -8,8 +8,8 @@ package struct EarlierChains: Sendable {
 
     package static let chainsMax: Int = 16
     package static let snapshotsName: String = "snapshot-ids"
-    /// Of one chain. Older ones stay valid until a state is loaded.
-    private static let snapshotsMax: Int = 1_024
+    /// A chain lists at least this many, and at most twice as many. Older ones stay valid until a state is loaded.
+    private static let snapshotsKept: Int = 1_024
 
     package init(network: String) { self.network = network }
 
@@ -23,12 +23,43 @@ package struct EarlierChains: Sendable {
         return try FileManager.default.contentsOfDirectory(atPath: directory).compactMap { Int($0) }.sorted()
     }
 
-    /// - Parameter chain: Nil for the running chain.
-    package func snapshots(of chain: Int? = nil) throws -> [UInt256] {
-        try WordFile(path: "\(chain.map(directory(of:)) ?? network)/\(Self.snapshotsName)").read()
+    /// The latest earlier chain with this snapshot. Nil if there is none, or if the running chain has it.
+    package func chain(withSnapshot id: UInt256) throws -> Int? {
+        func isListed(in directory: String) throws -> Bool {
+            try WordFile.withLock(on: "\(directory)/\(Self.snapshotsName)") { try $0.lastIndex(of: id) != nil }
+        }
+        let chains: [Int] = try numbers()
+        guard !chains.isEmpty, try !isListed(in: network) else { return nil }
+        return try chains.last { try isListed(in: directory(of: $0)) }
     }
 
-    package func changeSnapshots(_ change: ([UInt256]) -> [UInt256]) throws {
-        try WordFile(path: "\(network)/\(Self.snapshotsName)").change { $0 = change($0).suffix(Self.snapshotsMax) }
+    // MARK: The snapshots of the running chain
+
+    private var snapshotsPath: String { "\(network)/\(Self.snapshotsName)" }
+
+    package func hasSnapshots() throws -> Bool {
+        try FileManager.default.fileExists(atPath: snapshotsPath)
+            && WordFile.withLock(on: snapshotsPath) { $0.count > 0 }
+    }
+
+    package func addSnapshot(_ id: UInt256) throws {
+        try WordFile.withLock(on: snapshotsPath) { try Self.append(id, to: &$0) }
+    }
+
+    /// Makes this snapshot the last of the list.
+    package func reverted(to id: UInt256) throws {
+        try WordFile.withLock(on: snapshotsPath) { ids in
+            guard let index = try ids.lastIndex(of: id) else { return try Self.append(id, to: &ids) }
+            try ids.keepFirst(index + 1)
+        }
+    }
+
+    package func removeSnapshots() throws {
+        if try hasSnapshots() { try WordFile.withLock(on: snapshotsPath) { try $0.keepFirst(0) } }
+    }
+
+    private static func append(_ id: UInt256, to ids: inout WordFile) throws {
+        if ids.count >= 2 * snapshotsKept { try ids.keepLast(snapshotsKept) }
+        try ids.set(id, at: ids.count)
     }
 }

@@ -14,8 +14,6 @@ import RPCServer
 struct NumberedSnapshots: Sendable {
     let folder: String
 
-    private typealias Entry = (number: UInt256, id: UInt256)
-
     private static let snapshotsMax: Int = 65_536
     private static let resetNames: Set<String> = ["anvil_reset", "hardhat_reset"]
 
@@ -30,7 +28,7 @@ struct NumberedSnapshots: Sendable {
             case _ where Self.resetNames.contains(method.name):
                 return method.wrapped { call in
                     let answer: JSONValue = try await call.forward()
-                    try change { _, entries in entries = [] }
+                    try remove(from: 0)
                     return answer
                 }
             default: return method
@@ -42,13 +40,7 @@ struct NumberedSnapshots: Sendable {
         let answer: JSONValue = try await call.forward()
         guard call.arguments.usesDialect else { return answer }
         let id: UInt256 = try Arguments(values: [answer]).read(0, looseWideQuantity)
-        let number: UInt256? = try change { next, entries in
-            guard entries.count < Self.snapshotsMax else { return nil }
-            entries.append((next, id))
-            next = next &+ 1
-            return entries.last?.number
-        }
-        guard let number else {
+        guard let number = try add(id) else {
             session.reverted(to: id)
             throw .server("there are \(Self.snapshotsMax.grouped) snapshots already: revert to one, or reset the chain")
         }
@@ -60,26 +52,62 @@ struct NumberedSnapshots: Sendable {
         let arguments: Arguments = call.arguments
         guard arguments.usesDialect else { return try await call.forward() }
         let number: UInt256 = try arguments.read(0, looseWideQuantity)
-        guard let id = try change({ _, entries in entries.last { $0.number == number }?.id }) else { return false }
+        guard let id = try id(of: number) else { return false }
         var call: WrappedCall = call
         call.arguments = Arguments(values: [.string(id.quantity)], caller: arguments.caller, access: arguments.access)
         let answer: JSONValue = try await call.forward()
         // A revert that has failed can be tried again.
         guard answer == true else { return answer }
-        try change { _, entries in entries.removeAll { $0.number >= number } }
+        try remove(from: number)
         session.reverted(to: number)
         return answer
     }
 
-    private func change<Value>(_ body: (_ next: inout UInt256, inout [Entry]) -> Value) throws(RPCError) -> Value {
+    /// Returns its number, or nil if the list is full.
+    func add(_ id: UInt256) throws(RPCError) -> UInt256? {
+        try withFile { words in
+            let count: Int = words.entryCount
+            guard count < Self.snapshotsMax else { return nil }
+            let number: UInt256 = words.count == 0 ? 0 : try words.word(at: 0)
+            // In this order, a crash can only skip a number.
+            try words.set(number &+ 1, at: 0)
+            try words.set(number, at: 2 * count + 1)
+            try words.set(id, at: 2 * count + 2)
+            return number
+        }
+    }
+
+    func id(of number: UInt256) throws(RPCError) -> UInt256? {
+        try withFile { words in
+            let index: Int = try words.entryCount(below: number)
+            guard index < words.entryCount, try words.word(at: 2 * index + 1) == number else { return nil }
+            return try words.word(at: 2 * index + 2)
+        }
+    }
+
+    /// Invalidates this snapshot and all later ones.
+    func remove(from number: UInt256) throws(RPCError) {
+        try withFile { words in try words.keepFirst(2 * words.entryCount(below: number) + 1) }
+    }
+
+    private func withFile<Value>(_ body: (inout WordFile) throws -> Value) throws(RPCError) -> Value {
         do {
             try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-            return try WordFile(path: "\(folder)/snapshot-numbers").change { words in
-                var next: UInt256 = words.first ?? 0
-                var entries: [Entry] = stride(from: 2, to: words.count, by: 2).map { (words[$0 - 1], words[$0]) }
-                defer { words = [next] + entries.flatMap { [$0.number, $0.id] } }
-                return body(&next, &entries)
-            }
+            return try WordFile.withLock(on: "\(folder)/snapshot-numbers", body)
         } catch { throw .server("cannot update the list of snapshots: \(error.readableDescription)") }
+    }
+}
+
+extension WordFile {
+    fileprivate var entryCount: Int { max(0, count - 1) / 2 }
+
+    /// The numbers are in ascending order.
+    fileprivate func entryCount(below number: UInt256) throws -> Int {
+        var (low, high): (Int, Int) = (0, entryCount)
+        while low < high {
+            let middle: Int = (low + high) / 2
+            if try word(at: 2 * middle + 1) < number { low = middle + 1 } else { high = middle }
+        }
+        return low
     }
 }

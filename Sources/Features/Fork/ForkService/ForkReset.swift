@@ -34,7 +34,7 @@ struct ForkReset: Sendable {
             } else {
                 answer = try await call.forward()
                 try replacer.node.loadNotes.clear()
-                if try !replacer.earlier.snapshots().isEmpty { try replacer.earlier.changeSnapshots { _ in [] } }
+                try replacer.earlier.removeSnapshots()
             }
             if genesis.rules.hardfork < .london { try replacer.context.cheatCodes.changedGasPrice?.set(nil) }
             return answer

@@ -135,7 +135,7 @@ struct StateLoading: Sendable {
     private func snapshot(_ call: WrappedCall) async throws -> JSONValue {
         let answer: JSONValue = try await call.forward()
         let id: UInt256 = try looseWideQuantity(answer)
-        try replacer.earlier.changeSnapshots { $0 + [id] }
+        try replacer.earlier.addSnapshot(id)
         return answer
     }
 
@@ -143,14 +143,12 @@ struct StateLoading: Sendable {
         // The method itself says what is wrong with the argument.
         guard let id = try? call.arguments.read(0, looseWideQuantity) else { return try await call.forward() }
         let earlier: EarlierChains = replacer.earlier
-        if let chain = try earlier.numbers().last(where: { try earlier.snapshots(of: $0).contains(id) }),
-            try !earlier.snapshots().contains(id)
-        {
+        if let chain = try earlier.chain(withSnapshot: id) {
             try await replacer.return(to: chain)
             return .bool(try await replacer.call(RollbackAPI.revert(id)))
         }
         let answer: JSONValue = try await call.forward()
-        if answer == true { try earlier.changeSnapshots { $0.prefix { $0 != id } + [id] } }
+        if answer == true { try earlier.reverted(to: id) }
         return answer
     }
 }

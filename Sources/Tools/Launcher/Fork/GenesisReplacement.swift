@@ -136,7 +136,7 @@ package struct GenesisReplacement: Sendable {
 
     /// Moves the running chain to the earlier ones, if it has snapshots.
     private func setAside() throws {
-        guard try !earlier.snapshots().isEmpty else { return }
+        guard try earlier.hasSnapshots() else { return }
         let numbers: [Int] = try earlier.numbers()
         for number in numbers.dropLast(EarlierChains.chainsMax - 1) { try Self.remove(earlier.directory(of: number)) }
         let target: String = earlier.directory(of: (numbers.last ?? 0) + 1)
