@@ -30,9 +30,9 @@ func stateDumpCheatCodes(_ context: RPCContext) -> [RPCMethod] {
             [.required("dump", .data)], trueFor: bothTools("loadState")
         ) { arguments throws(RPCError) in try await context.load(arguments.read(0, AnvilDump.init(argument:))) }
         + [
-            .reading(CheatCodeAPI.dumpState) { cursor, listed, withStates throws(RPCError) in
+            .reading(CheatCodeAPI.dumpState) { cursor, listed, withStates, recentBlocks throws(RPCError) in
                 let (text, next) = try dumper.part(
-                    from: cursor, including: listed ?? [], withStates: withStates ?? false)
+                    from: cursor, including: listed ?? [], withStates: withStates ?? false, recentBlocks: recentBlocks)
                 return DumpPart(text: try context.compressed(text), next: next)
             }
         ]

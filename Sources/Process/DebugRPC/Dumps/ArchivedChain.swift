@@ -29,19 +29,9 @@ struct ArchivedChain: ChainReader {
 
     func isArchived(_ height: Height) -> Bool { !heights.isEmpty && height >= first && height <= genesis.height }
 
-    /// The index of the first of `heights` that is not below `height`.
-    private func index(from height: Height) -> Int {
-        var (low, high): (Int, Int) = (0, heights.count)
-        while low < high {
-            let middle: Int = (low + high) / 2
-            if heights[middle] < height { low = middle + 1 } else { high = middle }
-        }
-        return low
-    }
-
     private func archived(_ height: Height) throws(ChainReadError) -> DumpedBlock? {
         guard isArchived(height) else { return nil }
-        let index: Int = index(from: height)
+        let index: Int = heights.index(from: height)
         let next: DumpedBlock = try archive.block(at: heights[index])
         guard heights[index] > height else { return next }
         let (above, below): (EthereumHeader, EthereumBlock?) = (
@@ -125,7 +115,7 @@ struct ArchivedChain: ChainReader {
 
     func emptyRun(at height: Height) throws(ChainReadError) -> ClosedRange<Height>? {
         guard isArchived(height) else { return try base.emptyRun(at: height) }
-        let index: Int = index(from: height)
+        let index: Int = heights.index(from: height)
         let end: Height = try heights[index] + (archive.block(at: heights[index]).isDerived ? 1 : 0)
         return height < end ? (index == 0 ? first : heights[index - 1] + 1)...end - 1 : nil
     }
@@ -170,7 +160,7 @@ struct ArchivedChain: ChainReader {
         if let found = try archived(height) {
             block = found.block.hash
             if let run = try emptyRun(at: height), run.upperBound > height,
-                heights[index(from: height)] == run.upperBound
+                heights[heights.index(from: height)] == run.upperBound
             {
                 block = try archived(run.lowerBound)?.block.header.parentHash
             }

@@ -17,6 +17,8 @@ package final class StateDumper: Sendable {
     fileprivate let context: RPCContext
     /// By block. A periodic dump executes only the new blocks.
     fileprivate let executed: ExecutedBlocks<DumpedTransactions> = .init(bytesMax: StateDumper.executedBytesMax)
+    fileprivate let transactionHeights: Mutex<TransactionHeights> = .init(.init())
+    fileprivate let lastingBlocks: Mutex<LastingBlocks?> = .init(nil)
     /// Of the dump that was continued last. Any other dump finds its place again by its cursor.
     private let paused: Mutex<(cursor: JSONValue, required: [Address], work: DumpWork)?> = .init(nil)
 
@@ -27,7 +29,10 @@ package final class StateDumper: Sendable {
     /// A part of the JSON of a dump. The parts together are one document, however large the state is.
     ///
     /// - Parameter required: Accounts that are listed even if they no longer exist, so that loading the dump empties them.
-    func part(from start: DumpCursor?, including required: [Address] = [], withStates: Bool) throws(RPCError) -> (
+    /// - Parameter recentBlocks: Empty blocks before this many latest ones are left out. Nil keeps all.
+    func part(
+        from start: DumpCursor?, including required: [Address] = [], withStates: Bool, recentBlocks: UInt64? = nil
+    ) throws(RPCError) -> (
         text: Bytes, next: DumpCursor?
     ) {
         RequestTimer.suspend()
@@ -38,6 +43,7 @@ package final class StateDumper: Sendable {
                 $0?.cursor == start?.json && $0?.required == required ? $0.take()?.work : nil
             }
             var writer: DumpPartWriter = try .init(self, at: height, from: start, work, withStates: withStates)
+            writer.recentBlocks = recentBlocks
             let isComplete: Bool = try writer.write(including: required, isFirst: start == nil)
             if !isComplete { paused.withLock { $0 = (writer.cursor.json, required, writer.work) } }
             return (writer.text, isComplete ? nil : writer.cursor)
@@ -62,6 +68,7 @@ package final class StateDumper: Sendable {
 /// What a part of a dump would otherwise have to read or sort again.
 private struct DumpWork: Sendable {
     let outline: JSONValue
+    let tagsTypes: Bool
     /// What the loaded file has about its accounts, besides their state.
     var unknown: [Address: JSONValue] = [:]
     /// It is at the account of the cursor.
@@ -69,6 +76,7 @@ private struct DumpWork: Sendable {
 
     init(_ archive: StateArchive?) throws(RPCError) {
         outline = try reading { () throws(ChainReadError) in try archive?.outline() } ?? [:]
+        tagsTypes = try reading { () throws(ChainReadError) in try archive?.value(StateArchive.Key.typeTags) } != nil
         for entry in outline["accounts"]?.object?.members ?? [] {
             if let address = Address(hexText: entry.name) { unknown[address] = entry.value }
         }
@@ -84,16 +92,20 @@ private struct DumpPartWriter {
     private let archive: StateArchive?
     private(set) var work: DumpWork
     private let withStates: Bool
+    var recentBlocks: UInt64?
     private let deadline: TimeLimit = .after(Self.partTime)
 
     /// A part ends after the first account, slot or block beyond this size or time.
     private static let (partBytes, partTime): (Int, Duration) = (6 << 20, .seconds(1))
     /// The latest heights whose states are added to `historical_states`.
     private static let statesMax: Height = 500
+    /// BLOCKHASH reaches this far back.
+    private static let recentBlocksMin: UInt64 = 256
 
     private var context: RPCContext { dumper.context }
     private var chain: any ChainReader { context.chain }
     private var outline: JSONValue { work.outline }
+    private var firstOwnHeight: Height { genesis.pin.map { $0.number + 1 } ?? 0 }
     private var isFork: Bool { genesis.origin != nil }
 
     private var version: String {
@@ -197,12 +209,11 @@ private struct DumpPartWriter {
     private func touched() throws(RPCError) -> [Address: Set<UInt256>] {
         var found: [Address: Set<UInt256>] = [:]
         guard isFork else { return found }
-        var height: Height = genesis.height + 1
-        while let block = try block(from: height) {
+        for height in try transactionHeights(within: nil) ?? [] {
+            guard let block = try block(from: height) else { break }
             for (address, slots) in try transactions(of: block)?.touched ?? [:] {
                 found[address, default: []].formUnion(slots)
             }
-            height = block.header.number + 1
         }
         return found
     }
@@ -299,12 +310,76 @@ private struct DumpPartWriter {
         return found
     }
 
+    /// Nil if the time has ended before all new blocks were read.
+    private func transactionHeights(within limit: TimeLimit?) throws(RPCError) -> [Height]? {
+        var known: TransactionHeights = dumper.transactionHeights.withLock { $0 }
+        let isComplete: Bool = try reading { () throws(ChainReadError) in
+            try known.update(from: genesis.height + 1, to: cursor.height, of: chain, within: limit)
+        }
+        guard cursor.version == version else { throw Self.spoiled }
+        dumper.transactionHeights.withLock { $0 = known }
+        return isComplete ? known.heights : nil
+    }
+
+    /// Writes the first block, the latest ones, and all that have transactions or a historical state.
+    private mutating func addBlocks(keepingRecent count: UInt64) throws(RPCError) -> Bool {
+        guard let own = try transactionHeights(within: deadline) else { return false }
+        let loaded: ArchivedChain? = chain as? ArchivedChain
+        let lasting: LastingBlocks = try reading { () throws(ChainReadError) in
+            if let known = dumper.lastingBlocks.withLock({ $0 }) { known } else { try LastingBlocks(of: loaded) }
+        }
+        dumper.lastingBlocks.withLock { $0 = lasting }
+        for index in lasting.otherItems where index >= cursor.item {
+            guard text.count < Self.partBytes else { return false }
+            if let item = try archived(StateArchive.Key.item(index, of: .blocks)) { append(item) }
+            cursor.item = index + 1
+        }
+        let first: Height = loaded?.heights.first ?? firstOwnHeight
+        let depth: UInt64 = max(count, withStates ? Self.statesMax : Self.recentBlocksMin)
+        var recent: Height = max(first, cursor.height - min(cursor.height, depth))
+        // A derived run takes its times and its state from the block before it.
+        if recent > first, let run = try reading({ () throws(ChainReadError) in try chain.emptyRun(at: recent) }) {
+            recent = max(run.lowerBound, 1) - 1
+        }
+        while true {
+            let start: Height = cursor.block
+            let kept: Height = lasting.heights.first(from: start) ?? own.first(from: start) ?? .max
+            guard
+                case (var item, let height)? = try blockItem(
+                    from: start <= first ? first : min(kept, max(start, recent)))
+            else { return true }
+            if start > first, height > start {
+                guard let previous = try context.blocks.block(at: start - 1) else { throw Self.spoiled }
+                item = item.setting([
+                    DumpedBlock.previousKey: ["number": .integer(start - 1), "hash": .string(previous.hash.hex)]
+                ])
+            }
+            append(item.dumpText)
+            cursor.block = height + 1
+            guard text.count < Self.partBytes, !deadline.isOver else { return false }
+        }
+    }
+
+    /// The next block of the loaded file, or else of the chain itself.
+    private func blockItem(from start: Height) throws(RPCError) -> (item: JSONValue, height: Height)? {
+        if let loaded = chain as? ArchivedChain, let height = loaded.heights.first(from: start) {
+            return (try reading { () throws(ChainReadError) in try loaded.archive.item(at: height) }.item, height)
+        }
+        guard let block = try block(from: start) else { return nil }
+        return (try item(of: block), block.header.number)
+    }
+
+    private func item(of block: LoadedBlock) throws(RPCError) -> JSONValue {
+        DumpedBlock.item(of: block.block, tagsTypes: work.tagsTypes)
+    }
+
     private func archived(_ key: String) throws(RPCError) -> Bytes? {
         try reading { () throws(ChainReadError) in try archive?.value(key) }
     }
 
     /// Writes the loaded file's items as they were, and then those of the chain's own blocks.
     private mutating func add(_ list: DumpList) throws(RPCError) -> Bool {
+        if list == .blocks, let recentBlocks { return try addBlocks(keepingRecent: recentBlocks) }
         while let item = try archived(StateArchive.Key.item(cursor.item, of: list)) {
             guard text.count < Self.partBytes else { return false }
             append(item)
@@ -314,13 +389,15 @@ private struct DumpPartWriter {
         let first: Height =
             list == .states
             ? max(chain.oldestState, cursor.height - min(cursor.height, Self.statesMax))
-            : genesis.pin.map { $0.number + 1 } ?? 0
-        let tagsTypes: Bool = try archived(StateArchive.Key.typeTags) != nil
+            : firstOwnHeight
+        guard let heights = list == .transactions ? try transactionHeights(within: deadline) : [] else { return false }
         let listed: [Address: Set<UInt256>] = list == .states ? try touched() : [:]
-        while let block = try block(from: max(first, cursor.block)) {
+        while let next = list == .transactions ? heights.first(from: cursor.block) : max(first, cursor.block),
+            let block = try block(from: next)
+        {
             let height: Height = block.header.number
             switch list {
-            case .blocks: append(DumpedBlock.item(of: block.block, tagsTypes: tagsTypes).dumpText)
+            case .blocks: append(try item(of: block).dumpText)
             case .transactions: for item in try transactions(of: block)?.items ?? [] { append(item) }
             case .states:
                 if height < cursor.height { append(try state(at: height, listed).item(after: block.hash).dumpText) }

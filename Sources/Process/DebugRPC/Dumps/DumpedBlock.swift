@@ -20,6 +20,8 @@ struct DumpedBlock: Sendable {
 
     /// Our additions, which anvil ignores: the hash of a derived block, and the encoding of a Klaytn transaction.
     static let (hashKey, envelopeKey): (String, String) = ("firetower_hash", "firetower_envelope")
+    /// Another addition: the number and hash of the previous block in a file that leaves out old empty blocks.
+    static let previousKey: String = "firetower_previous"
     /// Older versions of anvil wrap a transaction in an object with one of these keys, in place of its `type`.
     static let typeTags: [String] = ["Legacy", "EIP2930", "EIP1559", "EIP4844", "EIP7702"]
 

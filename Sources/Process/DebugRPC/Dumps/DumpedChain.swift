@@ -10,10 +10,14 @@ package struct DumpedChain: Sendable {
         let item: JSONValue
         let header: EthereumHeader
         var hash: Hash32
+        /// The nearest ancestor that the dump has, if those in between were left out.
+        private(set) var previous: Origin.Pin?
 
         init(_ item: JSONValue) throws(JSONMismatch) {
             (self.item, header) = (item, try DumpedBlock.header(of: item))
             hash = try DumpedBlock.hash(of: item, header)
+            guard let named = try JSONReader(item).object(DumpedBlock.previousKey) else { return }
+            previous = try .init(number: named.required("number", .looseNumber), hash: named.required("hash", .hash))
         }
 
         /// The hash of a derived block above it.
@@ -84,11 +88,13 @@ package struct DumpedChain: Sendable {
         guard let height = dump.height, height <= Origin.numberMax else { return nil }
         let all: [Link] = try links(of: DumpList.blocks.items(in: dump.document)).links
         guard all.contains(where: { $0.header.number == height }) else { return nil }
-        var oldest: EthereumHeader = try best(among: all, at: height, of: dump).header
-        for link in all.sorted(by: { $0.header.number > $1.header.number }) where link.precedes(oldest) {
-            oldest = link.header
+        var oldest: Link = try best(among: all, at: height, of: dump)
+        for link in all.sorted(by: { $0.header.number > $1.header.number })
+        where link.precedes(oldest.header) || link.hash == oldest.previous?.hash {
+            oldest = link
         }
-        return oldest.number == 0 ? nil : Origin.Pin(number: oldest.number - 1, hash: oldest.parentHash)
+        let header: EthereumHeader = oldest.header
+        return header.number == 0 ? nil : Origin.Pin(number: header.number - 1, hash: header.parentHash)
     }
 
     /// The parent hashes tell how the version of anvil that wrote the file has encoded headers.
@@ -131,9 +137,18 @@ package struct DumpedChain: Sendable {
         // The blocks of a run share the start of their hashes.
         let similar: [UInt64: [Link]] = Dictionary(grouping: lower, by: \.hash.word0)
         var found: [Link] = [best]
-        while let child = found.last?.header {
+        while let link = found.last, case let child = link.header {
             while let last = lower.last, last.header.number >= child.number { lower.removeLast() }
             let linked: Link? = similar[child.parentHash.word0]?.last { $0.precedes(child) }
+            if linked == nil, let previous = link.previous {
+                let candidates: [Link] = lower.reversed().prefix { $0.header.number >= previous.number }
+                    .filter { $0.header.number == previous.number }
+                if var ancestor = candidates.first(where: { $0.hash == previous.hash }) ?? candidates.first {
+                    ancestor.hash = previous.hash
+                    found.append(ancestor)
+                    continue
+                }
+            }
             if linked == nil, origin?.derivedHash(at: child.number - 1) == child.parentHash { break }
             guard var parent = linked ?? lower.last else { break }
             // After a load, older versions of anvil could name a block of another height as the parent.

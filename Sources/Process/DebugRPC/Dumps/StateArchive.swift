@@ -97,6 +97,16 @@ package final class StateArchive: Sendable {
         }
     }
 
+    /// The block as the file has it.
+    func item(at height: Height) throws(ChainReadError) -> (item: JSONValue, hash: Hash32) {
+        let found: (JSONValue, Hash32)? = try decoded(Key.block(height)) { bytes in
+            let record: JSONReader = try .init(JSONValue(dumpText: bytes))
+            return try (record.required("block", .any), record.required("hash", .hash))
+        }
+        guard let found else { throw missing(Key.block(height)) }
+        return found
+    }
+
     /// Nil unless the file has a trace of this transaction.
     func calls(of transaction: Hash32) throws(ChainReadError) -> CallTracer.Call? {
         guard let index = (try list(Key.transaction(transaction)) as [UInt64]).last else { return nil }

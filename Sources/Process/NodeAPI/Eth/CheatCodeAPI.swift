@@ -52,14 +52,14 @@ package enum CheatCodeAPI {
         "testnet_cheatCodes", "Returns the lasting cheat codes that were used while a block was the head, each as RLP.",
         .required("number", .quantityArgument), result: "array of strings", .array(.rlp))
 
-    package static let dumpState: MethodDeclaration<(DumpCursor?, [Address]?, Bool?), DumpPart> = .init(
+    package static let dumpState: MethodDeclaration<(DumpCursor?, [Address]?, Bool?, UInt64?), DumpPart> = .init(
         "testnet_dumpState",
         "Returns a part of a dump's JSON as gzipped `text`, and the cursor of the `next` part or null.",
         .optional("cursor", DumpCursor.format.described(as: "object: next of the previous part")),
         .optional(
             "accounts",
             .array(.addressArgument).described(as: "array of addresses that are listed even if they are empty")),
-        .optional("withHistory", .flagArgument),
+        .optional("withHistory", .flagArgument), .optional("recentBlocks", .looseNumber),
         result: "object", DumpPart.format)
 
     package static let dropTransactions: MethodDeclaration<PoolSelection, Int> = .init(

@@ -37,7 +37,9 @@ struct AnvilCommand: AsyncParsableCommand {
         var plan: AnvilPlan = try options.plan()
         plan.hasOriginChainID =
             try options.fork.chainID != nil && options.chain ?? options.genesis.values()[given: \.chainID] == nil
-        let (writer, executable): (AnvilStateWriter?, String) = (try options.state.writer(), try ThisProgram.path())
+        let writer: AnvilStateWriter? = try options.state.writer(
+            recentBlocks: [options.transactionBlockKeeper, options.pruneHistory].compactMap(\.self).max())
+        let executable: String = try ThisProgram.path()
         let loading: StateFileProgress? = quiet ? nil : options.state.loadingProgress()
         plan.state = try options.state.read()
         loading?.report("building a genesis of \((plan.state?.dump.accounts.count ?? 0).counted("account"))")

@@ -96,7 +96,7 @@ struct AnvilOptions: ParsableArguments {
             "Keep the state of only this many recent blocks. Off unless given, and at least \(HistoryLimit.range.lowerBound).",
             valueName: "states"))
     var pruneHistory: UInt64? = nil
-    @Option(help: ArgumentHelp("No effect: history is kept on disk.", valueName: "blocks"))
+    @Option(help: ArgumentHelp("Leave older empty blocks out of the state file.", valueName: "blocks"))
     var transactionBlockKeeper: UInt64?
     @Option(help: .hidden)
     var blockGasLimit: UInt64?

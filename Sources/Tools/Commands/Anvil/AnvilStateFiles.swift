@@ -73,7 +73,7 @@ struct AnvilStateOptions: ParsableArguments {
     }
 
     /// Nil if no dump is wanted. Throws now if a dump could not be written.
-    func writer() throws -> AnvilStateWriter? {
+    func writer(recentBlocks: UInt64?) throws -> AnvilStateWriter? {
         guard let path = (dumpState ?? state).map(Self.file) else { return nil }
         Self.removeDrafts(of: path)
         let probe: String = "\(path)\(SettingsFile.draftInfix)\(ProcessInfo.processInfo.processIdentifier)"
@@ -82,7 +82,8 @@ struct AnvilStateOptions: ParsableArguments {
         }
         System.removeFile(probe)
         return AnvilStateWriter(
-            file: SharedStateFile(path), interval: .seconds(stateInterval), withStates: preserveHistoricalStates)
+            file: SharedStateFile(path), interval: .seconds(stateInterval), withStates: preserveHistoricalStates,
+            recentBlocks: recentBlocks)
     }
 }
 
@@ -117,6 +118,8 @@ struct AnvilStateWriter: Sendable {
     let file: SharedStateFile
     let interval: Duration
     let withStates: Bool
+    /// Empty blocks before this many latest ones are left out. Nil keeps all.
+    let recentBlocks: UInt64?
 
     /// A cheat code, a rollback or a failover between two parts spoils a dump.
     private static let attemptsMax: Int = 3
@@ -187,7 +190,7 @@ struct AnvilStateWriter: Sendable {
         var (text, cursor): (Bytes, DumpCursor?) = ([], nil)
         var reportAt: Int = StateFileProgress.bytesMin
         repeat {
-            let part: DumpPart = try await chain.request(CheatCodeAPI.dumpState(cursor, nil, withStates))
+            let part: DumpPart = try await chain.request(CheatCodeAPI.dumpState(cursor, nil, withStates, recentBlocks))
             text += try gunzipped(part.text, limit: AnvilDump.fileBytesMax)
             cursor = part.next
             guard text.count >= reportAt else { continue }
