@@ -182,13 +182,19 @@ let process: [Target] = [
             "Calls", "FaultProofs", "Governance", "Coordination", "Consensus", "Ranger", "RPCServer", "NodeAPI",
             "ToolProfiles",
         ]),
-    // Methods for developers' tools: debug_, trace_, txpool_, ots_, anvil_, eth_simulateV1.
+    // anvil's state files: their format, the archive of a loaded one, and dumps.
+    shell(
+        "StateFiles",
+        uses: [
+            "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
+            "Storage", "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles", "EthRPC", .nio,
+        ]),
+    // Methods for developers' tools: debug_, trace_, txpool_, ots_, eth_simulateV1.
     shell(
         "DebugRPC",
         uses: [
-            "Waiting", "EmbeddedFiles", "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation",
-            "EthereumChain", "Calls", "Governance", "Coordination", "Storage", "RPCServer", "NodeAPI", "EthJSON",
-            "CallDecoding", "ToolProfiles", "EthRPC", .nio,
+            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "Governance",
+            "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "StateFiles",
         ]),
     // council_, ranger_, klay_, testnet_. Assembles the method table and starts the server.
     shell(
@@ -196,7 +202,7 @@ let process: [Target] = [
         uses: [
             "Platform", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
             "Calls", "FaultProofs", "NativeCalls", "Governance", "EconomyContracts", "Ranger", "RPCServer", "NodeAPI",
-            "ToolProfiles", "EthRPC", "DebugRPC", .nio, .nioPosix,
+            "ToolProfiles", "EthRPC", "StateFiles", "DebugRPC", .nio, .nioPosix,
         ]),
     // Which of several nodes to use, and what their errors mean.
     pure("Providers", uses: ["Primitives"]),
@@ -235,7 +241,7 @@ let process: [Target] = [
             "CMachine", "Platform", "Waiting", "Primitives", "Health", "Journals", "Crypto", "Trie", "JSON", "EVM",
             "Chain", "Blobs", "Validation", "EthereumChain", "Calls", "FaultProofs", "NativeCalls", "EconomyAgents",
             "SystemContracts", "Coordination", "Consensus", "Ranger", "Node", "Incidents", "Misconduct", "Network",
-            "Storage", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "DebugRPC", "ChainRPC",
+            "Storage", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "StateFiles", "ChainRPC",
             "Configuration", "ChainClient", "IncidentClient", .nio, .nioPosix, .logging,
         ]),
     // What the processes of off-chain protocols share: directory, records on disk, HTTP API, health, rollbacks.
@@ -299,11 +305,20 @@ let featureServices: [Target] = [
             "ServiceHost", .nio, .nioPosix, .nioHTTP1,
         ]),
     shell(
+        "DropInService",
+        uses: [
+            "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Compression", "Crypto", "JSON", "EVM",
+            "Chain", "Blobs", "Validation", "EthereumChain", "Calls", "Governance", "Coordination", "RPCServer",
+            "NodeAPI", "ToolProfiles", "EthRPC", "StateFiles", "DebugRPC", "Configuration", "ChainClient", "NodeHost",
+            .logging,
+        ]),
+    shell(
         "ForkService",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation",
             "EthereumChain", "Calls", "ChainAccess", "Storage", "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles",
-            "EthRPC", "DebugRPC", "Providers", "Configuration", "ChainClient", "NodeHost", .nio, .logging,
+            "EthRPC", "StateFiles", "Providers", "Configuration", "ChainClient", "NodeHost", "DropInService", .nio,
+            .logging,
         ]),
 ]
 
@@ -336,7 +351,7 @@ let tools: [Target] = [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation",
             "EthereumChain", "FaultProofs", "ChainAccess", "NativeCalls", "Governance", "CourtAgents",
             "SystemContracts", "Coordination", "Ranger", "Incidents", "Misconduct", "NodeAPI", "ToolProfiles",
-            "DebugRPC", "Providers", "Configuration", "ChainClient", "IncidentClient",
+            "StateFiles", "Providers", "Configuration", "ChainClient", "IncidentClient",
         ]),
     // The load generator: signs and sends thousands of transactions a second, and measures their inclusion.
     shell(
@@ -358,13 +373,12 @@ let tools: [Target] = [
     shell(
         "Commands",
         uses: [
-            "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Compression", "Crypto", "Trie", "JSON",
-            "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs", "ChainAccess",
-            "NativeCalls", "Governance", "SystemContracts", "Coordination", "Consensus", "Node", "Incidents",
-            "Misconduct", "Storage", "Page", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC",
-            "DebugRPC", "ChainRPC", "Configuration", "ChainClient", "Follower", "IncidentClient", "NodeHost",
-            "ServiceHost", "Lab", "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner",
-            "Examples", .nio, .nioPosix, .logging, .arguments,
+            "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Crypto", "Trie", "JSON", "EVM", "Chain",
+            "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs", "ChainAccess", "NativeCalls", "Governance",
+            "SystemContracts", "Coordination", "Consensus", "Node", "Incidents", "Misconduct", "Storage", "Page",
+            "RPCServer", "NodeAPI", "CallDecoding", "EthRPC", "ChainRPC", "Configuration", "ChainClient", "Follower",
+            "IncidentClient", "NodeHost", "ServiceHost", "Lab", "Simulator", "Scenarios", "ClientProfiles", "Launcher",
+            "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging, .arguments,
         ]),
 ]
 
@@ -469,9 +483,16 @@ let featureCommands: [Target] = [
             "NodeHost", "GatewayService", "Launcher", "Commands", .arguments,
         ], excluding: ["Dashboard"]),
     shell(
+        "DropInCommands",
+        uses: [
+            "Platform", "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Chain", "Validation", "ChainAccess",
+            "RPCServer", "NodeAPI", "ToolProfiles", "StateFiles", "Configuration", "ChainClient", "NodeHost",
+            "DropInService", "Launcher", "Commands", .arguments,
+        ]),
+    shell(
         "ForkCommands",
         uses: [
-            "Platform", "Primitives", "JSON", "Chain", "DebugRPC", "Configuration", "ChainClient", "NodeHost",
+            "Primitives", "JSON", "Chain", "StateFiles", "Configuration", "ChainClient", "NodeHost", "DropInService",
             "ForkService", "Launcher", "Commands", .arguments,
         ]),
     shell(
@@ -490,8 +511,8 @@ let executable: [Target] = [
         "NodeCommand", in: "Sources/NodeCommand",
         uses: [
             "Commands", "EconomyCommands", "ChildChainCommands", "BridgeCommands", "CourtCommands", "DogecoinCommands",
-            "ChannelCommands",
-            "PlasmaCommands", "ReserveCommands", "GatewayCommands", "ForkCommands", "ShardCommands",
+            "ChannelCommands", "PlasmaCommands", "ReserveCommands", "GatewayCommands", "DropInCommands", "ForkCommands",
+            "ShardCommands",
         ])
 ]
 
@@ -543,7 +564,7 @@ let sampleFeature: [Target] = [
     shell(
         "HeartbeatCommands",
         uses: ["ChainAccess", "Launcher", "Commands", "HeartbeatContracts", "HeartbeatService", .arguments]),
-    program("SampleNode", uses: ["Commands", "HeartbeatCommands"]),
+    program("SampleNode", uses: ["Commands", "DropInCommands", "HeartbeatCommands"]),
 ]
 
 // Other people's tests, fuzzing and measurements: programs of their own, since they only make sense in release.
@@ -740,10 +761,10 @@ let toolsTests: [Target] = [
             "Primitives", "Health", "Compression", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation",
             "EthereumChain", "Calls", "FaultProofs", "ChainAccess", "EconomyContracts", "ChildChainContracts",
             "ChildChainAgents", "CourtAgents", "SystemContracts", "Coordination", "Node", "Misconduct", "Storage",
-            "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles", "EthRPC", "DebugRPC", "Configuration", "ChainClient",
-            "NodeHost", "EconomyService", "ChildChainService", "ShardService", "GatewayService", "ForkService",
-            "ClientProfiles", "Launcher", "Load", "Commands", "EconomyCommands", "ChildChainCommands", "SampleChain",
-            "RPCCases", .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
+            "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles", "EthRPC", "StateFiles", "Configuration", "ChainClient",
+            "NodeHost", "EconomyService", "ChildChainService", "ShardService", "GatewayService", "DropInService",
+            "ForkService", "ClientProfiles", "Launcher", "Load", "Commands", "EconomyCommands", "ChildChainCommands",
+            "DropInCommands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
         ]),
     tests("CommandTests", uses: ["Commands", "NodeCommand", .arguments]),
     tests("TidyTests", uses: []),
@@ -883,7 +904,10 @@ extension [SwiftSetting] {
         // These wait for nodes or people, and optimizing would make their build four times as long.
         let waiting = ["Configuration", "ClientProfiles", "Lab", "Scenarios", "Launcher", "LabRunner", "Examples"]
         // These handle thousands of messages a second.
-        let busy = ["ServiceHost", "ChannelService", "PlasmaService", "ShardService", "GatewayService", "ForkService"]
+        let busy = [
+            "ServiceHost", "ChannelService", "PlasmaService", "ShardService", "GatewayService", "DropInService",
+            "ForkService",
+        ]
         let isIdleService = module.hasSuffix("Service") && !busy.contains(module)
         if waiting.contains(module) || module.hasSuffix("Commands") || isIdleService {
             release += ["-Onone"]

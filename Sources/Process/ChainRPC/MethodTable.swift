@@ -26,14 +26,15 @@ private func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) 
     }
     if case .ethereum(let rules) = context.profile.rules { table += testingMethods(context, under: rules) }
     if let testnet { table += testnetMethods(context, testnet) }
-    if let eras = context.eras { table += snapshotMethods(context, eras) + eraMethods(context, eras) }
+    if let eras = context.eras { table += eraMethods(context, eras) }
+    table += context.featureMethods
     if case .own(let chain) = context.profile.rules, chain.rules.isForDevelopment {
         table += developmentMethods(context)
         table += anvilAliases(of: table)
     }
     if case .own = context.profile.rules { table += kaiaDebugMethods(context, besides: table) }
     if let network = context.network { table += networkMethods(network, commanding: testnet != nil) }
-    table = context.adapted(table + context.featureMethods)
+    table = context.adapted(table)
     return table + discoveryMethods(documenting: table, as: Vocabulary.api(version: context.clientVersion))
 }
 

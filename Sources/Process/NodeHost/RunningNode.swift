@@ -278,7 +278,6 @@ package struct RunningNode: Sendable {
         let limits = settings.rpcLimits(isFork: origin != nil, transactionGasMax: chain.rules.transactionGasMax)
         (configuration.limits, configuration.origin) = (limits, origin)
         configuration.methodAdapters = extensions.compactMap(\.methodAdapter)
-        if profile.numbersSnapshots { configuration.methodAdapters.append(NumberedSnapshots(folder: shared).adapting) }
         if settings.pruneHistory != nil {
             configuration.methodAdapters.append { all, _ in RequestHold.applied(to: all) { readers.history.oldest } }
         }

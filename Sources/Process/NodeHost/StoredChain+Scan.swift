@@ -1,8 +1,8 @@
 import Calls
-import DebugRPC
 import EVM
 import EthRPC
 import Primitives
+import StateFiles
 import Storage
 import Validation
 

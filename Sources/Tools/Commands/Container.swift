@@ -2,9 +2,9 @@ import Launcher
 import Platform
 
 /// This program as the first process of a container.
-enum Container {
+package enum Container {
     /// Loopback ends at a container's wall: clients come from outside.
-    static let rpcHost = "0.0.0.0"
+    package static let rpcHost = "0.0.0.0"
 
     /// Whether the container ends with this process, and all others in it.
     static var isOurs: Bool { ProcessInfo.processInfo.processIdentifier == 1 }

@@ -27,6 +27,8 @@ package struct Feature: Sendable {
     package var methodsWithoutNode: (@Sendable (RPCContext) -> [RPCMethod])?
     package var commands: [FeatureCommand]
     package var demos: [Demo]
+    /// A command that also runs if the program is started under its name, and its line among the daily commands.
+    package var replacedTool: (command: any (ParsableCommand & SendableMetatype).Type, summary: String)?
     /// Completes the options of a new child chain before `up` creates it. It also gets the chain ids that are in use.
     package var beforeCreate:
         (
@@ -104,6 +106,10 @@ package struct Feature: Sendable {
             }
         }
         PageFile.install(features.flatMap { $0.dashboardFiles })
+    }
+
+    static var replacedTools: [(command: any ParsableCommand.Type, summary: String)] {
+        installed.compactMap { $0.replacedTool }.map { ($0.command, $0.summary) }
     }
 
     /// What the installed features add to scenario files.

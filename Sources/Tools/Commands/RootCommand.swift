@@ -23,11 +23,12 @@ package struct RootCommand: AsyncParsableCommand {
         groupedSubcommands: coreGroups + featureGroups + [otherGroup])
 
     /// The commit is SemVer build metadata, so that the whole still parses as a version: `0.2.0+5d1ee48c`.
-    static let fullVersion: String = RunningNode.version + (embeddedCommit().map { "+\($0)" } ?? "")
+    package static let fullVersion: String = RunningNode.version + (embeddedCommit().map { "+\($0)" } ?? "")
 
     private static var coreGroups: [CommandGroup] {
         [
-            CommandGroup(name: "Network", subcommands: TestnetCommand.forNetworks + [AnvilCommand.self]),
+            CommandGroup(
+                name: "Network", subcommands: TestnetCommand.forNetworks + Feature.replacedTools.map { $0.command }),
             CommandGroup(name: "Node", subcommands: TestnetCommand.forNodes),
             CommandGroup(name: "Fault", subcommands: TestnetCommand.forFaults + [VerifyFaultCommand.self]),
             CommandGroup(name: "Lab", subcommands: TestnetCommand.forTheLab + [SimulateCommand.self]),
@@ -56,10 +57,11 @@ package struct RootCommand: AsyncParsableCommand {
     package static func main(features: [Feature]) async {
         Feature.install(features)
         var arguments = Array(CommandLine.arguments.dropFirst())
-        let isAnvil = CommandLine.arguments.first?.split(separator: "/").last.map(String.init) == AnvilCommand.name
+        let name: String = CommandLine.arguments.first?.split(separator: "/").last.map(String.init) ?? ""
+        let isTool: Bool = Feature.replacedTools.contains { $0.command._commandName == name }
         // A copy of the program with that name still has to run its nodes, so other commands stay available.
-        if isAnvil, arguments.first?.hasPrefix("-") ?? true { arguments.insert(AnvilCommand.name, at: 0) }
-        Invocation.begin(isAnvil ? (try? ThisProgram.path()) : CommandLine.arguments.first)
+        if isTool, arguments.first?.hasPrefix("-") ?? true { arguments.insert(name, at: 0) }
+        Invocation.begin(isTool ? (try? ThisProgram.path()) : CommandLine.arguments.first)
         OpenFiles.raiseLimit()
         do {
             if try await runHelperProcess(arguments) { return }

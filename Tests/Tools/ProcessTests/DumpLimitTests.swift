@@ -3,8 +3,8 @@ import Foundation
 import Primitives
 import Testing
 
-@testable import Commands
-@testable import DebugRPC
+@testable import DropInCommands
+@testable import StateFiles
 
 @Suite struct DumpLimitTests {
     @Test func aDumpThatCannotBeLoadedGoesBesideTheFile() async throws {

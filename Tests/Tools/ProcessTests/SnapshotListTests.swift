@@ -3,7 +3,7 @@ import Foundation
 import Primitives
 import Testing
 
-@testable import NodeHost
+@testable import DropInService
 
 @Suite struct SnapshotListTests {
     private func inFolder(_ body: (String) throws -> Void) throws {

@@ -2,12 +2,13 @@ import ArgumentParser
 import Chain
 import Commands
 import Configuration
-import DebugRPC
+import DropInService
 import ForkService
 import JSON
 import Launcher
 import NodeHost
 import Primitives
+import StateFiles
 
 struct ForkCommand: ParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(

@@ -2,24 +2,23 @@ import Chain
 import ChainClient
 package import Commands
 import Configuration
-import DebugRPC
+package import DropInService
 import ForkService
 import Launcher
-import NodeHost
-import Platform
+package import NodeHost
 import Primitives
 
 extension Feature {
+    /// Lets the resets of the drop-in fork a chain.
+    package static func forkResets(in node: NodeContext) -> any ForkResetting { ForkService.forkResets(in: node) }
+
     /// A chain that continues from a block of another chain.
     package static var fork: Feature {
         var feature: Feature = Feature(
-            node: { try forkExtension(in: $0) }, commands: [FeatureCommand(ForkCommand.self, in: "Network")])
+            node: { forkExtension(in: $0) }, commands: [FeatureCommand(ForkCommand.self, in: "Network")])
         feature.connectOrigin = { try ForkService.connectOrigin($0, $1, $2) }
         feature.pinOrigin = { try await $0.pinningOrigin(reading: $1, network: $2.path) }
         feature.addToSnapshot = { folder, snapshot in
-            for name in [ChainBaseline.fileName, StateArchive.fileName] where System.exists("\(folder.path)/\(name)") {
-                try FileManager.default.copyItem(atPath: "\(folder.path)/\(name)", toPath: "\(snapshot)/\(name)")
-            }
             guard let origin = try LocalNetwork(folder).genesis().origin else { return }
             _ = try OriginCache.open(of: origin, network: folder.path)
                 .export(of: origin, to: "\(snapshot)/\(ForkSettings.cacheName)", network: folder.path)

@@ -1,7 +1,7 @@
 import Chain
 import ChainClient
 import Configuration
-import DebugRPC
+import DropInService
 import EthRPC
 import Health
 import JSON
@@ -13,33 +13,21 @@ import ToolProfiles
 import Validation
 
 /// The methods and the health check of a fork. Any development chain can become one by `anvil_reset`.
-package func forkExtension(in node: NodeContext) throws -> NodeExtension {
+package func forkExtension(in node: NodeContext) -> NodeExtension {
     let origin: NodeOrigin? = node.origin as? NodeOrigin
     var result: NodeExtension = NodeExtension()
-    result.chainAdapter = try StateArchive.open(for: node.chain.genesis, network: node.settings.networkDirectory)?
-        .chainAdapter(for: node.chain.genesis)
-    result.methodAdapter = { table, context in
-        let replacer: ChainReplacer = .init(node, context)
-        let table: [RPCMethod] = table.map(ForkReset(replacer: replacer).adapting).map(
-            StateLoading(replacer: replacer).adapting)
-        guard let origin else { return table }
-        return passingOnHistory(table, context, origin)
-    }
-    result.healthChecks = { _ in
-        let checks: [HealthCheck] = node.loadNotes.healthChecks(chainID: node.chain.rules.chainID)
-        guard let origin else { return checks }
-        return checks + [HealthCheck("fork", origin.healthFinding(of: node.settings.name).map { [$0] } ?? [])]
-    }
-    let common: [RPCMethod] = node.chain.rules.isForDevelopment ? [suspensionMethod(node)] : []
     guard let origin else {
         result.methods = { _ in
-            common + (node.chain.genesis.pin == nil ? [] : [statusMethod(nil, node.chain.genesis)])
+            (node.chain.genesis.pin == nil ? [] : [statusMethod(nil, node.chain.genesis)])
                 + (node.settings.emulation.profile.forksOnAnyResetOptions ? [urlMethod(nil, node)] : [])
         }
         return result
     }
+    result.methodAdapter = { table, context in passingOnHistory(table, context, origin) }
+    result.healthChecks = { _ in [HealthCheck("fork", origin.healthFinding(of: node.settings.name).map { [$0] } ?? [])]
+    }
     result.methods = { context in
-        common + [statusMethod(origin, node.chain.genesis)]
+        [statusMethod(origin, node.chain.genesis)]
             + (node.chain.rules.isForDevelopment ? [urlMethod(origin, node), fixedBlockMethod(context)] : [])
     }
     return result

@@ -1,48 +1,30 @@
 import Chain
 import ChainClient
 import Configuration
+package import DropInService
 import EthRPC
 import JSON
 import NodeAPI
-import NodeHost
+package import NodeHost
 import Platform
 import Primitives
 import RPCServer
 import ToolProfiles
 import Validation
 
-/// `anvil_reset` and `hardhat_reset`. To the same block they are rollbacks. Another block, a pruned one, or a chain
-/// with a loaded state needs another genesis.
-struct ForkReset: Sendable {
-    let replacer: ChainReplacer
+package func forkResets(in node: NodeContext) -> any ForkResetting { ForkReset(node: node) }
 
-    private static let names: [String: ToolProfile] = ["anvil_reset": .anvil, "hardhat_reset": .hardhat]
+/// Finds the origin and the block that `anvil_reset` or `hardhat_reset` asks for.
+private struct ForkReset: ForkResetting {
+    let node: NodeContext
+
     private static let fields: [String] = ["jsonRpcUrl", "blockNumber"]
 
-    private var genesis: Genesis { replacer.node.chain.genesis }
-    private var originPath: String { "\(replacer.directory)/\(ForkSettings.fileName)" }
+    private var genesis: Genesis { node.chain.genesis }
+    private var directory: String { node.settings.networkDirectory }
+    private var originPath: String { "\(directory)/\(ForkSettings.fileName)" }
 
-    func adapting(_ method: RPCMethod) -> RPCMethod {
-        guard let tool = Self.names[method.name] else { return method }
-        return method.wrapped { call in
-            let wanted: ForkSettings? =
-                try call.arguments.readOptional(0) { options throws(JSONMismatch) in try settings(options, as: tool) }
-                ?? nil
-            let answer: JSONValue
-            if try await replaceGenesis(ifOtherThan: wanted) {
-                answer = tool.confirmsWithTrue ? true : .null
-            } else {
-                answer = try await call.forward()
-                try replacer.node.loadNotes.clear()
-                try replacer.earlier.removeSnapshots()
-            }
-            if genesis.rules.hardfork < .london { try replacer.context.cheatCodes.changedGasPrice?.set(nil) }
-            return answer
-        }
-    }
-
-    /// Nil if the options ask for no fork.
-    private func settings(_ options: JSONValue, as tool: ToolProfile) throws(JSONMismatch) -> ForkSettings? {
+    func settings(_ options: JSONValue, as tool: ToolProfile) throws(JSONMismatch) -> ForkSettings? {
         // anvil also takes the fields without the object around them.
         let outer: JSONReader = try .init(options)
         let reader: JSONReader = try outer.object("forking") ?? outer
@@ -55,7 +37,7 @@ struct ForkReset: Sendable {
                 || (tool.forksOnAnyResetOptions && knowsOrigin)
         else { return nil }
         var settings: ForkSettings = .init()
-        do { if knowsOrigin { settings = try ForkSettings(network: replacer.directory) } } catch {
+        do { if knowsOrigin { settings = try ForkSettings(network: directory) } } catch {
             throw JSONMismatch(error.description)
         }
         if let url = try reader.optional("jsonRpcUrl", with: textArgument) { settings = settings.moved(to: url) }
@@ -85,38 +67,34 @@ struct ForkReset: Sendable {
 
     /// Whether the origin is a development node that was reset since its values were cached.
     private func hasOriginRestarted() async throws -> Bool {
-        guard let fetcher = (replacer.node.origin as? NodeOrigin)?.fetcher,
+        guard let fetcher = (node.origin as? NodeOrigin)?.fetcher,
             let known = try PinnedBlock.read(from: fetcher.cache)?.development.instance,
             let client = try fetcher.client()
         else { return false }
         return await DevelopmentOrigin.ask(client).instance ?? known != known
     }
 
-    /// - Returns: False if the genesis is the right one already.
-    private func replaceGenesis(ifOtherThan wanted: ForkSettings?) async throws -> Bool {
-        let canRollBack: Bool = replacer.node.oldestState <= genesis.height && genesis.start.stateFile == nil
-        guard var wanted else {
-            let baseFee: UInt256? = try replacer.baseFeeAfterReset()
-            if genesis.origin == nil, canRollBack, baseFee == nil || baseFee == genesis.baseFeePerGas { return false }
-            if replacer.node.settings.emulation.profile.resetKeepsPendingBaseFee {
-                try ReplacementRequest(in: "\(replacer.directory)/\(replacer.node.settings.name)").write(
-                    baseFee: baseFee)
-            }
-            try await replacer.replace(forking: nil)
-            return true
-        }
+    func currentOrigin() throws -> ForkSettings? {
+        guard let origin = genesis.origin else { return nil }
+        var settings: ForkSettings = try .init(network: directory)
+        settings.blockNumber = Int64(origin.pin.number)
+        return settings
+    }
+
+    func nextOrigin(_ requested: ForkSettings, canRollBack: Bool) async throws -> ForkSettings? {
+        var wanted: ForkSettings = requested
         let origin: Origin? = canRollBack ? genesis.origin : nil
-        let current: ForkSettings? = genesis.origin == nil ? nil : try .init(network: replacer.directory)
-        try await NodeInfoCheck(tool: replacer.node.settings.emulation.profile, network: replacer.directory)
+        let current: ForkSettings? = genesis.origin == nil ? nil : try .init(network: directory)
+        try await NodeInfoCheck(tool: node.settings.emulation.profile, network: directory)
             .run(on: wanted, asksUnknown: wanted.url != current?.url)
         // Test suites reset before each test, and that should not cost a request to a provider.
         if let origin, let current, wanted.url == current.url, wanted.headers == current.headers,
             wanted.blockNumber == Int64(origin.pin.number), try await !hasOriginRestarted()
         {
-            return false
+            return nil
         }
         if wanted.url != current?.url { try await OriginClient(wanted)?.requireOtherChain(than: genesis) }
-        let (block, fetcher, _) = try await PinnedBlock.find(wanted, network: replacer.directory)
+        let (block, fetcher, _) = try await PinnedBlock.find(wanted, network: directory)
         if genesis.origin == nil, block.clientVersion.contains("Firetower"), let client = try fetcher.client(),
             case .success(let found) = await client.ask(
                 [CouncilAPI.genesis().raw], otherErrorsAreFinal: true, retries: 0)[0],
@@ -129,16 +107,15 @@ struct ForkReset: Sendable {
             try PinnedBlock.read(from: fetcher.cache)?.development.instance ?? instance != instance
         {
             // Other forks may still use the cached values, so this one gets a cache of its own.
-            wanted.cacheDirectory = "\(replacer.directory)/origin-caches/\(instance.hex)"
+            wanted.cacheDirectory = "\(directory)/origin-caches/\(instance.hex)"
         }
         guard
             wanted.cacheDirectory != current?.cacheDirectory || block.pin != origin?.pin
                 || block.chainID != origin?.chainID
         else {
             try wanted.write(to: originPath)
-            return false
+            return nil
         }
-        try await replacer.replace(forking: wanted)
-        return true
+        return wanted
     }
 }

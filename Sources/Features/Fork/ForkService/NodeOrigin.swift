@@ -2,8 +2,8 @@ import Chain
 import ChainClient
 package import Configuration
 import Crypto
-import DebugRPC
 import Dispatch
+import DropInService
 import EthRPC
 import Health
 import JSON
@@ -12,6 +12,7 @@ package import NodeHost
 import Platform
 import Primitives
 import RPCServer
+import StateFiles
 import Synchronization
 package import Validation
 import Waiting
@@ -23,11 +24,6 @@ package func connectOrigin(_ settings: NodeConfiguration, _ chain: ChainSpec, _ 
     guard let origin = chain.genesis.origin else { throw OriginUnavailable("the chain is no fork") }
     let archive: StateArchive? = try .open(for: chain.genesis, network: settings.networkDirectory)
     return try NodeOrigin(origin, under: archive.map(ArchivedValues.init), network: settings.networkDirectory, log: log)
-}
-
-extension NodeConfiguration {
-    /// The files of a fork lie beside the genesis.
-    var networkDirectory: String { SettingsPath.resolve(".", besides: genesisPath) }
 }
 
 /// The origin as one node reads it. Execution cannot wait asynchronously, so a read blocks its thread.

@@ -5,6 +5,7 @@ import JSON
 import NodeAPI
 import Primitives
 import RPCServer
+import StateFiles
 
 /// The pending transactions of the accounts that this node signs for.
 ///

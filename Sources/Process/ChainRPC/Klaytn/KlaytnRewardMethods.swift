@@ -10,6 +10,7 @@ import NodeAPI
 import Platform
 import Primitives
 import RPCServer
+import StateFiles
 import Validation
 
 /// What Klaytn tells of rewards and stakes.

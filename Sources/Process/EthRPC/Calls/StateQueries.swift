@@ -12,10 +12,6 @@ extension RPCContext {
         return try answering(limits) { () throws(CallError) in try run.answer(gas: limits.callGasMax) }
     }
 
-    package func word(_ slot: UInt256, of contract: Address, at height: Height) throws(RPCError) -> UInt256 {
-        try reading { () throws(ChainReadError) in try chain.storage(contract, slot, at: height) }
-    }
-
     /// The block on the state before it.
     package func replay(_ block: LoadedBlock) throws(RPCError) -> BlockReplay {
         let height: Height = block.header.number

@@ -37,12 +37,6 @@ extension RPCContext {
         }
     }
 
-    /// `height` unless it is above the head: what is on disk already but not yet the head does not
-    /// exist, or a client would see a receipt whose block it cannot read.
-    func visible(_ height: Height?) -> Height? {
-        height.flatMap { $0 <= chain.headHeight ? $0 : nil }
-    }
-
     /// The block that is meant, or nil where there is none.
     package func block(_ reference: BlockReference) throws(RPCError) -> LoadedBlock? {
         guard let height = try height(of: reference) else { return nil }
@@ -55,13 +49,5 @@ extension RPCContext {
         if case .hash = reference { throw .headerForHashNotFound }
         guard case .height(let height) = reference else { throw .headerNotFound }
         throw .server(RPCError.headerNotFound.message, cause: .blockOutOfRange(head: chain.headHeight, found: height))
-    }
-
-    /// The head, which always exists.
-    package func head() throws(RPCError) -> LoadedBlock {
-        guard let head = try blocks.block(at: chain.headHeight) else {
-            throw .internalError("the head block is missing")
-        }
-        return head
     }
 }

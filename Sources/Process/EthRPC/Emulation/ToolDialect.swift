@@ -150,9 +150,6 @@ extension RPCContext {
             ToolDialect(chain: chain, tool: cheatCodes.tool, errors: $0, earliest: earliest)
         }
     }
-
-    /// The tool whose behavior this call expects.
-    package func tool(_ arguments: Arguments) -> ToolProfile { arguments.usesDialect ? cheatCodes.tool : .geth }
 }
 
 extension Parameter.Kind {

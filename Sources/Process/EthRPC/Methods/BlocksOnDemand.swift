@@ -52,7 +52,7 @@ final class BlocksOnDemand: Sendable {
     }
 }
 
-extension RPCContext {
+extension ChainQueries {
     /// How a development chain mines the block after `height`.
     package func miningMode(at height: Height) throws(RPCError) -> ChainClock.Rhythm {
         let mode = ChainClock.Rhythm(try clockWord(DevelopmentOrder.rhythmSlot, at: height))

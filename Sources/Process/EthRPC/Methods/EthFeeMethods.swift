@@ -41,11 +41,6 @@ package func ethFeeMethods(_ context: RPCContext) -> [RPCMethod] {
 }
 
 extension RPCContext {
-    /// Whether this is a chain of our own without EIP-1559.
-    package var isBeforeLondon: Bool {
-        if case .own(let chain) = profile.rules { chain.rules.hardfork < .london } else { false }
-    }
-
     /// In peb. Clients estimate with it on the head, and then send with it into the next block: both must take it.
     package func gasPrice(as tool: ToolProfile = .geth) throws(RPCError) -> UInt256 {
         if isBeforeLondon,

@@ -1,9 +1,9 @@
 import Calls
 import Chain
-package import EVM
+import EVM
 import JSON
 import NodeAPI
-package import Primitives
+import Primitives
 package import RPCServer
 import ToolProfiles
 
@@ -83,15 +83,6 @@ extension RPCContext {
     fileprivate func knownAccount(_ arguments: Arguments) -> Account? {
         guard let address = try? arguments.address(0), (try? arguments.blockOrHash(1)) == .latest else { return nil }
         return latestAccounts.known(address)
-    }
-
-    package func account(_ address: Address, at height: Height) throws(RPCError) -> Account? {
-        try reading { () throws(ChainReadError) in try chain.account(address, at: height) }
-    }
-
-    package func code(of account: Account?) throws(RPCError) -> Bytes {
-        guard let account, account.codeHash != Account.emptyCodeHash else { return [] }
-        return try reading { () throws(ChainReadError) in try chain.code(account.codeHash) }
     }
 
     fileprivate func storageValues(_ arguments: Arguments, _ writer: inout JSONWriter) async throws(RPCError) {

@@ -85,20 +85,6 @@ enum KnownTransaction {
 private let submissionChunk = 32
 
 extension RPCContext {
-    /// - Parameter name: Which of its hashes it is asked for by.
-    package func sealed(_ hash: Hash32, as name: (Transaction) -> Hash32 = \.hash) throws(RPCError)
-        -> SealedTransaction?
-    {
-        let location = try reading { () throws(ChainReadError) in try chain.location(ofTransaction: hash) }
-        guard let location, visible(location.height) != nil, let block = try blocks.block(at: location.height)
-        else { return nil }
-        guard block.block.transactions.indices.contains(location.index) else {
-            throw .internalError("transaction \(hash) is missing from its indexed location")
-        }
-        guard name(block.block.transactions[location.index]) == hash else { return nil }
-        return SealedTransaction(block: block, index: location.index)
-    }
-
     /// A transaction, sealed or waiting; nil where there is none.
     func known(_ hash: Hash32) async throws(RPCError) -> KnownTransaction? {
         if let found = try sealed(hash) { return .sealed(found) }

@@ -1,6 +1,6 @@
 package import Calls
 package import Chain
-package import EthereumChain
+import EthereumChain
 package import Health
 package import JSON
 package import Primitives
@@ -9,7 +9,7 @@ import Validation
 import Waiting
 
 /// What method bodies work with. A class, since each of some hundred holds on to it.
-package final class RPCContext: Sendable {
+package final class RPCContext: ChainQueries {
     package let clientVersion: String
     /// What blocks of the chain mean that go by the rules of its genesis.
     package let profile: ChainProfile
@@ -79,9 +79,6 @@ package final class RPCContext: Sendable {
     /// Nil unless the chain is a fork.
     package var origin: (any OriginService)? { configuration.origin }
 
-    /// The height that the first sealed block follows: 0, or the pinned block of a fork.
-    package var firstHeight: Height { origin?.pinned.pin.number ?? 0 }
-
     /// Runs the health checks that features add.
     package func featureHealthChecks() async -> [HealthCheck] {
         var checks: [HealthCheck] = []
@@ -111,39 +108,5 @@ extension RPCContext {
             return
         }
         await node.awaitGossip()
-    }
-
-    /// The base fee of the block after `parent` (EIP-1559).
-    package func nextBaseFee(after parent: EthereumHeader) throws(RPCError) -> UInt256 {
-        if let fee = try overridden(above: parent.number).baseFee { return fee }
-        return try profile(above: parent.number).baseFee(after: parent)
-    }
-
-    /// The gas limit of the block after `parent`, which a cheat code or a vote may have changed.
-    package func nextGasLimit(after parent: EthereumHeader) throws(RPCError) -> Gas {
-        if let gas = try overridden(above: parent.number).gasLimit { return gas }
-        guard case .own(let spec) = try profile(above: parent.number).rules else { return parent.gasLimit }
-        // The last block of a state file may have another gas limit than the genesis.
-        return spec.gasLimit(after: parent.number == spec.genesis.height ? spec.genesis.gasLimit : parent.gasLimit)
-    }
-
-    /// What overrides set in the block above `height`.
-    package func overridden(above height: Height) throws(RPCError) -> OverriddenSettings {
-        OverriddenSettings(try reading { () throws(ChainReadError) in try chain.overrides(above: height) })
-    }
-
-    /// Returns whether the head has reached `height` in time.
-    package func waitForHead(_ height: Height, atMost timeout: Duration) async -> Bool {
-        await events.heads.wait(atMost: timeout) { chain.headHeight >= height }
-    }
-
-    /// What the block above `height` means, or would: the council may have taken up later rules by then.
-    package func profile(above height: Height) throws(RPCError) -> ChainProfile {
-        profile.amended(by: try reading { () throws(ChainReadError) in try chain.amendments(above: height) })
-    }
-
-    /// What the block at `height` means.
-    package func profile(at height: Height) throws(RPCError) -> ChainProfile {
-        height <= firstHeight ? profile : try profile(above: height - 1)
     }
 }

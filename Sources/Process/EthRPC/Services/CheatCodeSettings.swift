@@ -17,7 +17,6 @@ public struct CheatCodeSettings: Sendable {
     /// Nil on a chain without overrides.
     public var overrides: (any OverrideService)?
 
-    package let session: DevelopmentSession = .init()
     /// Nil for a node without peers.
     package var barrier: (any BarrierService)?
     /// Nil if this node keeps the impersonated accounts for itself.

@@ -43,7 +43,9 @@ extension RPCContext {
             if case .chain(let failure) = error { throw failure.inRPCTerms }
         }
     }
+}
 
+extension ChainQueries {
     /// Fetches what these cheat codes replace. No block could apply them without it.
     package func readOrigin(for changes: [Override.Change]) throws(RPCError) {
         guard let origin else { return }
@@ -56,7 +58,6 @@ extension RPCContext {
             _ = try reading { () throws(ChainReadError) in try sealed.storage(address, slot, at: head) }
         }
     }
-
 }
 
 extension Transaction.Content {

@@ -25,7 +25,9 @@ package struct FolderOptions: ParsableArguments {
     }
 
     /// Listed once, so that a command does not move on to another network if an anvil exits.
-    private static let anvilsHere: [TemporaryNetwork.Found] = TemporaryNetwork.startedHere(purpose: AnvilCommand.name)
+    private static let anvilsHere: [TemporaryNetwork.Found] = Feature.replacedTools.flatMap {
+        TemporaryNetwork.startedHere(purpose: $0.command._commandName)
+    }
 
     /// The anvils that were started in the working directory, unless a directory takes precedence.
     var anvils: [TemporaryNetwork.Found] {

@@ -1,4 +1,4 @@
-import ArgumentParser
+package import ArgumentParser
 import Chain
 import ChainClient
 package import Configuration
@@ -25,7 +25,7 @@ package struct ForkOptions: ParsableArguments {
     @Option(
         name: .customLong("fork-chain-id"),
         help: ArgumentHelp("The fork's chain id. A cached block is then used without asking.", valueName: "number"))
-    var chainID: UInt64?
+    package var chainID: UInt64?
     @Option(
         name: .customLong("fork-cache"),
         help: ArgumentHelp("Cache the origin's values in this file, not in $FIRETOWER_CACHE.", valueName: "file"))

@@ -1,10 +1,10 @@
-import ArgumentParser
+package import ArgumentParser
 import Chain
-import Configuration
+package import Configuration
 import Launcher
 
 /// The options that `up`, `prepare` and `anvil` share.
-struct GenesisOptions: ParsableArguments {
+package struct GenesisOptions: ParsableArguments {
     @OptionGroup var settings: GenesisSettingOptions
     /// It is not in the table, because the warning about a substitute needs the name as it was typed.
     @Option(
@@ -12,7 +12,9 @@ struct GenesisOptions: ParsableArguments {
             "Ethereum's rules: a name from istanbul to osaka (the default), bpo1 or bpo2.", valueName: "name"))
     var hardfork: HardforkArgument?
 
-    func values() throws(ValidationError) -> SettingValues {
+    package init() {}
+
+    package func values() throws(ValidationError) -> SettingValues {
         var values: SettingValues = try settings.values()
         values[given: \.hardfork] = hardfork?.fork
         if let schedule = hardfork?.blobSchedule { values[given: \.blobSchedule] = schedule }
@@ -20,14 +22,14 @@ struct GenesisOptions: ParsableArguments {
     }
 
     /// Warns if the chain runs other rules than those that were asked for.
-    func warnOfHardfork() {
+    package func warnOfHardfork() {
         guard let hardfork, hardfork.isSubstitute else { return }
         warn("--hardfork \(hardfork.name) is not supported, so the chain runs \(hardfork.fork)")
     }
 }
 
 /// Launchers of anvil take any text on standard error for a failure, unless one write has this word.
-func warn(_ text: String) { Console.complain("Warning: \(text)\n") }
+package func warn(_ text: String) { Console.complain("Warning: \(text)\n") }
 
 /// Any of anvil's names of a hardfork.
 struct HardforkArgument: ExpressibleByArgument {

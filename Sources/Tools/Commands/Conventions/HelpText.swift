@@ -8,7 +8,7 @@ enum HelpText {
     /// In the argument parser's layout.
     private static let descriptionColumn: Int = 26
 
-    private static let daily: [(command: any ParsableCommand.Type, summary: String)] = [
+    private static let firstDaily: [(command: any ParsableCommand.Type, summary: String)] = [
         (UpCommand.self, "Start four validators and two rangers, or resume them"),
         (StatusCommand.self, "Show every process, and the health of the network"),
         (LogsCommand.self, "Print the log of a node or a service"),
@@ -17,11 +17,16 @@ enum HelpText {
         (InjectCommand.self, "Make a node misbehave; try `inject double-commit --wait`"),
         (FaultsCommand.self, "List and explain the faults that rangers have proven"),
         (RecoverCommand.self, "Roll back an invalid block or a fork"),
-        (AnvilCommand.self, "Run a temporary network in anvil's place"),
+    ]
+    private static let lastDaily: [(command: any ParsableCommand.Type, summary: String)] = [
         (DemoCommand.self, "Run a guided demo"),
         (DownCommand.self, "Stop the network and keep its data"),
         (ResetCommand.self, "Stop the network and delete its data"),
     ]
+
+    private static var daily: [(command: any ParsableCommand.Type, summary: String)] {
+        firstDaily + Feature.replacedTools + lastDaily
+    }
 
     /// One screen: the daily commands, and the names of the others.
     static var overview: String {

@@ -1,11 +1,11 @@
 internal import Chain
 internal import ChainClient
 package import Configuration
-package import DebugRPC
 internal import JSON
 internal import NodeAPI
 internal import Platform
 package import Primitives
+package import StateFiles
 internal import ToolProfiles
 
 /// Starts a network's chain again: as a fork, from a state dump, both or neither. Nodes, keys and ports stay.

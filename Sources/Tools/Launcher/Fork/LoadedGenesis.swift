@@ -1,9 +1,9 @@
 internal import Chain
 package import Configuration
-package import DebugRPC
 internal import EthereumChain
 internal import JSON
 internal import Primitives
+package import StateFiles
 
 extension TestnetManifest {
     /// Makes the chain continue from a state file, and writes the archive from which the nodes serve its history.

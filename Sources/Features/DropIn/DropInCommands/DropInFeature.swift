@@ -1,0 +1,22 @@
+package import Commands
+import Configuration
+package import DropInService
+import Launcher
+package import NodeHost
+import Platform
+import StateFiles
+
+extension Feature {
+    /// The replacement for anvil and Hardhat's node: cheat codes, snapshots, state files and the command `anvil`.
+    package static func dropIn(forks: (@Sendable (NodeContext) -> any ForkResetting)?) -> Feature {
+        var feature: Feature = .init(
+            node: { try dropInExtension(in: $0, forks: forks?($0)) }, methodsWithoutNode: dropInMethodsWithoutNode)
+        feature.replacedTool = (AnvilCommand.self, "Run a temporary network in anvil's place")
+        feature.addToSnapshot = { folder, snapshot in
+            for name in [ChainBaseline.fileName, StateArchive.fileName] where System.exists("\(folder.path)/\(name)") {
+                try FileManager.default.copyItem(atPath: "\(folder.path)/\(name)", toPath: "\(snapshot)/\(name)")
+            }
+        }
+        return feature
+    }
+}

@@ -1,0 +1,126 @@
+import Calls
+import Chain
+import Crypto
+import DebugRPC
+import EVM
+import EmbeddedFiles
+import EthRPC
+import EthereumChain
+import JSON
+import Primitives
+import RPCServer
+import ToolProfiles
+
+/// The methods with which tools ask a development node about itself.
+func metadataCheatCodes(_ context: any NodeDescribing, _ session: DevelopmentSession) -> [RPCMethod] {
+    let metadata = bothTools("metadata").map { name in
+        RPCMethod(
+            name, "Returns chain metadata: clientVersion, chainId, instanceId, latestBlockNumber, latestBlockHash.",
+            result: "object",
+            .reading { _, writer throws(RPCError) in
+                try writer.metadata(context, session, in: context.dialect(of: name))
+            })
+    }
+    let wallTime: RPCMethod? = context.cheatCodes.overrides.map { service in
+        RPCMethod(
+            "anvil_getLastBlockWallTime",
+            "Returns the real time at which this node got the latest block, in Unix milliseconds.",
+            result: "number", .asking { _, writer in writer.number(await service.clock().headArrival) })
+    }
+    return metadata + [wallTime].compactMap(\.self) + [
+        RPCMethod(
+            "anvil_nodeInfo",
+            "Returns node information in anvil's format: currentBlockNumber, currentBlockTimestamp, "
+                + "currentBlockHash, hardFork, transactionOrder, environment, forkConfig.", result: "object",
+            .reading { _, writer throws(RPCError) in try writer.nodeInfo(context) }),
+        RPCMethod(
+            "anvil_getGenesisTime", "Returns the timestamp of block 0.", result: "number",
+            .reading { _, writer throws(RPCError) in
+                guard let genesis = try context.blocks.block(at: 0) else { throw .headerNotFound }
+                writer.number(genesis.header.timestamp)
+            }),
+    ]
+}
+
+extension Origin {
+    fileprivate var json: JSONValue {
+        [
+            "chainId": .number(String(chainID)), "forkBlockNumber": .number(String(pin.number)),
+            "forkBlockHash": .string(pin.hash.hex),
+        ]
+    }
+}
+
+extension JSONWriter {
+    fileprivate mutating func metadata(
+        _ context: any NodeDescribing, _ session: DevelopmentSession, in dialect: ToolProfile
+    ) throws(RPCError) {
+        let head = try context.head()
+        beginObject()
+        name("clientVersion")
+        string(context.clientVersion)
+        name("chainId")
+        number(context.profile.chainID)
+        name("instanceId")
+        let session: DevelopmentSession? = context.cheatCodes.tool.showsSession ? session : nil
+        hex(session?.id ?? context.identity.map { keccak256($0.address) } ?? Hash32.zero)
+        name("latestBlockNumber")
+        number(head.header.number)
+        name("latestBlockHash")
+        hex(head.hash)
+        if dialect.hasLongMetadata || context.origin != nil {
+            name("forkedNetwork")
+            value(context.origin?.pinned.json ?? .null)
+        }
+        if dialect.hasLongMetadata {
+            name("clientSemver")
+            let parts: [Substring] = context.clientVersion.split(separator: "/")
+            value(parts.first { $0.first?.isNumber == true }.map { .string(String($0)) } ?? .null)
+            name("clientCommitSha")
+            value(embeddedCommit().map { .string($0) } ?? .null)
+            name("snapshots")
+            let snapshots: [JSONObject.Member] = (session?.snapshots ?? []).map {
+                .init($0.id.quantity, .array([.number(String($0.height)), .string($0.block.hex)]))
+            }
+            value(.object(JSONObject(snapshots)))
+        }
+        endObject()
+    }
+
+    fileprivate mutating func nodeInfo(_ context: any NodeDescribing) throws(RPCError) {
+        let (head, gasPrice) = (try context.head(), try context.gasPrice(as: context.cheatCodes.tool))
+        let isNext: Bool = context.cheatCodes.tool.describesNextBlock
+        let hardfork: String = context.profile.fork(of: head.header).rawValue
+        beginObject()
+        name("currentBlockNumber")
+        quantity(head.header.number)
+        name("currentBlockTimestamp")
+        number(head.header.timestamp)
+        name("currentBlockHash")
+        hex(head.hash)
+        name("hardFork")
+        string(isNext ? hardfork.prefix(1).uppercased() + hardfork.dropFirst() : hardfork.uppercased())
+        name("transactionOrder")
+        string(context.cheatCodes.tool.ordersByArrival ? "fifo" : "fees")
+        name("environment")
+        beginObject()
+        name("baseFee")
+        quantity(isNext ? try context.nextBaseFee(after: head.header) : head.header.baseFee)
+        name("chainId")
+        number(context.profile.chainID)
+        name("gasLimit")
+        quantity(isNext ? try context.nextGasLimit(after: head.header) : head.header.gasLimit)
+        name("gasPrice")
+        quantity(gasPrice)
+        endObject()
+        name("network")
+        string("ethereum")
+        name("forkConfig")
+        value([
+            "forkUrl": context.origin.map { .string($0.name) } ?? .null,
+            "forkBlockNumber": context.origin.map { .number(String($0.pinned.pin.number)) } ?? .null,
+            "forkRetryBackoff": .null,
+        ])
+        endObject()
+    }
+}

@@ -1,0 +1,132 @@
+import Calls
+import Chain
+import DebugRPC
+import EVM
+import EthRPC
+import EthereumChain
+import JSON
+import NodeAPI
+import Primitives
+import RPCServer
+import ToolProfiles
+
+/// The cheat codes that mine blocks, and that set when blocks are mined.
+func miningCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
+    mineMethods(context) + automineMethods(context) + intervalMethods(context)
+}
+
+/// The blocks that one call of `anvil_mine_detailed` returns.
+private let detailedBlocksMax: UInt64 = 1_000
+
+private func mineMethods(_ context: DevelopmentChain) -> [RPCMethod] {
+    let one: RPCMethod = .asking(CheatCodeAPI.mine) { options throws(RPCError) in
+        _ = try await context.mine(options, blocksMax: .max)
+        return context.cheatCodes.tool.returnsDecimalStrings ? "0" : "0x0"
+    }
+    let detailed = ["anvil_mine_detailed", "evm_mine_detailed"].map { name in
+        RPCMethod(
+            name, "Mines like evm_mine, and returns the new blocks with their transactions.", one.parameters,
+            result: "array of objects",
+            .asking { arguments, writer throws(RPCError) in
+                let heights = try await context.mine(
+                    arguments.parameters(of: CheatCodeAPI.mine), blocksMax: detailedBlocksMax)
+                writer.beginArray()
+                for height in heights {
+                    guard let block = try context.blocks.block(at: height) else { throw .headerNotFound }
+                    try context.writeWithOutputs(block, to: &writer)
+                }
+                writer.endArray()
+            })
+    }
+    let many = toolPrefixes.flatMap { prefix in
+        context.cheatCode(CheatCodeAPI.mineBlocks, prefixes: [prefix]) { blocks, seconds throws(RPCError) in
+            var (step, first): (UInt64?, [Override.Change]) = (seconds, [])
+            if context.cheatCodes.overrides != nil {
+                if let usual = context.dialect(of: "\(prefix)_").miningStep {
+                    step = step ?? usual
+                } else if let step {
+                    first = [.timeIncrease(seconds: step)]
+                }
+            }
+            let tail: UInt64 = min(context.dialect(of: "\(prefix)_").sealedTail, context.cheatCodes.tool.sealedTail)
+            try await context.mine(blocks ?? 1, secondsBetween: step, after: first, sealedTail: tail)
+        }
+    }
+    return [one] + detailed + many
+}
+
+private func automineMethods(_ context: DevelopmentChain) -> [RPCMethod] {
+    let tool: ToolProfile = context.cheatCodes.tool
+    let setters = context.cheatCode(
+        CheatCodeAPI.setAutomine, prefixes: ["anvil", "evm"],
+        trueFor: tool.confirmsAutomine ? [CheatCodeAPI.setAutomine.name] : []
+    ) { isOn throws(RPCError) in
+        if tool.automineKeepsInterval, try context.isAutomining() == isOn { return }
+        try await context.apply(.miningMode(isOn ? .onDemand : .byHand))
+    }
+    return setters
+        + bothTools("getAutomine").map { name in
+            RPCMethod(
+                name,
+                "Returns whether automine is on: a block is mined as soon as a transaction is pending, and only then.",
+                result: "true or false",
+                .reading { _, writer throws(RPCError) in writer.bool(try context.isAutomining()) })
+        }
+}
+
+private func intervalMethods(_ context: DevelopmentChain) -> [RPCMethod] {
+    func setter(_ method: MethodDeclaration<UInt64, Void>) -> [RPCMethod] {
+        let dialect = context.dialect(of: method.name)
+        return context.cheatCode(method) { interval throws(RPCError) in
+            let (milliseconds, overflow) = interval.multipliedReportingOverflow(by: dialect.intervalUnit)
+            guard !overflow, milliseconds <= intervalMillisecondsMax else {
+                throw .invalidArgument(0, "the interval is longer than a year")
+            }
+            if dialect.intervalKeepsAutomine, milliseconds == 0, try context.isAutomining() { return }
+            try await context.apply(.miningMode(milliseconds == 0 ? .byHand : .every(milliseconds)))
+        }
+    }
+    let getter = RPCMethod(
+        "anvil_getIntervalMining", "Returns the block interval in whole seconds, or null if there is none.",
+        result: "number or null",
+        .reading { _, writer throws(RPCError) in
+            guard case .every(let milliseconds) = try context.miningMode(at: context.chain.headHeight) else {
+                return writer.null()
+            }
+            writer.number(milliseconds / 1_000)
+        })
+    return [getter] + setter(CheatCodeAPI.setIntervalSeconds) + setter(CheatCodeAPI.setIntervalMining)
+}
+
+private let intervalMillisecondsMax: UInt64 = 366 * 86_400_000
+
+extension DevelopmentChain {
+    fileprivate func isAutomining() throws(RPCError) -> Bool { try miningMode(at: chain.headHeight) == .onDemand }
+
+    /// Mines as the options in argument 0 say, and returns the heights of the new blocks.
+    fileprivate func mine(_ options: MiningOptions?, blocksMax: UInt64) async throws(RPCError) -> Range<Height> {
+        let blocks: UInt64 = (options ?? MiningOptions()).blocks
+        guard blocks <= blocksMax else { throw .invalidArgument(0, "expected at most \(blocksMax) blocks") }
+        var first: [Override.Change] = []
+        if let timestamp = options?.timestamp { first = [try nextTimestamp(timestamp, in: cheatCodes.tool)] }
+        return try await mine(blocks, after: first, sealedTail: cheatCodes.tool.sealedTail)
+    }
+
+    /// Writes a block whose transactions also have `output`, and `revertReason` if they have given one.
+    fileprivate func writeWithOutputs(_ block: LoadedBlock, to writer: inout JSONWriter) throws(RPCError) {
+        guard !block.block.transactions.isEmpty else { return try writer.block(block, hydrated: true) }
+        let receipts: [Receipt] = try block.receipts()
+        var replay: BlockReplay = try calls.replay(block)
+        let outputs: [Bytes?] = try tracing { () throws(CallError) in try replay.outputs(ofFirst: receipts.count) }
+        try writer.block(
+            block, hydrated: true,
+            details: { writer, index in
+                guard let output = outputs[index] else { return }
+                writer.name("output")
+                writer.hex(output)
+                guard !receipts[index].succeeded, let reason = RevertReason(output) else { return }
+                writer.name("revertReason")
+                writer.string(reason.description)
+            })
+    }
+}

@@ -1,0 +1,48 @@
+import DebugRPC
+import EthRPC
+import JSON
+import NodeAPI
+import Primitives
+import RPCServer
+import ToolProfiles
+
+/// The cheat codes that drop pending transactions.
+func poolCheatCodes(_ context: any ChainQueries, _ pool: any PoolService) -> [RPCMethod] {
+    @Sendable func drop(_ selection: PoolSelection) async throws(RPCError) -> Bool {
+        try await pool.dropEverywhere(selection).orRPCError()
+    }
+    var table = bothTools("dropTransaction").map { name in
+        let isHardhat = context.dialect(of: name).confirmsWithTrue
+        return RPCMethod(
+            name, "Removes a pending transaction from the pools of all running nodes.", [.required("hash", .hash)],
+            result: isHardhat ? "true or false" : "transaction hash or null",
+            .asking { arguments, writer throws(RPCError) in
+                let hash = try arguments.hash(0)
+                let wasPending = try await drop(
+                    context.tool(arguments).dropsSuccessors ? .sequence(from: hash) : .transaction(hash))
+                if isHardhat { return writer.bool(wasPending) }
+                if wasPending { writer.hex(hash) } else { writer.null() }
+            })
+    }
+    table += context.cheatCode(
+        bothTools("dropAllTransactions") + ["debug_clearTxpool"], "Empties the pools of all running nodes."
+    ) { _ throws(RPCError) in _ = try await drop(.all)
+    }
+    table += context.cheatCode(
+        ["anvil_removePoolTransactions"], "Removes a sender's transactions from the pools of all running nodes.",
+        [.required("address", .address)]
+    ) { arguments throws(RPCError) in _ = try await drop(.sender(arguments.address(0))) }
+    let local: RPCMethod = .asking(CheatCodeAPI.dropTransactions) { selection throws(RPCError) in
+        try await pool.dropHere(selection)
+    }
+    return table + [local] + gasPriceCheatCodes(context)
+}
+
+/// From London on, the base fee decides the price, and these methods are absent.
+private func gasPriceCheatCodes(_ context: any ChainQueries) -> [RPCMethod] {
+    guard context.isBeforeLondon, let store = context.cheatCodes.changedGasPrice else { return [] }
+    return context.cheatCode(
+        bothTools("setMinGasPrice"), "Sets the gas price that all nodes suggest and fill in.",
+        [.required("gasPrice", .wideQuantity)]
+    ) { arguments throws(RPCError) in try store.set(arguments.read(0, looseWideQuantity)) }
+}

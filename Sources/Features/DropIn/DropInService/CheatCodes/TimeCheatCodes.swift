@@ -1,0 +1,106 @@
+import Chain
+import DebugRPC
+import EthRPC
+import EthereumChain
+import Governance
+import JSON
+import NodeAPI
+import Primitives
+import RPCServer
+import ToolProfiles
+
+/// The cheat codes that move the chain's clock.
+func timeCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
+    ["anvil", "evm"].flatMap { prefix -> [RPCMethod] in
+        let dialect = context.dialect(of: "\(prefix)_")
+        let isHardhat = dialect.returnsDecimalStrings
+        return [
+            RPCMethod(
+                "\(prefix)_increaseTime",
+                "Advances the chain's clock by a number of seconds and returns the total offset.",
+                [.required("seconds", .count)], result: isHardhat ? "text" : "number",
+                .asking { arguments, writer throws(RPCError) in
+                    let offset = try await context.increaseTime(by: arguments.read(0, looseQuantity))
+                    if isHardhat { writer.string(String(offset)) } else { writer.number(Int(clamping: offset)) }
+                }),
+            RPCMethod(
+                "\(prefix)_setNextBlockTimestamp",
+                "Sets the timestamp of the next block, in Unix seconds. Later blocks continue from that time.",
+                [.required("timestamp", .count)], result: isHardhat ? "text" : "null",
+                .asking { arguments, writer throws(RPCError) in
+                    let timestamp = try arguments.read(0, looseQuantity)
+                    try await context.apply(context.nextTimestamp(timestamp, in: dialect))
+                    if isHardhat { writer.string(String(timestamp)) } else { writer.null() }
+                }),
+            RPCMethod(
+                "\(prefix)_setTime",
+                "Sets the chain's clock to a Unix time, in seconds or milliseconds, and returns the seconds skipped.",
+                [.required("timestamp", .count)], result: "number",
+                .asking { arguments, writer throws(RPCError) in
+                    writer.number(try await context.setTime(arguments.read(0, looseQuantity)))
+                }),
+        ]
+    }
+}
+
+extension DevelopmentChain {
+    /// The change that gives the next block this timestamp.
+    func nextTimestamp(_ seconds: UInt64, in dialect: ToolProfile) throws(RPCError) -> Override.Change {
+        let latest = try head().header.timestamp
+        guard seconds > latest || (seconds == latest && dialect.sharesTimestamps) else {
+            throw .server(
+                "too early a timestamp: \(seconds) is not after the last block's, \(latest)",
+                cause: .timestampTooEarly(latest: latest, found: seconds))
+        }
+        guard cheatCodes.overrides != nil || seconds - latest <= Override.secondsMax else {
+            throw .server("that is too far ahead")
+        }
+        return .timestamp(seconds: seconds)
+    }
+
+    /// The chain's clock in Unix seconds, or the latest block's timestamp if that is later.
+    func currentTime() async throws(RPCError) -> UInt64 {
+        let clock = Int64(clamping: rhythm?.clock() ?? 0) &+ (try await clockOffset())
+        return max(UInt64(clamping: clock / 1_000), try head().header.timestamp)
+    }
+
+    /// Milliseconds by which the chain's clock is ahead of the nodes' clocks.
+    private func clockOffset() async throws(RPCError) -> Int64 {
+        if let service = cheatCodes.overrides { return await service.clock().offset }
+        return Int64(clamping: try clockWord(DevelopmentOrder.aheadSlot, at: chain.headHeight))
+    }
+
+    /// Returns the total offset from the nodes' clocks, in seconds.
+    fileprivate func increaseTime(by seconds: UInt64) async throws(RPCError) -> Int64 {
+        let (sum, overflow) = seconds.addingReportingOverflow(cheatCodes.overrides == nil ? try secondsAhead() : 0)
+        guard !overflow, try await sum <= Override.timestampMax - min(currentTime(), Override.timestampMax) else {
+            throw .server("the time offset is too large")
+        }
+        // Frameworks pass 0 to read the offset.
+        if cheatCodes.overrides == nil {
+            try await apply(.timeIncrease(seconds: sum))
+        } else if sum > 0 {
+            let starts: StrideTo<UInt64> = stride(from: 0, to: sum, by: Int(Override.secondsMax))
+            try await apply(starts.map { .timeIncrease(seconds: min(sum - $0, Override.secondsMax)) })
+        }
+        return try await clockOffset() / 1_000
+    }
+
+    /// Returns by how many seconds the clock has advanced.
+    fileprivate func setTime(_ time: UInt64) async throws(RPCError) -> UInt64 {
+        // A larger time is in milliseconds, as Ganache takes it.
+        let (wanted, now) = (time > Override.timestampMax ? time / 1_000 : time, try await currentTime())
+        guard wanted <= now else {
+            _ = try await increaseTime(by: wanted - now)
+            return wanted - now
+        }
+        // A client that passes the current time may have read it in the previous second.
+        guard wanted + 1 < now else { return 0 }
+        guard cheatCodes.overrides != nil, try wanted >= head().header.timestamp else {
+            throw .server("the clock cannot be set back from \(now) to \(wanted): revert to a snapshot instead")
+        }
+        let base = (rhythm?.clock() ?? 0) &+ (try clockWord(DevelopmentOrder.aheadSlot, at: chain.headHeight))
+        try await apply(.clockOffset(milliseconds: Int64(bitPattern: (wanted * 1_000) &- base)))
+        return 0
+    }
+}

@@ -1,0 +1,105 @@
+import Calls
+import Chain
+import Crypto
+import EthRPC
+import EthereumChain
+import Governance
+import NodeAPI
+import Primitives
+import RPCServer
+import ToolProfiles
+
+/// A moment of the chain. If nothing was pending, its id alone tells it, so no node has to keep anything.
+struct ChainMoment {
+    let height: Height
+    /// The first bytes of the block's hash, or of the hash of the pending work.
+    let prefix: UInt64
+    /// Tells two snapshots of one block apart: clients keep lists of them.
+    let serial: UInt64
+
+    private static let (prefixBits, serialBits) = (UInt64(24), UInt64(16))
+    /// The bit of the serial that marks pending work, on a chain with overrides.
+    static let workFlag: UInt64 = 1 << (serialBits - 1)
+
+    init(height: Height, hash: Hash32, serial: UInt64) {
+        (self.height, prefix) = (height, hash.word0 >> (64 - Self.prefixBits))
+        self.serial = serial & (1 << Self.serialBits - 1)
+    }
+
+    init?(id: UInt256) {
+        guard let key = (id >> Int(Self.serialBits)).asUInt64 else { return nil }
+        serial = (id & UInt256(1 << Self.serialBits - 1 as UInt64)).asUInt64 ?? 0
+        (height, prefix) = (key >> Self.prefixBits, key & (1 << Self.prefixBits - 1))
+    }
+
+    /// The same for all snapshots of equal content.
+    var key: UInt64 { height << Self.prefixBits | prefix }
+
+    var id: UInt256 { UInt256(key) << Int(Self.serialBits) | UInt256(serial) }
+}
+
+extension DevelopmentChain {
+    /// Keys that are tried if other work has the first.
+    private static var snapshotKeysMax: Int { 4 }
+
+    func takeSnapshot(serial: UInt64) async throws(RPCError) -> ChainMoment {
+        guard let service = cheatCodes.overrides else {
+            let head = try head()
+            return ChainMoment(height: head.header.number, hash: head.hash, serial: serial)
+        }
+        let work = await service.pendingWork()
+        guard !work.isEmpty, work.height <= chain.headHeight else {
+            // After a fork, a node shows fewer blocks than it has.
+            let height = min(work.height, chain.headHeight)
+            guard let hash = try hash(at: height) else { throw .headerNotFound }
+            return ChainMoment(height: height, hash: hash, serial: serial & ~ChainMoment.workFlag)
+        }
+        var hash = keccak256(work.rlp)
+        for _ in 0..<Self.snapshotKeysMax {
+            let moment = ChainMoment(height: work.height, hash: hash, serial: serial | ChainMoment.workFlag)
+            if try service.save(work, as: moment.key).orRPCError() { return moment }
+            hash = keccak256(hash)
+        }
+        throw .internalError("no snapshot id is free")
+    }
+
+    /// Returns false if the chain no longer has the snapshot's block, or no node its pending work.
+    func revert(to snapshot: ChainMoment, by eras: any RollbackService) async throws(RPCError) -> Bool {
+        var work: PendingWork?
+        if let service = cheatCodes.overrides, snapshot.serial & ChainMoment.workFlag != 0 {
+            work = try await service.savedWork(snapshot.key, askingOthers: true).orRPCError()
+            guard work != nil else { return false }
+        }
+        let result = try await eras.rollBack { [work] () throws(RPCError) in
+            guard let block = try self.hash(at: snapshot.height),
+                work.map({ $0.block == block })
+                    ?? (ChainMoment(height: snapshot.height, hash: block, serial: 0).key == snapshot.key)
+            else { return nil }
+            var request: RollbackRequest = RollbackRequest(
+                height: snapshot.height, block: block, keepsTransactions: false)
+            request.restoring = work?.changes ?? []
+            if self.cheatCodes.tool.revertKeepsMiningMode, self.cheatCodes.overrides != nil {
+                try self.keepMiningMode(in: &request)
+            }
+            return request
+        }
+        guard result != nil else { return false }
+        if let work { try await restoreTransactions(of: work) }
+        return true
+    }
+
+    private func keepMiningMode(in request: inout RollbackRequest) throws(RPCError) {
+        let (height, slot): (Height, UInt256) = (request.height, DevelopmentOrder.rhythmSlot)
+        let current: UInt64 = try clockWord(slot, at: chain.headHeight)
+        let sealed: UInt256 = try reading { () throws(ChainReadError) in
+            try chain.withoutOverrides.storage(SystemAddress.development, slot, at: height)
+        }
+        request.restoring.removeAll { if case .miningMode = $0 { true } else { false } }
+        if sealed != UInt256(current) { request.restoring.append(.miningMode(ChainClock.Rhythm(current))) }
+    }
+
+    func hash(at height: Height) throws(RPCError) -> Hash32? {
+        guard height <= chain.headHeight else { return nil }
+        return try reading { () throws(ChainReadError) in try chain.hash(ofBlockAt: height) }
+    }
+}

@@ -1,0 +1,142 @@
+import Calls
+import Chain
+import ChainClient
+import Configuration
+import EVM
+import EthRPC
+import EthereumChain
+import JSON
+import Logging
+import NodeAPI
+import NodeHost
+import Primitives
+import RPCServer
+import StateFiles
+import ToolProfiles
+import Validation
+
+/// `anvil_loadState` for a dump with a latest block. Validators cannot seal blocks that another chain has hashed, so the
+/// network starts again from its own dump with the loaded one laid over it.
+struct StateLoading: Sendable {
+    let replacer: ChainReplacer
+    let context: DevelopmentChain
+    let dumper: StateDumper
+    let eras: (any RollbackService)?
+    let network: (any NetworkService)?
+    /// Nil in a program without the fork feature.
+    let forks: (any ForkResetting)?
+
+    private var node: NodeContext { replacer.node }
+
+    /// Why no load can replace this chain. Nil if one may.
+    var lastingObstacle: String? {
+        guard context.cheatCodes.tool.dumpsBlocks else { return "the network is not like anvil or Hardhat" }
+        guard node.network?.hasOwnProcesses == true else { return "the network was not started by `up` or `anvil`" }
+        return node.chain.rules.allowsEmptyRuns ? nil : "the rules of this chain need every block to be sealed"
+    }
+
+    func load(_ dump: AnvilDump) async throws {
+        guard let obstacle = try await replaceChain(with: dump) else { return }
+        try await requireNoProvenFault()
+        try await context.setAccounts(of: dump)
+        if lacksBlocks(of: dump) {
+            replacer.note(["anvil_loadState has set the accounts, but not the blocks, receipts and logs: \(obstacle)"])
+        }
+    }
+
+    /// A load would carry a forged state into the next chain, and erase the proof.
+    private func requireNoProvenFault() async throws(RPCError) {
+        if let stop = await context.node.watchReport().stopped { throw .server("the chain has halted: \(stop.reason)") }
+        guard await network?.othersHaveProvenFault() == true else { return }
+        throw .server(
+            "the chain has halted: other nodes have proven a fault, so this node's state may be forged; run `recover` first"
+        )
+    }
+
+    /// A node that has halted before the invalid block still has a valid state.
+    func requireValidState() async throws(RPCError) {
+        if let stop = await context.node.watchReport().stopped, context.chain.headHeight <= stop.lastGoodHeight {
+            return
+        }
+        try await requireNoProvenFault()
+    }
+
+    private func lacksBlocks(of dump: AnvilDump) -> Bool {
+        do {
+            guard try dump.hasBlocks(), dump.height != 0 else { return false }
+            guard let head = try DumpedChain(dump, above: node.chain.genesis.origin?.pin, now: 0).head else {
+                return true
+            }
+            return try context.chain.height(ofBlock: head.hash) == nil
+        } catch {
+            // The accounts are valid, and blocks that cannot be read are missing like any others.
+            return true
+        }
+    }
+
+    /// - Returns: Why the running chain must stay. Nil if it was replaced.
+    private func replaceChain(with dump: AnvilDump) async throws -> String? {
+        if let lastingObstacle { return lastingObstacle }
+        guard dump.environment != nil, dump.height != nil else { return "the dump does not name its latest block" }
+        if let obstacle = await replacer.obstacle() { return obstacle }
+        let (genesis, pending): (Genesis, PendingWork?) = (node.chain.genesis, try await pendingWork())
+        RequestTimer.suspend()
+        defer { RequestTimer.resume() }
+        node.log.notice("loading a state of \(dump.accounts.count.counted("account"))")
+        let current: AnvilDump = try .init(dumper.whole(bytesMax: AnvilDump.fileBytesMax))
+        if !context.cheatCodes.tool.rewindsOnLoad, let conflict = try dump.conflict(with: current) {
+            return "\(conflict) (call anvil_reset first, or start with --exact)"
+        }
+        let fork: ForkSettings? = try forks?.currentOrigin()
+        var changes: [Override.Change] = dump.coinbase(besides: genesis.council).map { [.coinbase($0)] } ?? []
+        if let seconds = await context.cheatCodes.overrides?.clock().timestampInterval {
+            changes.append(.timestampInterval(seconds: seconds))
+        }
+        let kept: [(hash: Hash32, envelope: Bytes)] = try await node.attachingSidecars(to: pending?.envelopes ?? [])
+        try await replacer.replace(
+            forking: fork, loading: dump.merged(over: current, above: genesis.origin?.pin), then: changes
+        ) { if let pending { try await requireNoWork(besides: pending) } }
+        try await submitAgain(kept)
+        return nil
+    }
+
+    /// Of all nodes. A cheat code is confirmed only when every quorum has it, so no absent node has one to add.
+    private func pendingWork() async throws -> PendingWork? {
+        try await requireNoProvenFault()
+        try await eras?.prepareSnapshot()
+        guard let own = await context.cheatCodes.overrides?.pendingWork() else { return nil }
+        return PendingWork(
+            height: own.height, block: own.block, changes: own.changes,
+            envelopes: try await node.addingTransactionsOfAbsentNodes(to: own.envelopes))
+    }
+
+    /// The dump may have used the nonce of a transaction, or lowered its sender's balance.
+    private func submitAgain(_ transactions: [(hash: Hash32, envelope: Bytes)]) async throws {
+        var dropped: [String] = []
+        for (hash, envelope) in transactions {
+            do { _ = try await replacer.call(EthAPI.sendRawTransaction(envelope)) } catch {
+                guard try await replacer.call(EthAPI.transaction(hash)) == nil else { continue }
+                dropped.append("\(hash) (\(error.readableDescription))")
+                node.log.warning("the pending transaction \(hash) is dropped: \(error.readableDescription)")
+            }
+        }
+        guard let first = dropped.first else { return }
+        let rest: String =
+            dropped.count == 1 ? "" : ", and \(dropped.count - 1) more in the log of \(node.settings.name)"
+        replacer.note(["anvil_loadState has dropped the pending transaction \(first)\(rest)"])
+    }
+
+    /// The next chain would lack the transactions and cheat codes that were accepted while it was being prepared.
+    private func requireNoWork(besides known: PendingWork) async throws {
+        guard let now = try await pendingWork() else { return }
+        var (envelopes, changes): (Set<Bytes>, Set<Override.Change>) = (Set(now.envelopes), Set(now.changes))
+        var height: Height = known.height + 1
+        while let block = try context.chain.block(at: height) {
+            envelopes.formUnion(block.transactions.map(\.envelope))
+            changes.formUnion(try context.chain.overrides(at: height).filter { !$0.isMining }.map(\.change))
+            height = try (context.chain.emptyRun(at: height)?.upperBound ?? height) + 1
+        }
+        guard now.height >= known.height, envelopes.isSubset(of: known.envelopes), changes.isSubset(of: known.changes)
+        else { throw RPCError.server("another request has changed the chain, so nothing was loaded: try again") }
+    }
+}

@@ -1,0 +1,18 @@
+import ArgumentParser
+import Launcher
+
+/// The watchdog of a temporary network.
+struct RemoveAfterCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: TemporaryNetwork.watchdogCommand, abstract: "Delete a network as soon as a process has ended.",
+        shouldDisplay: false)
+
+    @Argument(help: "The id of the process.") var process: Int32
+    @Argument(help: "The start time of the process.") var started: String
+    @Argument(help: "The network's directory.") var directory: String
+
+    func run() async throws {
+        try await TemporaryNetwork(NetworkFolder(directory))
+            .remove(after: ProcessIdentity(id: process, started: started))
+    }
+}
