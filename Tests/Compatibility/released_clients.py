@@ -39,7 +39,10 @@ class Difference(NamedTuple):
     wrong_result: str
 
 
-EXPECTED_DIFFERENCES = []
+EXPECTED_DIFFERENCES = [
+    Difference("anvil-loading", r"test_status_says_what_a_load_has_left_out.*not ahead of the running chain",
+               "anvil_loadState dropped a dump's receipts and logs, although the running chain had only empty blocks"),
+]
 
 
 def failures(code, output):

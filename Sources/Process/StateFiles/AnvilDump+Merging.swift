@@ -31,8 +31,9 @@ extension AnvilDump {
 
     package func hasBlocks() throws(JSONMismatch) -> Bool { try !DumpList.blocks.items(in: document).isEmpty }
 
-    /// Why its blocks cannot take the place of those of `current`. Nil if that loses no height, time or transaction.
-    package func conflict(with current: AnvilDump) throws(JSONMismatch) -> String? {
+    /// Why its blocks cannot take the place of those of `current`. Nil if that loses no height, time or transaction,
+    /// or if its transactions replace only empty blocks.
+    package func conflict(with current: AnvilDump, above origin: Origin.Pin?) throws(JSONMismatch) -> String? {
         func hashes(in dump: AnvilDump) throws(JSONMismatch) -> Set<JSONValue?> {
             Set(try DumpList.transactions.items(in: dump.document).map(DumpList.transactions.identity))
         }
@@ -41,7 +42,9 @@ extension AnvilDump {
             $0["header"]?["number"]?.unsigned != 0
         }
         guard try hasBlocks() else { return "the dump has no blocks" }
-        guard try hashes(in: current).isSubset(of: hashes(in: self)) else {
+        let (running, loaded): (Set<JSONValue?>, Set<JSONValue?>) = try (hashes(in: current), hashes(in: self))
+        if running.isEmpty, !loaded.isEmpty, height ?? 0 > origin?.number ?? 0 { return nil }
+        guard running.isSubset(of: loaded) else {
             return "the dump lacks a transaction of the running chain"
         }
         guard height ?? 0 > current.height ?? 0 else { return "the dump is not ahead of the running chain" }

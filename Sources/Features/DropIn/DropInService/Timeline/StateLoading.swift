@@ -38,9 +38,12 @@ struct StateLoading: Sendable {
     func load(_ dump: AnvilDump) async throws {
         guard let obstacle = try await replaceChain(with: dump) else { return }
         try await requireNoProvenFault()
+        let height: Height = context.chain.headHeight
         try await context.setAccounts(of: dump)
         if lacksBlocks(of: dump) {
             replacer.note(["anvil_loadState has set the accounts, but not the blocks, receipts and logs: \(obstacle)"])
+        } else if dump.environment != nil, lastingObstacle == nil, dump.height ?? height < height {
+            replacer.note(["anvil_loadState has set the accounts, but kept the later blocks and logs: \(obstacle)"])
         }
     }
 
@@ -84,7 +87,9 @@ struct StateLoading: Sendable {
         defer { RequestTimer.resume() }
         node.log.notice("loading a state of \(dump.accounts.count.counted("account"))")
         let current: AnvilDump = try .init(dumper.whole(bytesMax: AnvilDump.fileBytesMax))
-        if !context.cheatCodes.tool.rewindsOnLoad, let conflict = try dump.conflict(with: current) {
+        if !context.cheatCodes.tool.rewindsOnLoad,
+            let conflict = try dump.conflict(with: current, above: genesis.origin?.pin)
+        {
             return "\(conflict) (call anvil_reset first, or start with --exact)"
         }
         let fork: ForkSettings? = try forks?.currentOrigin()
