@@ -22,6 +22,8 @@ public enum NodeLimit: String, Sendable, CaseIterable {
     case callTimeout
     /// Blocks that one eth_getLogs looks at.
     case logBlocksMax
+    /// Bytes of one JSON-RPC request.
+    case requestBytesMax
 
     /// What a node takes where nothing is set; a time in milliseconds.
     public var usual: UInt64 {
@@ -35,6 +37,7 @@ public enum NodeLimit: String, Sendable, CaseIterable {
         case .callGasMax: 50_000_000
         case .callTimeout: 5_000
         case .logBlocksMax: 100_000
+        case .requestBytesMax: 5 << 20
         }
     }
 
@@ -55,6 +58,8 @@ public enum NodeLimit: String, Sendable, CaseIterable {
         // It keeps one of two threads.
         case .callTimeout: 100...60_000
         case .logBlocksMax: 1...10_000_000
+        // The largest dump has 256 MiB of JSON. gzip leaves at most 60% of its hex digits, and the request doubles those.
+        case .requestBytesMax: 5 << 20...320 << 20
         }
     }
 
@@ -78,6 +83,7 @@ public enum NodeLimit: String, Sendable, CaseIterable {
         case .callGasMax: "gas cap for eth_call and gas estimation"
         case .callTimeout: "timeout for eth_call and gas estimation, checked on state reads"
         case .logBlocksMax: "maximum number of blocks with logs that one eth_getLogs request searches"
+        case .requestBytesMax: "maximum size of a JSON-RPC request, in bytes"
         }
     }
 

@@ -32,6 +32,9 @@ extension NodeConfiguration {
     /// The limits of its JSON-RPC.
     func rpcLimits(isFork: Bool, transactionGasMax: Gas) -> RPCLimits {
         var limits = RPCLimits()
+        if self.limits[.requestBytesMax] != NodeLimit.requestBytesMax.range.upperBound {
+            limits.bodyBytesAdvice = "raise limits.requestBytesMax, or start anvil with --no-request-size-limit"
+        }
         // What a block accepts can be called and estimated. A disabled gas limit must not let a call run for minutes.
         limits.callGasMax = max(limits.callGasMax, min(transactionGasMax, ChainParameter.gasLimits.upperBound))
         // A call keeps its worker while it fetches hundreds of values, one after the other.
@@ -50,7 +53,7 @@ extension NodeLimit {
         case .poolQueuedLifetime: limits.queuedLifetime = .milliseconds(value)
         case .poolReplacementPercent: limits.replacementPercent = value
         case .poolTipMin: limits.tipMin = UInt256(value)
-        case .callGasMax, .callTimeout, .logBlocksMax: break
+        case .callGasMax, .callTimeout, .logBlocksMax, .requestBytesMax: break
         }
     }
 
@@ -63,9 +66,19 @@ extension NodeLimit {
             let answer = TimeAmount.milliseconds(Int64(value)) + .seconds(5)
             limits.answerTimeout = max(limits.answerTimeout, answer)
         case .logBlocksMax: limits.logBlocksMax = value
+        case .requestBytesMax: limits.raiseBodyBytesMax(to: Int(value))
         // Who takes transactions without a tip does not suggest one.
         case .poolTipMin: limits.usualTip = value == 0 ? 0 : max(limits.usualTip, UInt256(value))
         case .poolSlotsMax, .poolQueuedMax, .poolPerSenderMax, .poolQueuedLifetime, .poolReplacementPercent: break
         }
+    }
+}
+
+extension RPCLimits {
+    /// Other requests keep their room beside one of the largest size, which may come in frames of a kilobyte.
+    fileprivate mutating func raiseBodyBytesMax(to bytes: Int) {
+        bodyBytesInFlightMax += bytes - bodyBytesMax
+        webSocketFramesMax = webSocketFramesMax * bytes / bodyBytesMax
+        bodyBytesMax = bytes
     }
 }

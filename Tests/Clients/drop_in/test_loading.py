@@ -4,7 +4,7 @@ import shutil
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
-from drop_in.state_files import BLOCK_HASH, PROBE, WithFile, block, send
+from drop_in.state_files import BLOCK_HASH, PROBE, WithFile, block, encoded, send
 from support.bytecode import STORE, store
 from support.client import DEADLINE, Client, word
 from support.constants import CONTRACT, DEV0, DEV1, STRANGER
@@ -96,6 +96,14 @@ class Listeners(WithFile):
             self.assertIs(rpc("evm_revert", snapshot), True)
             expect((1, True), (value, True))
         self.assertEqual(notes(network), "")
+
+
+class LargeRequests(WithFile):
+    def test_an_option_admits_a_dump_above_the_usual_limit(self):
+        rpc = self.start("--no-request-size-limit")
+        accounts = {STRANGER: {"nonce": 0, "balance": "0x7", "code": "0x", "storage": {}}}
+        rpc("anvil_loadState", encoded({"accounts": accounts}) + b" ".hex() * (3 << 20))
+        self.assertEqual(rpc("eth_getBalance", STRANGER), "0x7")
 
 
 class Notes(WithFile):

@@ -20,6 +20,8 @@ struct AnvilOptions: ParsableArguments {
     var ipc: String? = nil
     @Option(help: ArgumentHelp("A web origin that may call the nodes, or * for any.", valueName: "origin"))
     var allowOrigin: String?
+    @Flag(help: "Accept requests that are large enough for any result of anvil_dumpState.")
+    var noRequestSizeLimit: Bool = false
     @Option(help: ArgumentHelp("Write the accounts, keys and fees to this JSON file.", valueName: "file"))
     var configOut: String?
 
@@ -260,6 +262,7 @@ struct AnvilOptions: ParsableArguments {
         if hosts.contains(where: { !$0.hasPrefix("127.") && $0 != "::1" }) { manifest.rpcHostNames = ["*"] }
         if hosts.contains(Container.rpcHost) { manifest.rpcHost = Container.rpcHost }
         manifest.allowCallsOfBlockSize()
+        if noRequestSizeLimit { manifest.limits[.requestBytesMax] = NodeLimit.requestBytesMax.range.upperBound }
         if let blockTime {
             let interval: Duration = .milliseconds(Int64((blockTime * 1_000).rounded()))
             if mixedMining { manifest.idlePeriod = interval } else { manifest.blockTime = interval }

@@ -10,7 +10,7 @@ struct UnusedAnvilOption {
 
     private static let all: [UnusedAnvilOption] = [
         UnusedAnvilOption(names: [
-            "--no-cors", "--no-request-size-limit", "--disable-console-log",
+            "--no-cors", "--disable-console-log",
             "--no-console-log", "--print-traces", "--enable-trace-printing", "--verbosity", "--json", "--format-json",
             "--md", "--markdown", "--no-rate-limit", "--no-rpc-rate-limit", "--no-bal",
         ]),

@@ -40,8 +40,10 @@ public struct RPCError: Error, Equatable, Sendable {
             message: "too many connections: the limit is \(limit.grouped) (\(name)); close some or try again")
     }
 
-    package static func requestTooLarge(limit: Int) -> RPCError {
-        RPCError(code: -32600, message: "request too large: more than \(limit.counted("byte"))")
+    package static func requestTooLarge(limit: Int, advice: String?) -> RPCError {
+        RPCError(
+            code: -32600,
+            message: "request too large: more than \(limit.counted("byte"))" + (advice.map { "; \($0)" } ?? ""))
     }
 
     static func parse(_ error: JSONError) -> RPCError {

@@ -6,6 +6,8 @@ public import Primitives
 public struct RPCLimits: Sendable {
     /// Bytes of one request body; more is 413.
     public var bodyBytesMax = 5 << 20
+    /// How a user can raise that limit. Nil if there is no way.
+    public var bodyBytesAdvice: String?
     /// Bytes of all bodies being received or answered at once; more is 429.
     public var bodyBytesInFlightMax = 32 << 20
     /// Bytes of a refused body that are read and thrown away so that the refusal arrives.

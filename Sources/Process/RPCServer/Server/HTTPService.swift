@@ -116,7 +116,10 @@ final class HTTPService: Sendable {
     }
 
     var tooLarge: HTTPAnswer {
-        .json(.payloadTooLarge, dispatcher.answer(.requestTooLarge(limit: limits.bodyBytesMax))).closing
+        .json(
+            .payloadTooLarge,
+            dispatcher.answer(.requestTooLarge(limit: limits.bodyBytesMax, advice: limits.bodyBytesAdvice))
+        ).closing
     }
     var busy: HTTPAnswer { .json(.tooManyRequests, dispatcher.answer(.busy)) }
     var full: HTTPAnswer { full(limits.connectionsMax, "connectionsMax") }
