@@ -186,8 +186,8 @@ let process: [Target] = [
     shell(
         "StateFiles",
         uses: [
-            "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
-            "Storage", "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles", "EthRPC", .nio,
+            "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Blobs", "Validation", "EthereumChain",
+            "Calls", "Storage", "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles", "EthRPC", .nio,
         ]),
     // Methods for developers' tools: debug_, trace_, txpool_, ots_, eth_simulateV1.
     shell(

@@ -62,8 +62,8 @@ extension Host {
 
     /// Nil if the row is damaged or gone, which the node is told. Peers would disconnect this node for a damaged one.
     private nonisolated func read(_ held: HeldSidecar) throws(StorageError) -> BlobSidecar? {
-        if let row = try sidecarStore.sidecar(of: held.transaction), let sidecar = try? BlobSidecar(rlp: row.encoded),
-            sidecar.blobs.map(\.digest) == row.digests
+        if let row = try sidecarStore.sidecar(of: held.transaction),
+            let sidecar = BlobSidecar(stored: row.encoded, digests: row.digests)
         {
             return sidecar
         }
@@ -126,5 +126,13 @@ extension Host: SidecarService {
         let found: SidecarLookup = try await lookUp { node.sidecarStatus(containing: versionedHash) }
         guard case .unknown = found, node.blobsExpiredThrough > 0 else { return found }
         return try await hasExpired(versionedHash) ? .expired : .unknown
+    }
+}
+
+extension BlobSidecar {
+    /// Nil if the row is damaged.
+    init?(stored encoded: Bytes, digests: [Hash32]) {
+        guard let sidecar = try? BlobSidecar(rlp: encoded), sidecar.blobs.map(\.digest) == digests else { return nil }
+        self = sidecar
     }
 }

@@ -1,3 +1,4 @@
+package import Blobs
 import Calls
 import Chain
 import EVM
@@ -17,6 +18,7 @@ package final class StateDumper: Sendable {
     fileprivate let context: any ChainQueries
     fileprivate let node: Address
     fileprivate let traceTimeout: Duration
+    fileprivate let sidecar: @Sendable (_ transaction: Hash32) throws(RPCError) -> BlobSidecar?
     /// By block. A periodic dump executes only the new blocks.
     fileprivate let executed: ExecutedBlocks<DumpedTransactions> = .init(bytesMax: StateDumper.executedBytesMax)
     fileprivate let transactionHeights: Mutex<TransactionHeights> = .init(.init())
@@ -27,8 +29,11 @@ package final class StateDumper: Sendable {
     private static let executedBytesMax: Int = 256 << 20
 
     /// - Parameter node: Its address, so that no other node continues a dump.
-    package init(_ context: any ChainQueries, node: Address, traceTimeout: Duration) {
-        (self.context, self.node, self.traceTimeout) = (context, node, traceTimeout)
+    package init(
+        _ context: any ChainQueries, node: Address, traceTimeout: Duration,
+        sidecar: @escaping @Sendable (Hash32) throws(RPCError) -> BlobSidecar?
+    ) {
+        (self.context, self.node, self.traceTimeout, self.sidecar) = (context, node, traceTimeout, sidecar)
     }
 
     /// A part of the JSON of a dump. The parts together are one document, however large the state is.
@@ -375,7 +380,11 @@ private struct DumpPartWriter {
     }
 
     private func item(of block: LoadedBlock) throws(RPCError) -> JSONValue {
-        DumpedBlock.item(of: block.block, tagsTypes: work.tagsTypes)
+        var sidecars: [Hash32: BlobSidecar] = [:]
+        for transaction in block.block.transactions where transaction.kind == .blob {
+            sidecars[transaction.hash] = try dumper.sidecar(transaction.hash)
+        }
+        return DumpedBlock.item(of: block.block, sidecars: sidecars, tagsTypes: work.tagsTypes)
     }
 
     private func archived(_ key: String) throws(RPCError) -> Bytes? {

@@ -1,3 +1,4 @@
+import Blobs
 import Chain
 import Crypto
 import EthJSON
@@ -161,22 +162,28 @@ struct DumpedBlock: Sendable {
     // MARK: Writing
 
     /// - Parameter tagsTypes: Writes transactions as older versions of anvil do, so that a file keeps one format.
-    static func item(of block: EthereumBlock, tagsTypes: Bool = false) -> JSONValue {
+    static func item(of block: EthereumBlock, sidecars: [Hash32: BlobSidecar] = [:], tagsTypes: Bool = false)
+        -> JSONValue
+    {
         let header: JSONValue = JSONValue.written { $0.headerObject(block.header.asEncoded, hash: block.hash) }
             .removing(fields: ["hash"])
         let item: JSONValue = [
             "header": header,
-            "transactions": .array(block.transactions.map { Self.item(of: $0, tagsTypes: tagsTypes) }),
+            "transactions": .array(
+                block.transactions.map { Self.item(of: $0, sidecars[$0.hash], tagsTypes: tagsTypes) }),
             "ommers": [], "withdrawals": [],
         ]
         return block.header.hash == block.hash ? item : item.setting([hashKey: .string(block.hash.hex)])
     }
 
-    private static func item(of transaction: Transaction, tagsTypes: Bool) -> JSONValue {
+    private static func item(of transaction: Transaction, _ sidecar: BlobSidecar?, tagsTypes: Bool) -> JSONValue {
         var content: Transaction.Content = transaction.content
         content.kind = content.kind.forEthereum
         var body: JSONValue = .written { writer in
-            writer.object { $0.members(of: content, hash: transaction.hash, transaction.signature) }
+            writer.object { fields in
+                fields.members(of: content, hash: transaction.hash, transaction.signature)
+                if let sidecar { fields.members(of: sidecar, namingCellProofs: true) }
+            }
         }
         if tagsTypes { body = [typeTags[Int(content.kind.rawValue)]: body.removing(fields: ["type"])] }
         // With an impersonated sender, anvil would compute another hash and lose the receipt, which names the sender too.

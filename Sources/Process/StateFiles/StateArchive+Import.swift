@@ -1,3 +1,4 @@
+import Blobs
 import Chain
 import EthereumChain
 import JSON
@@ -11,7 +12,7 @@ extension StateArchive {
     /// - Returns: Warnings about what is written back but cannot be served as it is.
     package func store(_ dump: AnvilDump, _ chain: DumpedChain, onFork: Bool) throws -> [String] {
         let entries: [JSONValue] = try DumpList.transactions.items(in: dump.document)
-        var warnings: [String] = try index(chain, entries)
+        var warnings: [String] = try index(chain, entries) + index(blobsOf: chain)
         if chain.isDetached {
             warnings.append("its blocks do not descend from the pinned block, so empty blocks take their place")
         }
@@ -131,6 +132,17 @@ extension StateArchive {
             + notes.filter { $0.count > 0 }.map {
                 "\($0.count.counted("transaction is", "transactions are")) \($0.text)"
             }
+    }
+
+    private func index(blobsOf chain: DumpedChain) throws -> [String] {
+        var (heights, problem): ([Hash32: [Height]], JSONMismatch?) = ([:], nil)
+        for link in chain.links {
+            let (found, problems): ([BlobSidecar], [JSONMismatch]) = DumpedBlock.sidecars(in: link.item)
+            for hash in found.flatMap(\.versionedHashes) { heights[hash, default: []].append(link.header.number) }
+            problem = problem ?? problems.first?.within("block \(link.header.number)")
+        }
+        try add(heights.map { (Key.blob($0.key), Self.encoded($0.value)) })
+        return problem.map { ["not all blobs will be served: \($0)"] } ?? []
     }
 
     private func index(states: [JSONValue]) throws -> [String] {

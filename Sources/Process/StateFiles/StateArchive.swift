@@ -27,6 +27,8 @@ package final class StateArchive: Sendable {
         /// Its height, its position in the block, and its index in `transactions`.
         static func transaction(_ hash: Hash32) -> String { "transaction \(hash.hex)" }
         static func logs(of address: Address?) -> String { "logs \(address?.hex ?? "all")" }
+        /// The heights of the blocks that have the blob with this versioned hash.
+        static func blob(_ hash: Hash32) -> String { "blob \(hash.hex)" }
         static func state(after block: Hash32) -> String { "state \(block.hex)" }
         static func code(_ hash: Hash32) -> String { "code \(hash.hex)" }
         /// Only a fork has these. Other chains have the accounts in their genesis.

@@ -5,6 +5,7 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 from drop_in.state_files import BLOCK_HASH, PROBE, WithFile, block, encoded, send
+from support.blob_transactions import Sidecar
 from support.bytecode import STORE, store
 from support.client import DEADLINE, Client, word
 from support.constants import CONTRACT, DEV0, DEV1, STRANGER
@@ -104,6 +105,21 @@ class LargeRequests(WithFile):
         accounts = {STRANGER: {"nonce": 0, "balance": "0x7", "code": "0x", "storage": {}}}
         rpc("anvil_loadState", encoded({"accounts": accounts}) + b" ".hex() * (3 << 20))
         self.assertEqual(rpc("eth_getBalance", STRANGER), "0x7")
+
+
+class Blobs(WithFile):
+    def test_a_state_file_keeps_sidecars_of_both_versions(self):
+        rpc, sent = self.start(), {}
+        for version in (0, 1):
+            sidecar = Sidecar.of(version + 1, version=version)
+            sent[send(rpc, to=DEV1, **sidecar.fields())["transactionHash"]] = sidecar
+            expected = [rpc("eth_getBlobSidecarByTxHash", one) for one in sent]
+            self.stop()
+            rpc = self.start()
+            self.assertEqual([rpc("eth_getBlobSidecarByTxHash", one) for one in sent], expected)
+        for one, sidecar in sent.items():
+            # assertEqual would take minutes to describe a difference.
+            self.assertTrue(rpc("anvil_getBlobsByTransactionHash", one) == [rpc("anvil_getBlobByHash", sidecar.hashes[0])] == sidecar.blobs)
 
 
 class Notes(WithFile):

@@ -26,7 +26,8 @@ package func dropInMethodsWithoutNode(_ context: RPCContext) -> [RPCMethod] {
 private func methods(of node: NodeContext, _ context: RPCContext, _ forks: (any ForkResetting)?) -> [RPCMethod] {
     let chain: DevelopmentChain = .init(context)
     let dumper: StateDumper = .init(
-        chain, node: node.key.publicKey.address, traceTimeout: context.limits.traceReadTimeout)
+        chain, node: node.key.publicKey.address, traceTimeout: context.limits.traceReadTimeout,
+        sidecar: node.storedSidecar)
     let loading: StateLoading = .init(
         replacer: ChainReplacer(node, chain), context: chain, dumper: dumper, eras: context.eras,
         network: context.network, forks: forks)

@@ -1,4 +1,5 @@
 import Blobs
+import Calls
 import Chain
 import EthereumChain
 import JSON
@@ -51,7 +52,10 @@ package func anvilBlobMethods(_ context: RPCContext) -> [RPCMethod] {
             result: "bytes or null",
             .asking { arguments, writer throws(RPCError) in
                 let hash: Hash32 = try arguments.hash(0)
-                let sidecar: BlobSidecar? = try await service.sidecar(containing: hash).value(for: hash.hex)
+                var sidecar: BlobSidecar? = try reading { () throws(ChainReadError) in
+                    try (context.chain as? any SidecarArchive)?.sidecar(containing: hash)
+                }
+                if sidecar == nil { sidecar = try await service.sidecar(containing: hash).value(for: hash.hex) }
                 guard let blob = sidecar?.blobs.first(where: { $0.versionedHash == hash }) else { return writer.null() }
                 writer.hex(blob.data)
             }),

@@ -1,4 +1,5 @@
 package import Blobs
+import Calls
 package import Chain
 import EthereumChain
 import JSON
@@ -18,7 +19,7 @@ package enum BlobAbsence: Error {
         let message: String =
             switch self {
             case .unavailable: "blob unavailable: this node has not received the blob data of \(subject)"
-            case .expired: "blob expired: \(subject) is older than blobRetention allows, or comes from a state file"
+            case .expired: "blob expired: \(subject) is older than blobRetention allows, or its state file lacks it"
             case .neverReceived: "blob not stored: \(subject) has reached this node without a sidecar"
             case .beforeFirstBlock: "blob not stored: \(subject) belongs to the forked chain or a state file"
             }
@@ -43,6 +44,12 @@ extension RPCContext {
     ///
     /// - Parameter height: Nil for a pending transaction.
     package func sidecar(of transaction: Transaction, at height: Height?) async throws(RPCError) -> BlobSidecar? {
+        if let height, let archive = chain as? any SidecarArchive {
+            let loaded: [BlobSidecar] = try reading { () throws(ChainReadError) in try archive.sidecars(at: height) }
+            if let found = loaded.first(where: { $0.versionedHashes == transaction.blobVersionedHashes }) {
+                return found
+            }
+        }
         let subject: String = "transaction \(transaction.hash)"
         let found: BlobSidecar? = try await node.sidecars?.sidecar(of: transaction, at: height).value(for: subject)
         guard found != nil || transaction.claimedSender != nil else {

@@ -1,4 +1,5 @@
 public import Blobs
+package import Calls
 public import Chain
 public import Primitives
 public import RPCServer
@@ -23,4 +24,11 @@ public protocol SidecarService: Sendable {
 
     /// That of a sealed or pending transaction with this blob.
     func sidecar(containing versionedHash: Hash32) async throws(RPCError) -> SidecarLookup
+}
+
+/// A chain whose early blocks come from a state file, together with their sidecars.
+package protocol SidecarArchive: Sendable {
+    /// Empty for a block that is not from the file.
+    func sidecars(at height: Height) throws(ChainReadError) -> [BlobSidecar]
+    func sidecar(containing versionedHash: Hash32) throws(ChainReadError) -> BlobSidecar?
 }
