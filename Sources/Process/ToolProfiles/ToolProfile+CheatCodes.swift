@@ -5,7 +5,7 @@ extension ToolProfile {
     /// Whether a fork is refused if the origin's contracts are not EVM bytecode.
     package var refusesOtherBytecode: Bool { isExact }
 
-    /// Whether the metadata lists the snapshots, and has a new `instanceId` after each reset.
+    /// Whether the metadata lists the snapshots.
     package var showsSession: Bool { isDevelopmentNode }
     /// Whether `anvil_nodeInfo` has the fee and gas limit of the next block, and a capitalized hardfork.
     package var describesNextBlock: Bool { tool == .anvil }

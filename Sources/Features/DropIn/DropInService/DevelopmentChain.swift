@@ -65,7 +65,6 @@ protocol CallRunning: Sendable {
 /// What the metadata reports besides the chain.
 protocol NodeDescribing: ChainQueries {
     var clientVersion: String { get }
-    var identity: NodeIdentity? { get }
     func gasPrice(as tool: ToolProfile) throws(RPCError) -> UInt256
 }
 

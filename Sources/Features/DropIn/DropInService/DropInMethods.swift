@@ -20,7 +20,8 @@ package func dropInExtension(in node: NodeContext, forks: (any ForkResetting)?) 
 /// What `follow` and `import` serve of a development chain.
 package func dropInMethodsWithoutNode(_ context: RPCContext) -> [RPCMethod] {
     guard case .own(let spec) = context.profile.rules, spec.rules.isForDevelopment else { return [] }
-    return basicCheatCodes(DevelopmentChain(context)) + metadataCheatCodes(context, DevelopmentSession())
+    return basicCheatCodes(DevelopmentChain(context))
+        + metadataCheatCodes(context, DevelopmentSession()) { spec.genesis.hash }
 }
 
 private func methods(of node: NodeContext, _ context: RPCContext, _ forks: (any ForkResetting)?) -> [RPCMethod] {
@@ -34,7 +35,10 @@ private func methods(of node: NodeContext, _ context: RPCContext, _ forks: (any 
     let timeline: ChainTimeline = .init(loading)
     var table: [RPCMethod] = context.eras.map { snapshotCheatCodes(timeline, $0, chain.cheatCodes.overrides) } ?? []
     guard node.chain.rules.isForDevelopment else { return table }
-    table += basicCheatCodes(chain) + metadataCheatCodes(context, timeline.session) + [suspensionMethod(node)]
+    table +=
+        basicCheatCodes(chain) + metadataCheatCodes(context, timeline.session, instance: timeline.instance.id) + [
+            suspensionMethod(node)
+        ]
     if chain.cheatCodes.overrides != nil { table += blockCheatCodes(chain) + stateDumpCheatCodes(chain, timeline) }
     if let pool = chain.cheatCodes.pool { table += poolCheatCodes(chain, pool) }
     if let eras = context.eras { table += rollbackCheatCodes(chain, timeline, eras) }

@@ -1,6 +1,5 @@
 import Calls
 import Chain
-import Crypto
 import DebugRPC
 import EVM
 import EmbeddedFiles
@@ -12,13 +11,16 @@ import RPCServer
 import ToolProfiles
 
 /// The methods with which tools ask a development node about itself.
-func metadataCheatCodes(_ context: any NodeDescribing, _ session: DevelopmentSession) -> [RPCMethod] {
+func metadataCheatCodes(
+    _ context: any NodeDescribing, _ session: DevelopmentSession,
+    instance: @escaping @Sendable () throws(RPCError) -> Hash32
+) -> [RPCMethod] {
     let metadata = bothTools("metadata").map { name in
         RPCMethod(
             name, "Returns chain metadata: clientVersion, chainId, instanceId, latestBlockNumber, latestBlockHash.",
             result: "object",
             .reading { _, writer throws(RPCError) in
-                try writer.metadata(context, session, in: context.dialect(of: name))
+                try writer.metadata(context, session, instance: instance(), in: context.dialect(of: name))
             })
     }
     let wallTime: RPCMethod? = context.cheatCodes.overrides.map { service in
@@ -53,7 +55,7 @@ extension Origin {
 
 extension JSONWriter {
     fileprivate mutating func metadata(
-        _ context: any NodeDescribing, _ session: DevelopmentSession, in dialect: ToolProfile
+        _ context: any NodeDescribing, _ session: DevelopmentSession, instance: Hash32, in dialect: ToolProfile
     ) throws(RPCError) {
         let head = try context.head()
         beginObject()
@@ -62,8 +64,7 @@ extension JSONWriter {
         name("chainId")
         number(context.profile.chainID)
         name("instanceId")
-        let session: DevelopmentSession? = context.cheatCodes.tool.showsSession ? session : nil
-        hex(session?.id ?? context.identity.map { keccak256($0.address) } ?? Hash32.zero)
+        hex(instance)
         name("latestBlockNumber")
         number(head.header.number)
         name("latestBlockHash")
@@ -79,7 +80,7 @@ extension JSONWriter {
             name("clientCommitSha")
             value(embeddedCommit().map { .string($0) } ?? .null)
             name("snapshots")
-            let snapshots: [JSONObject.Member] = (session?.snapshots ?? []).map {
+            let snapshots: [JSONObject.Member] = (context.cheatCodes.tool.showsSession ? session.snapshots : []).map {
                 .init($0.id.quantity, .array([.number(String($0.height)), .string($0.block.hex)]))
             }
             value(.object(JSONObject(snapshots)))

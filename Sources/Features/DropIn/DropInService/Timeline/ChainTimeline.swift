@@ -28,6 +28,7 @@ package protocol ForkResetting: Sendable {
 final class ChainTimeline: Sendable {
     let loading: StateLoading
     let session: DevelopmentSession = .init()
+    let instance: ChainInstance
     /// Nil unless clients get anvil's consecutive ids.
     private let numbers: NumberedSnapshots?
     /// Nil if no load can replace the chain.
@@ -42,7 +43,7 @@ final class ChainTimeline: Sendable {
 
     init(_ loading: StateLoading) {
         let node: NodeContext = loading.replacer.node
-        self.loading = loading
+        (self.loading, instance) = (loading, ChainInstance(of: node))
         numbers =
             node.settings.emulation.profile.numbersSnapshots
             ? NumberedSnapshots(folder: node.network?.impersonationPath ?? node.settings.dataDirectory) : nil
@@ -81,6 +82,7 @@ final class ChainTimeline: Sendable {
         if context.isBeforeLondon { try context.cheatCodes.changedGasPrice?.set(nil) }
         try numbers?.remove(from: 0)
         session.reset()
+        try instance.renew()
     }
 
     func load(_ dump: AnvilDump) async throws(RPCError) { try await reportingErrors { try await loading.load(dump) } }
