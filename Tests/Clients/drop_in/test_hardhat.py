@@ -1,5 +1,7 @@
 """Tests what Hardhat's tools expect of a node, with plain requests."""
 
+from support.anvil import ONE_NODE, start_anvil
+from support.client import mined, word
 from support.origins import WithCache
 from support.program import run
 
@@ -25,3 +27,9 @@ class Hardhat(WithCache):
         run("reset", "--dir", network)
         _, nodes = self.up(*OPTIONS)
         self.assertEqual(len({first, second, self.instance(nodes)}), 3)
+
+    def test_a_mined_transaction_cannot_be_dropped(self):
+        _, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE, "--like", "hardhat")
+        sent = mined(rpc, rpc.pay())["transactionHash"]
+        self.assertEqual([rpc("hardhat_dropTransaction", word(1)), rpc("anvil_dropTransaction", sent)], [False, None])
+        self.assertEqual(rpc.error_code("hardhat_dropTransaction", sent), -32602)

@@ -20,6 +20,9 @@ func poolCheatCodes(_ context: any ChainQueries, _ pool: any PoolService) -> [RP
                 let hash = try arguments.hash(0)
                 let wasPending = try await drop(
                     context.tool(arguments).dropsSuccessors ? .sequence(from: hash) : .transaction(hash))
+                if !wasPending, isHardhat, context.tool(arguments).tool == .hardhat, try context.sealed(hash) != nil {
+                    throw .invalidParameters("Transaction \(hash.hex) cannot be dropped because it's already mined")
+                }
                 if isHardhat { return writer.bool(wasPending) }
                 if wasPending { writer.hex(hash) } else { writer.null() }
             })
