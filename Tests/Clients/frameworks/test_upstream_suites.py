@@ -1,4 +1,4 @@
-"""Runs the unmodified tests in another project's source package, with the program in the place of anvil or Hardhat.
+"""Runs the unmodified tests in another project's source package, with the program in the place of anvil, Hardhat or geth.
 
 A suite gets the environment .venv/tools/SUITE with what upstream/SUITE.txt pins, and a network namespace that has only
 loopback. upstream/SUITE.excluded lists the tests that cannot run there. Fails unless all other tests ran and passed.
@@ -55,9 +55,17 @@ def prepare_safe(*_):
     return {"ENS_CLIENT_API_KEY": "unused", "SAFE_TRANSACTION_SERVICE_API_KEY": "unused"}
 
 
+def adding(file, folder="."):
+    """Prepares a suite by copying one of our files into its sources."""
+    def prepare(_, source):
+        shutil.copy(FOLDER / file, source / folder)
+        return {}
+    return prepare
+
+
 class Suite(NamedTuple):
-    # Of the source package. Its version is in the suite's pins.
-    sha256: str
+    # Of the source package. Its version is in the suite's pins. None if the suite is ours and drives an installed program.
+    sha256: str | None
     pytest_options: tuple[str, ...] = ()
     # Takes the home directory and the unpacked package, and returns environment variables.
     prepare: Callable[[pathlib.Path, pathlib.Path], dict[str, str]] = lambda *_: {}
@@ -83,6 +91,10 @@ SUITES = {
     "safe-eth-py": Suite(
         "0d11f0e9ffc9b2f9ca359b9e6216d1748c9c8339c4d2d7258435b65291e15050",
         ("--ds=safe_settings", "--suite-postgres", f"--suite-anvil={LIKE_GANACHE}"), prepare_safe),
+    "web3": Suite(
+        "8d898fe1909037d6269c998d27c1806ce201cf6d7e49514ad6f3e4dcc64e6e9a",
+        ("-o", "addopts=", "tests/integration/go_ethereum/web3_suite.py"), adding("web3_suite.py", "tests/integration/go_ethereum")),
+    "cryo": Suite(None, ("--suite-anvil=--exact --validators 1 --rangers 0", "cryo_suite.py"), adding("cryo_suite.py")),
 }
 
 
@@ -129,7 +141,8 @@ def run_pytest(name, program, arguments, home):
     source, report = home / "source", home / "report.json"
     for folder in (source, home / "bin", home / "tmp"):
         folder.mkdir()
-    execute("tar", "-xf", source_package(name), "-C", source, "--strip-components=1", "--no-same-owner")
+    if suite.sha256:
+        execute("tar", "-xf", source_package(name), "-C", source, "--strip-components=1", "--no-same-owner")
     for link in ("anvil", "firetower"):
         (home / "bin" / link).symlink_to(program)
     variables = VARIABLES | suite.prepare(home, source) | {
