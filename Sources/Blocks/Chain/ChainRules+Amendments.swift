@@ -12,6 +12,8 @@ extension FeatureEntry {
     package static let servicePartners: FeatureEntry = FeatureEntry(name: "servicePartners")
     /// The option with which overrides can also set a beacon root or a very low gas limit, and impersonate signatures.
     package static let extendedOverrides: FeatureEntry = FeatureEntry(name: "extendedOverrides")
+    /// The option with which the child of a block with the base fee 0 has the base fee 0, as in anvil.
+    package static let lastingZeroBaseFee: FeatureEntry = .init(name: "lastingZeroBaseFee")
 }
 
 extension ChainRules {
@@ -19,6 +21,7 @@ extension ChainRules {
     package var hasStagedProofs: Bool { feature(named: FeatureEntry.stagedProofs.name) != nil }
     package var hasIsolatedMessages: Bool { feature(named: FeatureEntry.isolatedMessages.name) != nil }
     package var hasServicePartners: Bool { economy != nil && feature(named: FeatureEntry.servicePartners.name) != nil }
+    package var keepsZeroBaseFee: Bool { feature(named: FeatureEntry.lastingZeroBaseFee.name) != nil }
     package var hasOverrides: Bool { isForDevelopment && feature(named: FeatureEntry.overrides.name) != nil }
     package var hasExtendedOverrides: Bool {
         hasOverrides && feature(named: FeatureEntry.extendedOverrides.name) != nil

@@ -151,10 +151,9 @@ public struct ChainSpec: Sendable {
 
     /// The base fee after a block with the base fee `fee` that has used `gasUsed` of its `gasLimit`, in peb per gas.
     public func baseFee(after fee: UInt256, gasUsed: Gas, gasLimit: Gas) -> UInt256 {
-        gas.bounding(
-            rules.hasFixedBaseFee
-                ? genesis.baseFeePerGas
-                : Validation.baseFee(after: fee, gasUsed: gasUsed, gasLimit: gasLimit, under: rules))
+        if rules.hasFixedBaseFee { return gas.bounding(genesis.baseFeePerGas) }
+        if fee.isZero, rules.keepsZeroBaseFee { return gas.bounding(0) }
+        return gas.bounding(Validation.baseFee(after: fee, gasUsed: gasUsed, gasLimit: gasLimit, under: rules))
     }
 
     /// The calls that begin every block. They store the beacon root (EIP-4788) and the parent's hash (EIP-2935).

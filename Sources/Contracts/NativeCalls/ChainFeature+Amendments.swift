@@ -25,7 +25,7 @@ extension ChainFeature {
                 $0.inheritedEnvironment == nil ? "its parameters are invalid" : nil
             }
         ]
-        + [amendment(FeatureEntry.extendedOverrides.name)]
+        + [amendment(FeatureEntry.extendedOverrides.name), amendment(FeatureEntry.lastingZeroBaseFee.name)]
         + Hardfork.allCases.compactMap(\.entry).map { entry in amendment(entry.name) { $0.hardforkProblem } }
 
     private static func amendment(

@@ -144,7 +144,9 @@ extension TestnetManifest {
         if !isChosen(\.gasLimit), Self.gasLimits.contains(gasLimit) { self.gasLimit = gasLimit }
         allowCallsOfBlockSize()
         guard takesFees else { return }
-        (self.baseFeePerGas, continuation.start.baseFee) = (header.baseFee, EthereumChain.baseFee(after: header))
+        let staysZero: Bool = self.tool == .anvil && header.baseFeePerGas == 0
+        self.baseFeePerGas = header.baseFee
+        continuation.start.baseFee = staysZero ? 0 : EthereumChain.baseFee(after: header)
     }
 
     /// Whether the base fee is 0 for good.

@@ -11,8 +11,9 @@ extension TestnetManifest {
     var options: [FeatureEntry] {
         let isAnvil: Bool = emulation.tool == .anvil && self.parent == nil
         let allowsCode: Bool = emulation.profile.allowsSendersWithCode && self.parent == nil
-        return [self.hardfork.entry, allowsCode ? .sendersWithCode : nil, isAnvil ? .extendedOverrides : nil]
-            .compactMap(\.self) + continuationEntries
+        let anvils: [FeatureEntry] = isAnvil ? [.extendedOverrides, .lastingZeroBaseFee] : []
+        return [self.hardfork.entry, allowsCode ? .sendersWithCode : nil].compactMap(\.self) + anvils
+            + continuationEntries
     }
 
     /// A child chain has the CREATE2 deployer anyway.
