@@ -28,3 +28,15 @@ class ExactNode(unittest.TestCase):
 class Anvil(ExactNode):
     def test_a_base_fee_of_zero_stays_zero(self):
         self.assertEqual(self.base_fee_after_a_full_free_block(), 0)
+
+    def test_hashes_addresses_and_bytes_need_no_prefix(self):
+        rpc = self.rpc
+        rpc("anvil_setCode", CONTRACT[2:], "60075f5fa1")
+        receipt = mined(rpc, rpc.pay(DEV0[2:], to=CONTRACT[2:])[2:])
+        block = receipt["blockHash"][2:]
+        self.assertEqual(rpc("eth_getBalance", CONTRACT[2:], block), "0x1")
+        self.assertEqual(len(rpc("eth_getLogs", {"blockHash": block, "address": [CONTRACT[2:]], "topics": [word(7)[2:]]})), 1)
+        self.assertEqual(len(rpc("trace_filter", {"toAddress": [CONTRACT[2:]]})), 1)
+        # The code adds its balance to slot 0. The decimal balance is as long as an address.
+        account = {"code": "5f5447015f52595ff3", "balance": str(10**39), "state": {word(0)[2:]: word(5)[2:]}}
+        self.assertEqual(rpc("eth_call", {"to": DEV1}, "latest", {DEV1[2:]: account}), word(10**39 + 5))

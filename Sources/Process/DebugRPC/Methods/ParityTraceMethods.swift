@@ -75,7 +75,6 @@ private func listingMethods(_ context: RPCContext) -> [RPCMethod] {
 
 extension Parameter.Kind {
     fileprivate static let traceAddress = Self("array of call indices (hex or decimal); empty for the top-level call")
-    fileprivate static let traceFilter = Self("object: fromBlock, toBlock, fromAddress, toAddress, mode, after, count")
 }
 
 /// The elements of an argument that is an array.

@@ -27,9 +27,44 @@ struct ToolDialect: RequestDialect {
     ]
     /// The length of 32 bytes in hex, without 0x.
     private static let wordDigits: Int = 64
+    private static let addressDigits: Int = 40
+    /// Besides the data of a call.
+    private static let byteFields: Set<String> = [
+        "code", "txs", "blobs", "commitments", "proofs", "cellProofs", "cell_proofs",
+    ]
 
     // What is invalid stays as it is, so that the method names the problem.
     func adapt(_ argument: JSONValue, of kind: Parameter.Kind) -> JSONValue {
+        let adapted: JSONValue = inGethsForm(argument, of: kind)
+        guard tool.tool == .anvil else { return adapted }
+        return switch kind {
+        case .address, .hash, .blockOrHash, .looseBlock, .call, .stateOverrides, .blockOverrides, .simulation,
+            .traceOptions, .bundles, .bundleState, .signedBundle, .logFilter, .subscriptionOptions, .storageRequests,
+            .traceFilter:
+            Self.addingPrefixes(to: adapted)
+        default: adapted
+        }
+    }
+
+    /// anvil takes hashes, addresses and bytes without 0x. Decimal numbers must have been converted before.
+    private static func addingPrefixes(to value: JSONValue, isBytes: Bool = false) -> JSONValue {
+        switch value {
+        case .string(let text):
+            isBytes || text.utf8.count == wordDigits || text.utf8.count == addressDigits ? data(value) : value
+        case .array(let items): .array(items.map { addingPrefixes(to: $0, isBytes: isBytes) })
+        case .object(let object):
+            .object(
+                JSONObject(
+                    object.members.map { field in
+                        JSONObject.Member(
+                            addingPrefixes(to: .string(field.name)).string ?? field.name,
+                            addingPrefixes(to: field.value, isBytes: byteFields.contains(field.name)))
+                    }))
+        case .null, .bool, .number: value
+        }
+    }
+
+    private func inGethsForm(_ argument: JSONValue, of kind: Parameter.Kind) -> JSONValue {
         switch kind {
         case .quantity, .wideQuantity: Self.quantity(argument)
         case .storageKey: argument.string?.utf8.count ?? 0 < Self.wordDigits ? Self.quantity(argument) : argument
@@ -153,6 +188,7 @@ extension RPCContext {
 }
 
 extension Parameter.Kind {
+    package static let traceFilter = Self("object: fromBlock, toBlock, fromAddress, toAddress, mode, after, count")
     package static let bundles = Self("array of objects: transactions, blockOverride")
     package static let bundleState = Self("object: blockNumber")
     package static let signedBundle = Self(
