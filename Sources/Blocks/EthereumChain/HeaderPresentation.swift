@@ -6,6 +6,8 @@ package struct HeaderPresentation: Hashable, Sendable {
     fileprivate let hardfork: Hardfork
     /// Whether the fields of Shanghai, Cancun and Prague are omitted before these hardforks.
     package var omitsLaterFields: Bool = false
+    /// Whether every receipt of the block repeats its timestamp and its blob base fee.
+    package var hasLongReceipts: Bool = false
 
     package init(under hardfork: Hardfork) { self.hardfork = hardfork }
 }

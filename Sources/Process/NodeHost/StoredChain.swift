@@ -33,6 +33,7 @@ struct StoredChain: FiledChain {
         showsOverrides = chain.rules.hasOverrides
         presentation = HeaderPresentation(under: chain.rules.hardfork)
         presentation.omitsLaterFields = tool.omitsLaterHeaderFields
+        presentation.hasLongReceipts = tool.hasLongReceipts
     }
 
     var headHeight: Height { head() }

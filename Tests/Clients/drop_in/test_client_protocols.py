@@ -40,3 +40,8 @@ class Anvil(ExactNode):
         # The code adds its balance to slot 0. The decimal balance is as long as an address.
         account = {"code": "5f5447015f52595ff3", "balance": str(10**39), "state": {word(0)[2:]: word(5)[2:]}}
         self.assertEqual(rpc("eth_call", {"to": DEV1}, "latest", {DEV1[2:]: account}), word(10**39 + 5))
+
+    def test_a_receipt_has_the_time_and_the_blob_gas_price(self):
+        receipt = mined(self.rpc, self.rpc.pay())
+        found = [receipt.get(name) for name in ("blockTimestamp", "blobGasPrice", "blobGasUsed")]
+        self.assertEqual(found, [hex(self.rpc.head("timestamp")), "0x1", None])
