@@ -77,6 +77,12 @@ extension Node {
         for hash in hashes { _ = mempool.drop(hash) }
     }
 
+    /// A transaction that can pay for the next block stays: a peer may have accepted it after sealing the head.
+    mutating func dropUnderpriced() {
+        let hashes: [Hash32] = pool.underpriced(at: min(tail.header.baseFeePerGas, nextBaseFee))
+        if !hashes.isEmpty { drop(hashes) }
+    }
+
     /// Tells of what could run now and could not before.
     mutating func announce(_ ready: [PooledTransaction]) {
         if !ready.isEmpty { emit(.announce(ready.map(\.sent))) }

@@ -39,6 +39,8 @@ public struct PoolLimits: Sendable, Hashable {
     public var ranking: Ranking = .tip
     /// If false, a transaction that its sender cannot pay for is accepted, and waits for the funds.
     public var checksBalances: Bool = true
+    /// Whether a sealed block drops the pending transactions that cannot pay the base fee, as in anvil.
+    public var dropsUnderpriced: Bool = false
     /// The number of transactions in a block that automine starts.
     public var autominedMax: Int = .max
 

@@ -258,6 +258,13 @@ public struct TransactionPool: Sendable {
         return ready.filter { $0.nonce < nextNonce(of: $0.sender) ?? 0 }
     }
 
+    /// The pending transactions whose fee cap is below `baseFee`, and those that need their nonces.
+    func underpriced(at baseFee: UInt256) -> [Hash32] {
+        senders.sorted { $0.key < $1.key }.flatMap { _, sender in
+            sender.pending.drop { $0.transaction.maxFeePerGas >= baseFee }.map(\.transaction.hash)
+        }
+    }
+
     /// Drops queued transactions whose time is over at `now`.
     public mutating func expire(at now: Duration) {
         guard queuedCount > 0 else { return }

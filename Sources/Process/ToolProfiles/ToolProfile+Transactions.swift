@@ -4,6 +4,8 @@ public import Primitives
 extension ToolProfile {
     /// Whether blocks rank transactions by their fee cap instead of their tip.
     public var ordersByFeeCap: Bool { isExact }
+    /// Whether a block drops the pending transactions whose fee cap is below the base fee.
+    public var dropsUnderpriced: Bool { isExact }
     /// Whether dropping a transaction also drops those that need its nonce.
     public var dropsSuccessors: Bool { tool == .anvil }
     /// Whether automine puts the transactions of a batch, and of parallel requests, into one block.

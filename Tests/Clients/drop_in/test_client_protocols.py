@@ -45,3 +45,16 @@ class Anvil(ExactNode):
         receipt = mined(self.rpc, self.rpc.pay())
         found = [receipt.get(name) for name in ("blockTimestamp", "blobGasPrice", "blobGasUsed")]
         self.assertEqual(found, [hex(self.rpc.head("timestamp")), "0x1", None])
+
+    def test_a_block_drops_what_cannot_pay_its_base_fee(self):
+        rpc = self.rpc
+        rpc("evm_setAutomine", False)
+        self.addCleanup(rpc, "evm_setAutomine", True)
+        dropped = [rpc.pay(gasPrice=hex(price * GWEI)) for price in (2, 20)]
+        kept = rpc.pay(DEV1, gasPrice=hex(9 * GWEI))
+        rpc("anvil_setNextBlockBaseFeePerGas", 10 * GWEI)
+        rpc("evm_mine")
+        self.assertEqual([rpc("eth_getTransactionByHash", sent) for sent in dropped], [None, None])
+        later = rpc.pay()
+        rpc("evm_mine")
+        self.assertCountEqual(rpc("eth_getBlockByNumber", "latest", False)["transactions"], [kept, later])
