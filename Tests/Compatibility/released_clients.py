@@ -42,6 +42,9 @@ class Difference(NamedTuple):
 EXPECTED_DIFFERENCES = [
     Difference("anvil-loading", r"test_status_says_what_a_load_has_left_out.*not ahead of the running chain",
                "anvil_loadState dropped a dump's receipts and logs, although the running chain had only empty blocks"),
+    Difference(
+        "anvil-exact", r"test_it_is_only_for_a_new_network_in_anvils_place.*TimeoutExpired.*'hardhat', '--exact'",
+        "It refused --exact with --like hardhat, so no network had Hardhat's base fee and snapshots."),
 ]
 
 

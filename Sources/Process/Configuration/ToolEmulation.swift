@@ -21,7 +21,7 @@ public struct ToolEmulation: Sendable {
     /// How the nodes behave.
     public var profile: ToolProfile {
         var profile: ToolProfile = self.tool?.profile ?? .geth
-        profile.isExact = self.exact && self.tool == .anvil
+        profile.hasExactOption = self.exact && profile.isDevelopmentNode
         profile.earliestBlock = self.earliestBlock
         profile.ordersByArrival = self.transactionOrder == .fifo
         profile.slotsPerEpoch = self.slotsPerEpoch ?? profile.slotsPerEpoch
@@ -69,7 +69,7 @@ extension TestnetManifest {
         // Frameworks set the base fee to 0 after connecting, which is not possible on a running chain.
         if !isChosen(\.baseFeePerGas) { self.baseFeePerGas = self.exact ? Self.defaultBaseFee : 0 }
         // As in anvil, block 1 has the base fee of block 0.
-        if self.exact { continuation.start.baseFee = self.baseFeePerGas }
+        if self.exact { continuation.start.baseFee = tool == .anvil ? self.baseFeePerGas : nil }
         if self.exact, !isChosen(\.blockReward) { self.blockReward = 0 }
         if !isChosen(\.accounts) { self.accounts = tool.profile.accounts }
     }

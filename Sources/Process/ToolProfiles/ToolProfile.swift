@@ -38,8 +38,10 @@ public struct ToolProfile: Sendable {
     /// Nil for geth.
     public var tool: EmulatedTool?
     public var isDevelopmentNode: Bool { tool?.isDevelopmentNode == true }
+    /// Whether the network has `--exact`. Only the rules that anvil and Hardhat share depend on this alone.
+    public var hasExactOption: Bool = false
     /// Whether the node also follows anvil in the cases in which `--like anvil` alone keeps a behavior of its own.
-    public var isExact: Bool = false
+    public var isExact: Bool { hasExactOption && tool == .anvil }
     /// The start of `web3_clientVersion`, by which test frameworks choose their methods.
     public var clientVersionPrefix: String = ""
 

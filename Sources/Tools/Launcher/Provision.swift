@@ -100,7 +100,10 @@ public struct Provision: Sendable {
                 emulation.tool == .kaia && !manifest.klaytnTransactions && manifest.parent == nil,
                 "like kaia requires Klaytn's transaction types: set \"klaytnTransactions\" to true"
             ),
-            (emulation.exact && emulation.tool != .anvil, "exact requires \"like\" to be \"anvil\" (--like anvil)"),
+            (
+                emulation.exact && !emulation.profile.isDevelopmentNode,
+                "exact requires \"like\" to be \"anvil\" or \"hardhat\" (--like)"
+            ),
             (
                 manifest.timestamp != nil && (!hasOverrides || manifest.shards != nil),
                 "timestamp requires cheat codes, and a chain without shards"

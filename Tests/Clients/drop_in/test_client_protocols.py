@@ -58,3 +58,26 @@ class Anvil(ExactNode):
         later = rpc.pay()
         rpc("evm_mine")
         self.assertCountEqual(rpc("eth_getBlockByNumber", "latest", False)["transactions"], [kept, later])
+
+
+class Hardhat(ExactNode):
+    tool = "hardhat"
+
+    def test_the_base_fee_follows_eip_1559(self):
+        self.assertEqual(self.rpc.head("baseFeePerGas"), GWEI)
+        self.rpc("evm_mine")
+        self.assertEqual(self.rpc.head("baseFeePerGas"), GWEI * 7 // 8)
+        self.assertEqual(self.base_fee_after_a_full_free_block(), 1)
+
+    def test_a_revert_invalidates_later_snapshots(self):
+        earlier, later = self.rpc("evm_snapshot"), self.rpc("evm_snapshot")
+        self.assertEqual([self.rpc("evm_revert", name) for name in (earlier, later, earlier)], [True, False, False])
+
+    def test_a_gas_price_excludes_a_fee_cap(self):
+        payment = {"from": DEV0, "to": DEV1, "gasPrice": hex(9 * GWEI), "maxFeePerGas": hex(9 * GWEI)}
+        self.assertEqual(self.rpc.error_code("eth_sendTransaction", payment), -32602)
+
+    def test_the_rules_of_anvil_alone_do_not_apply(self):
+        self.assertEqual(self.rpc("eth_getLogs", {"toBlock": "0xffff"}), [])
+        self.assertEqual(self.rpc.error_code("eth_getBalance", DEV0[2:]), -32602)
+        self.assertNotIn("blobGasPrice", mined(self.rpc, self.rpc.pay()))

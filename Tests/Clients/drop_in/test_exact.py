@@ -269,9 +269,9 @@ class Starting(unittest.TestCase):
                 self.assertEqual([rpc.head("baseFeePerGas"), rpc("evm_revert", snapshot), rpc("evm_revert", snapshot)], [GWEI, True, False])
                 run("down", "--dir", root / name)
 
-    def test_it_is_only_for_a_new_network_in_anvils_place(self):
+    def test_it_is_only_for_a_new_network_in_a_tools_place(self):
         folder = temporary_folder(self.addCleanup) / "net"
-        for done in [self.up(folder, "--exact"), run("anvil", *ONE_NODE, "--like", "hardhat", "--exact")]:
+        for done in [self.up(folder, "--exact"), self.up(folder, "--like", "kaia", "--exact")]:
             self.assertIn("exact requires", done.stderr)
         self.assertEqual(self.up(folder, "--like", "anvil").returncode, 0)
         run("down", "--dir", folder)

@@ -215,7 +215,7 @@ struct AnvilOptions: ParsableArguments {
         plan.height = number ?? plan.height
         // A fork continues with the height and the time of its pinned block.
         if !fork.arguments.isEmpty { (plan.height, plan.manifest.timestamp) = (nil, nil) }
-        if plan.manifest.exact { plan.manifest.earliestBlock = plan.height ?? 0 }
+        if plan.manifest.emulation.profile.isExact { plan.manifest.earliestBlock = plan.height ?? 0 }
         try applyChainOptions(to: &plan.manifest)
         applyNodeOptions(to: &plan.manifest)
         return plan
@@ -238,7 +238,7 @@ struct AnvilOptions: ParsableArguments {
         if let baseFee { manifest.choose(\.baseFeePerGas, UInt256(baseFee)) }
         if disableBlockGasLimit {
             // Clients read the limit as a JavaScript number, or give a transaction all of it.
-            manifest.choose(\.gasLimit, manifest.exact ? .max : TestnetManifest.transactionGasMax)
+            manifest.choose(\.gasLimit, manifest.emulation.profile.isExact ? .max : TestnetManifest.transactionGasMax)
         }
         manifest.timestamp = timestamp ?? manifest.timestamp
         (manifest.limitsTransactionGas, manifest.omitsCreate2Deployer) = (enableTxGasLimit, omitsCreate2Deployer)

@@ -8,6 +8,7 @@ import Launcher
 import NodeAPI
 import Primitives
 import StateFiles
+import ToolProfiles
 
 /// A network in anvil's place, and the cheat codes that it gets before the first client.
 struct AnvilPlan: Sendable {
@@ -28,7 +29,8 @@ struct AnvilPlan: Sendable {
     func continuedManifest(in temporary: TemporaryNetwork) async throws -> TestnetManifest {
         var manifest: TestnetManifest = manifest
         // As in anvil, the first block has the base fee of block 0, although that is empty.
-        manifest.continuation.start.baseFee = manifest.baseFeePerGas
+        let followsHardhat: Bool = manifest.exact && !manifest.emulation.profile.isExact
+        manifest.continuation.start.baseFee = followsHardhat ? nil : manifest.baseFeePerGas
         if hasOriginChainID { manifest.tieChainIDToOrigin() }
         manifest = try await pin(manifest, in: temporary)
         for warning in manifest.pinned?.warnings ?? [] { warn(warning) }

@@ -319,11 +319,11 @@ public final class SettingTable: Sendable {
     public let exact: NodeSetting<Bool> = .init(
         "exact", .bool, default: false, traits: [.needsCheatCodes, .fixed],
         """
-        If `like` is `"anvil"`: also follow anvil's [fees, snapshots and stricter checks](compatibility.md)
+        If `like` is `"anvil"` or `"hardhat"`: also follow its [fees, snapshots and stricter checks](compatibility.md)
         """,
         option: .init(
             "exact", implies: "true", group: .genesis,
-            help: "In anvil's place, also follow its fees, snapshots and stricter checks. This option is not anvil's."))
+            help: "Also follow the fees, snapshots and stricter checks of anvil or Hardhat, which lack this option."))
 
     public let automine: NodeSetting<Bool?> = .init(
         "automine", .optional(.bool), default: nil, shownAs: "`true` like anvil or Hardhat without a block time",

@@ -8,16 +8,16 @@ extension ToolDialect {
         guard tool.hasStrictParameters else { return }
         for (argument, parameter) in zip(arguments, parameters) {
             switch parameter.kind {
-            case .call: try Self.refuseConflicts(in: argument)
+            case .call: try refuseConflicts(in: argument)
             case .simulation:
                 for block in argument["blockStateCalls"]?.array ?? [] {
-                    for call in block["calls"]?.array ?? [] { try Self.refuseConflicts(in: call) }
+                    for call in block["calls"]?.array ?? [] { try refuseConflicts(in: call) }
                 }
             case .bundles:
                 for bundle in argument.array ?? [] {
-                    for call in bundle["transactions"]?.array ?? [] { try Self.refuseConflicts(in: call) }
+                    for call in bundle["transactions"]?.array ?? [] { try refuseConflicts(in: call) }
                 }
-            case .storageRequests where arguments.count < parameters.count:
+            case .storageRequests where tool.isExact && arguments.count < parameters.count:
                 // Clients recognize the error by the words of anvil's decoder.
                 throw .invalidParameters(
                     "the block is missing: expected tuple variant with \(parameters.count) elements")
@@ -26,10 +26,10 @@ extension ToolDialect {
         }
     }
 
-    private static func refuseConflicts(in call: JSONValue) throws(RPCError) {
+    private func refuseConflicts(in call: JSONValue) throws(RPCError) {
         func has(_ name: String) -> Bool { call[name]?.isNull == false }
         func digits(_ name: String) -> Substring? { call[name]?.string?.lowercased().trimmingPrefix("0x") }
-        if let data = digits("data"), let input = digits("input"), data != input {
+        if tool.isExact, let data = digits("data"), let input = digits("input"), data != input {
             throw .invalidParameters(
                 "both \"data\" and \"input\" are set and not equal. Please use \"input\" to pass transaction call data")
         }
