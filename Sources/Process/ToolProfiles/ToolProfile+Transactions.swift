@@ -18,6 +18,8 @@ extension ToolProfile {
     public var signsAsRequested: Bool { tool == .anvil }
     /// Whether `eth_estimateGas` returns the least sufficient gas limit, without geth's tolerance.
     public var estimatesExactly: Bool { tool == .anvil }
+    /// Whether a call or an estimate that names only a tip gets the fee cap of a sent transaction.
+    public var derivesFeeCaps: Bool { tool == .hardhat }
     /// Whether a call with a price and no gas limit gets only the gas that its sender can pay for.
     public var limitsCallsToBalance: Bool { tool == .anvil }
     /// Whether `eth_createAccessList` sees the block's base fee even if the request names no price.

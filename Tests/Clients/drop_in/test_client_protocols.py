@@ -81,3 +81,6 @@ class Hardhat(ExactNode):
         self.assertEqual(self.rpc("eth_getLogs", {"toBlock": "0xffff"}), [])
         self.assertEqual(self.rpc.error_code("eth_getBalance", DEV0[2:]), -32602)
         self.assertNotIn("blobGasPrice", mined(self.rpc, self.rpc.pay()))
+
+    def test_an_estimate_needs_no_fee_cap_beside_its_tip(self):
+        self.assertEqual(self.rpc("eth_estimateGas", {"from": DEV0, "to": DEV1, "maxPriorityFeePerGas": hex(GWEI)}), hex(21_000))

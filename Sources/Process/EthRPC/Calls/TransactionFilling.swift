@@ -123,13 +123,18 @@ extension RPCContext {
             // A tip that nobody named does not make a request wrong.
             return request.maxFeePerGas.map { ($0, min($0, usual)) } ?? (reserve &+ usual, usual)
         }
-        let (sum, overflow) = (baseFee &* 2).addingReportingOverflow(tip)
-        guard !overflow else { throw .server("max priority fee per gas is too high") }
+        let sum: UInt256 = try Self.defaultFeeCap(tip: tip, baseFee: baseFee)
         let cap = request.maxFeePerGas ?? sum
         guard cap >= tip || tool.signsAsRequested else {
             throw .server("maxFeePerGas (\(cap.quantity)) < maxPriorityFeePerGas (\(tip.quantity))")
         }
         return (cap, tip)
+    }
+
+    static func defaultFeeCap(tip: UInt256, baseFee: UInt256) throws(RPCError) -> UInt256 {
+        let (sum, overflow) = (baseFee &* 2).addingReportingOverflow(tip)
+        guard !overflow else { throw .server("max priority fee per gas is too high") }
+        return sum
     }
 }
 

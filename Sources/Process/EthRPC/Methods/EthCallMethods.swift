@@ -89,8 +89,12 @@ extension RPCContext {
     fileprivate func run(_ arguments: Arguments) throws(RPCError) -> CallRun {
         let tool: ToolProfile = tool(arguments)
         let request: CallRequest = try read(arguments, fromFirstAccount: tool.callsFromFirstAccount).request
-        guard tool.skipsCallChecks else { return try run(request, arguments) }
         var call: CallRun = try run(request, arguments)
+        if tool.derivesFeeCaps, request.maxFeePerGas == nil, let tip = request.maxPriorityFeePerGas, !tip.isZero {
+            let cap: UInt256 = try Self.defaultFeeCap(tip: tip, baseFee: call.header.baseFee)
+            call = try run(request.offering(cap: cap, tip: tip), arguments)
+        }
+        guard tool.skipsCallChecks else { return call }
         if tool.waivesLowCallPrices, request.content.maxFeePerGas < call.header.baseFee,
             !request.content.maxFeePerGas.isZero
         {
