@@ -1,46 +1,8 @@
 import Calls
-import Chain
 import Crypto
 import EthRPC
-import EthereumChain
 import JSON
 import Primitives
-
-/// Which of a chain's own blocks have transactions. It lets periodic dumps read each empty block only once.
-struct TransactionHeights: Sendable {
-    /// In ascending order.
-    private(set) var heights: [Height] = []
-    /// The last block that was read, and earlier ones from which reading continues after a rollback.
-    private var marks: [(height: Height, hash: Hash32)] = []
-
-    private static let markDistance: Height = 1_024
-
-    /// Reads the blocks from `first` to `last` that are new to it. Returns false if the time was not enough.
-    mutating func update(from first: Height, to last: Height, of chain: any ChainReader, within limit: TimeLimit?)
-        throws(ChainReadError) -> Bool
-    {
-        while let mark = marks.last {
-            if mark.height <= chain.headHeight, try chain.hash(ofBlockAt: mark.height) == mark.hash { break }
-            marks.removeLast()
-        }
-        var next: Height = marks.last.map { $0.height + 1 } ?? first
-        heights.removeSubrange(heights.index(from: next)...)
-        while next <= last {
-            let height: Height = min(try chain.emptyRun(at: next)?.upperBound ?? next, last)
-            guard let block = try chain.block(at: height) else {
-                throw .notRetained("block \(height) was rolled back during the dump: start again")
-            }
-            if !block.transactions.isEmpty { heights.append(height) }
-            if let mark = marks.last, mark.height / Self.markDistance == height / Self.markDistance {
-                marks.removeLast()
-            }
-            marks.append((height, block.hash))
-            next = height + 1
-            if limit?.isOver == true { break }
-        }
-        return next > last
-    }
-}
 
 /// The blocks of a loaded file that a dump keeps however old they are.
 struct LastingBlocks: Sendable {

@@ -21,7 +21,6 @@ package final class StateDumper: Sendable {
     fileprivate let sidecar: @Sendable (_ transaction: Hash32) throws(RPCError) -> BlobSidecar?
     /// By block. A periodic dump executes only the new blocks.
     fileprivate let executed: ExecutedBlocks<DumpedTransactions> = .init(bytesMax: StateDumper.executedBytesMax)
-    fileprivate let transactionHeights: Mutex<TransactionHeights> = .init(.init())
     fileprivate let lastingBlocks: Mutex<LastingBlocks?> = .init(nil)
     /// Of the dump that was continued last. Any other dump finds its place again by its cursor.
     private let paused: Mutex<(cursor: JSONValue, required: [Address], work: DumpWork)?> = .init(nil)
@@ -219,8 +218,9 @@ private struct DumpPartWriter {
     private func touched() throws(RPCError) -> [Address: Set<UInt256>] {
         var found: [Address: Set<UInt256>] = [:]
         guard isFork else { return found }
-        for height in try transactionHeights(within: nil) ?? [] {
-            guard let block = try block(from: height) else { break }
+        var start: Height = 0
+        while let height = try heightWithTransactions(from: start), let block = try block(from: height) {
+            start = height + 1
             for (address, slots) in try transactions(of: block)?.touched ?? [:] {
                 found[address, default: []].formUnion(slots)
             }
@@ -320,20 +320,16 @@ private struct DumpPartWriter {
         return found
     }
 
-    /// Nil if the time has ended before all new blocks were read.
-    private func transactionHeights(within limit: TimeLimit?) throws(RPCError) -> [Height]? {
-        var known: TransactionHeights = dumper.transactionHeights.withLock { $0 }
-        let isComplete: Bool = try reading { () throws(ChainReadError) in
-            try known.update(from: genesis.height + 1, to: cursor.height, of: chain, within: limit)
+    /// The next of the chain's own blocks that has any, up to the height of the dump.
+    private func heightWithTransactions(from start: Height) throws(RPCError) -> Height? {
+        guard case let first = max(start, genesis.height + 1), first <= cursor.height else { return nil }
+        return try reading { () throws(ChainReadError) in
+            try chain.heightWithTransactions(in: first...cursor.height, isLowest: true)
         }
-        guard cursor.version == version else { throw Self.spoiled }
-        dumper.transactionHeights.withLock { $0 = known }
-        return isComplete ? known.heights : nil
     }
 
     /// Writes the first block, the latest ones, and all that have transactions or a historical state.
     private mutating func addBlocks(keepingRecent count: UInt64) throws(RPCError) -> Bool {
-        guard let own = try transactionHeights(within: deadline) else { return false }
         let loaded: ArchivedChain? = chain as? ArchivedChain
         let lasting: LastingBlocks = try reading { () throws(ChainReadError) in
             if let known = dumper.lastingBlocks.withLock({ $0 }) { known } else { try LastingBlocks(of: loaded) }
@@ -353,7 +349,8 @@ private struct DumpPartWriter {
         }
         while true {
             let start: Height = cursor.block
-            let kept: Height = lasting.heights.first(from: start) ?? own.first(from: start) ?? .max
+            let own: Height? = try heightWithTransactions(from: start)
+            let kept: Height = lasting.heights.first(from: start) ?? own ?? .max
             guard
                 case (var item, let height)? = try blockItem(
                     from: start <= first ? first : min(kept, max(start, recent)))
@@ -404,9 +401,9 @@ private struct DumpPartWriter {
             list == .states
             ? max(chain.oldestState, cursor.height - min(cursor.height, Self.statesMax))
             : firstOwnHeight
-        guard let heights = list == .transactions ? try transactionHeights(within: deadline) : [] else { return false }
         let listed: [Address: Set<UInt256>] = list == .states ? try touched() : [:]
-        while let next = list == .transactions ? heights.first(from: cursor.block) : max(first, cursor.block),
+        while let next = try list == .transactions
+            ? heightWithTransactions(from: cursor.block) : max(first, cursor.block),
             let block = try block(from: next)
         {
             let height: Height = block.header.number
