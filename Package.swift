@@ -280,14 +280,16 @@ let featureServices: [Target] = [
         "ChannelService",
         uses: [
             "Platform", "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain",
-            "ChannelAgents", "Coordination", "Network", "RPCServer", "Configuration", "ChainClient", "NodeHost",
+            "ChannelAgents", "Coordination", "Network", "RPCServer", "NodeAPI", "Configuration", "ChainClient",
+            "NodeHost",
             "ServiceHost", .nio, .nioHTTP1,
         ]),
     shell(
         "PlasmaService",
         uses: [
             "Primitives", "Crypto", "JSON", "Chain", "Validation", "ChainAccess", "OffChain", "PlasmaAgents",
-            "Coordination", "RPCServer", "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nioHTTP1,
+            "Coordination", "RPCServer", "NodeAPI", "Configuration", "ChainClient", "NodeHost", "ServiceHost",
+            .nioHTTP1,
         ]),
     shell(
         "ShardService",
@@ -678,8 +680,8 @@ let featuresTests: [Target] = [
     tests(
         "GatewayTests",
         uses: [
-            "Primitives", "JSON", "Chain", "GatewayAgents", "RPCServer", "EthRPC", "Providers", "ChainClient",
-            "GatewayService", .nio, .nioPosix,
+            "Primitives", "JSON", "Chain", "GatewayAgents", "RPCServer", "NodeAPI", "EthRPC", "Providers",
+            "ChainClient", "GatewayService", .nio, .nioPosix,
         ]),
     tests(
         "ShardTests",

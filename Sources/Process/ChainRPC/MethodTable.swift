@@ -30,10 +30,11 @@ private func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) 
     table += context.featureMethods
     if case .own(let chain) = context.profile.rules, chain.rules.isForDevelopment {
         table += developmentMethods(context)
-        table += anvilAliases(of: table)
+        table += conditionalSendMethods(reusing: table)
     }
     if case .own = context.profile.rules { table += kaiaDebugMethods(context, besides: table) }
     if let network = context.network { table += networkMethods(network, commanding: testnet != nil) }
+    if case .own = context.profile.rules { table += table.missingAliases }
     table = context.adapted(table)
     return table + discoveryMethods(documenting: table, as: Vocabulary.api(version: context.clientVersion))
 }

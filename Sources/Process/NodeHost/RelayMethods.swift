@@ -11,7 +11,8 @@ extension RPCConfiguration {
         featureMethods.append { _ in network.methods }
         methodAdapters.append { table, context in
             let relay: RequestRelay = .init(
-                network: network, token: token, ownMethods: Set(table.map(\.name)),
+                network: network, token: token,
+                ownControls: Set(table.filter { $0.identity.traits.effect == .control }.map(\.name)),
                 hasCheatCodes: rules.isForDevelopment)
             return table + [relay.method(batchMax: context.limits.batchMax, largeAnswers: context.largeAnswers)]
         }
@@ -23,17 +24,12 @@ private struct RequestRelay: Sendable {
     let network: any LaunchedNetwork
     /// This node's `rpcToken`.
     let token: String?
-    let ownMethods: Set<String>
+    /// The methods by which this node lets clients control the network.
+    let ownControls: Set<String>
     let hasCheatCodes: Bool
 
     /// Less than the time after which the server gives up on a request.
     private static let timeoutMax: Duration = .seconds(29)
-    /// The protected methods of other namespaces sign, and are never passed on.
-    private static let controlPrefixes: [String] = ["testnet_", "anvil_", "hardhat_", "evm_", "debug_"]
-    /// These would relay again, or start a process.
-    private static let excluded: Set<String> = [
-        RelayAPI.relay.name, TestnetAPI.command(accepting: "").name, TestnetAPI.proposeBlock.name,
-    ]
 
     /// The client chooses a member by name, so it cannot make the node connect to any other address.
     func method(batchMax: Int, largeAnswers: LargeAnswers) -> RPCMethod {
@@ -77,10 +73,10 @@ private struct RequestRelay: Sendable {
     }
 
     private func check(_ method: String, _ parameters: [JSONValue], _ access: ClientAccess) throws(RPCError) {
-        let isOpen: Bool = OpenMethods.contains(method)
-        guard !Self.excluded.contains(method),
-            isOpen || (ownMethods.contains(method) && Self.controlPrefixes.contains(where: method.hasPrefix))
-        else {
+        let traits: MethodTraits = MethodCatalog.identity(of: method).traits
+        let isOpen: Bool = !traits.effect.needsToken
+        // Methods that sign are never passed on.
+        guard !traits.has(.notRelayed), isOpen || ownControls.contains(method) else {
             let missing: RPCError = .methodNotFound(method)
             throw RPCError(code: missing.code, message: "\(missing.message) through this node's \(RelayAPI.relay.name)")
         }

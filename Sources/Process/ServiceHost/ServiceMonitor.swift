@@ -3,6 +3,7 @@ import Configuration
 import Coordination
 import Health
 import JSON
+package import NodeAPI
 package import NodeHost
 package import RPCServer
 
@@ -12,15 +13,18 @@ package struct ServiceMonitor: Sendable {
     private let checkName: String
     private let network: String
 
-    /// - Parameter methods: Further JSON-RPC methods. They get the network's directory.
+    /// - Parameters:
+    ///   - listing: The method that lists the services.
+    ///   - methods: Further JSON-RPC methods. They get the network's directory.
     package static func nodeExtension(
-        for kind: ServiceKind, checkName: String, in node: NodeContext, methods: (String) -> [RPCMethod] = { _ in [] },
+        for kind: ServiceKind, checkName: String, listing: NetworkMethod, in node: NodeContext,
+        methods: (String) -> [RPCMethod] = { _ in [] },
         terms: @escaping @Sendable (ServiceFolder) throws -> RollbackGuard.Terms
     ) -> NodeExtension {
         guard node.network != nil else { return NodeExtension() }
         let monitor = ServiceMonitor(kind: kind, checkName: checkName, network: node.networkDirectory)
         let (all, rollbackGuard) = (
-            [monitor.method] + methods(monitor.network), RollbackGuard(kind, in: node, terms: terms)
+            [monitor.method(listing)] + methods(monitor.network), RollbackGuard(kind, in: node, terms: terms)
         )
         var result = NodeExtension(methods: { _ in all })
         result.healthChecks = { _ in await monitor.checks() }
@@ -64,9 +68,9 @@ package struct ServiceMonitor: Sendable {
         try await ServiceReport.all(of: kind.folders(in: network).filter { !$0.isDisabled })
     }
 
-    private var method: RPCMethod {
+    private func method(_ listing: NetworkMethod) -> RPCMethod {
         let nodes: MethodDeclaration<Void, [ServiceReport]> = .init(
-            "\(kind.name)_nodes",
+            listing,
             "Returns the \(kind.noun)s that run beside this network: name, role, url, and the node's status, or null if it "
                 + "does not respond.", result: "array of objects", .array(ServiceReport.format))
         return .asking(nodes) { _ throws(RPCError) in

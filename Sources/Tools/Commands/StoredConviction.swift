@@ -19,7 +19,7 @@ struct StoredConviction: JSONDocument {
     }
 
     static let method: MethodDeclaration<String, [StoredConviction]?> = .init(
-        "council_storedFaults",
+        NetworkMethod.council_storedFaults,
         "Returns the faults that another node of this chain has stored, or null if the nodes share no directory.",
         .required("node", .textArgument), result: "array of objects or null", .nullable(.array(format)))
 }

@@ -21,7 +21,8 @@ package struct LoggedNotice: JSONDocument {
     }
 
     package static let method: MethodDeclaration<(UInt64?, Bool?), [LoggedNotice]> = .init(
-        "council_notices", "Returns the latest signs of faults that this node has logged, such as refused proposals.",
+        NetworkMethod.council_notices,
+        "Returns the latest signs of faults that this node has logged, such as refused proposals.",
         .optional("after", .quantityArgument), .optional("droppedPeers", .flagArgument), result: "array of objects",
         .array(format))
 

@@ -38,6 +38,12 @@ class History(WithOrigin):
                 ("eth_getTransactionByHash", old["transactionHash"]), ("eth_getLogs", {"blockHash": old["blockHash"]}),
                 ("debug_traceTransaction", old["transactionHash"]), ("eth_getProof", CONTRACT, [], "0x4")]:
             self.assertEqual(rpc(method, *parameters), self.origin(method, *parameters), method)
+        for method, original in [
+                ("ots_getInternalOperations", None), ("ots_getTransactionError", None),
+                ("kaia_getTransactionBySenderTxHash", "eth_getTransactionByHash"),
+                ("klay_getTransactionReceiptBySenderTxHash", "eth_getTransactionReceipt")]:
+            self.assertEqual(rpc(method, old["transactionHash"]), self.origin(original or method, old["transactionHash"]), method)
+            self.assertIsNotNone(rpc(method, own["transactionHash"]), method)
         self.assertIsNone(rpc("eth_getTransactionReceipt", later["transactionHash"]))
         self.assertIsNone(rpc("eth_getBlockByHash", later["blockHash"], False))
         self.assertEqual([slot_of(rpc, 2, block) for block in ("0x1", {"blockHash": old["blockHash"]}, "0x4")], [0, 12, 12])

@@ -29,13 +29,14 @@ from support.network import Network
 TOKEN = "a-token-for-the-access-tests"
 BEARER = f"Bearer {TOKEN}"
 UNAUTHORIZED, UNKNOWN_METHOD, INVALID_ARGUMENT = 4100, -32601, -32602
-# The server lists what is open. These patterns say independently what must be protected.
+# The server declares what each method does. These patterns say independently what must be protected.
 CONTROLS = re.compile(
     r"(anvil|hardhat|evm|tenderly|personal|testnet)_|\w+_(sign|sendTransaction|sendUnsigned|resend)"
     r"|(debug_(setHead|clearTxpool)|council_followParent|governance_vote|istanbul_(propose|discard))$"
 )
 READS = re.compile(
     r"(anvil|hardhat)_(get(Automine|GenesisTime|IntervalMining|LastBlockWallTime)|metadata|nodeInfo)$"
+    r"|anvil_getBlob(ByHash|sByTransactionHash)$|personal_(ecRecover|listAccounts)$"
     r"|testnet_(clockSkew|dryRun|explain|injection\w+|listFaults|network|snapshotContent|wait|waitForEvent)$"
 )
 

@@ -51,7 +51,8 @@ struct `A declared document` {
 
 struct `A declared method` {
     private let method = MethodDeclaration<(UInt64, Bool?), Order>(
-        "shop_order", "Returns an order.", .required("id", .quantityArgument), .optional("full", .flagArgument),
+        MethodIdentity("shop_order", MethodTraits(.read)), "Returns an order.", .required("id", .quantityArgument),
+        .optional("full", .flagArgument),
         result: "object", Order.format)
 
     @Test func `gives the server the parameters of the client`() throws {

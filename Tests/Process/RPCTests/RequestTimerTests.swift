@@ -9,7 +9,8 @@ import Testing
 @Suite(.timeLimit(.minutes(5))) struct RequestTimerTests {
     @Test func `a method that suspends its timeout is answered after it`() async throws {
         let slow: RPCMethod = .init(
-            "eth_slow", "Outlasts the timeout.", [], result: "boolean",
+            MethodIdentity("eth_slow", MethodTraits(.read, flags: [.awaitsNewChain])), "Outlasts the timeout.", [],
+            result: "boolean",
             .asking { _, writer throws(RPCError) in
                 RequestTimer.suspend()
                 defer { RequestTimer.resume() }

@@ -2,22 +2,24 @@
 ///
 /// The server adds a body to make a row of its method table, from which `rpc.discover` and the reference come. A client
 /// calls the declaration like a function to make a request. `Parameters` is `Void`, one type or a tuple.
-package struct MethodDeclaration<Parameters, Value>: Sendable {
+package struct MethodDeclaration<Parameters, Value>: NamedMethod {
     package let description: MethodDescription
     package let result: JSONFormat<Value>
     package let readParameters: @Sendable ([JSONValue]) throws(InvalidArgument) -> Parameters
     private let writeParameters: @Sendable (Parameters) -> [JSONValue]
 
     package var name: String { description.name }
+    package var identity: MethodIdentity { description.identity }
 
     /// - Parameter words: What the reference calls the result.
     private init(
-        _ name: String, _ summary: String, _ parameters: [Parameter], _ words: String, _ result: JSONFormat<Value>,
+        _ method: any NamedMethod, _ summary: String, _ parameters: [Parameter], _ words: String,
+        _ result: JSONFormat<Value>,
         read: @escaping @Sendable ([JSONValue]) throws(InvalidArgument) -> Parameters,
         write: @escaping @Sendable (Parameters) -> [JSONValue]
     ) {
         description = MethodDescription(
-            name: name, summary: summary, parameters: parameters, result: words, resultSchema: result.schema)
+            method, summary: summary, parameters: parameters, result: words, resultSchema: result.schema)
         (self.result, readParameters, writeParameters) = (result, read, write)
     }
 
@@ -29,29 +31,29 @@ package struct MethodDeclaration<Parameters, Value>: Sendable {
     }
 
     package init(
-        _ name: String, _ summary: String, result words: String, _ result: JSONFormat<Value>
+        _ method: any NamedMethod, _ summary: String, result words: String, _ result: JSONFormat<Value>
     ) where Parameters == Void {
-        self.init(name, summary, [], words, result, read: { _ in }, write: { [] })
+        self.init(method, summary, [], words, result, read: { _ in }, write: { [] })
     }
 
     package func callAsFunction() -> RPCRequest<Value> where Parameters == Void { self(()) }
 
     package init(
-        _ name: String, _ summary: String, _ first: TypedParameter<Parameters>, result words: String,
+        _ method: any NamedMethod, _ summary: String, _ first: TypedParameter<Parameters>, result words: String,
         _ result: JSONFormat<Value>
     ) {
         self.init(
-            name, summary, [first.description], words, result,
+            method, summary, [first.description], words, result,
             read: { values throws(InvalidArgument) in try first.value(at: 0, in: values) },
             write: { [first.format.write($0)] })
     }
 
     package init<First, Second>(
-        _ name: String, _ summary: String, _ first: TypedParameter<First>, _ second: TypedParameter<Second>,
+        _ method: any NamedMethod, _ summary: String, _ first: TypedParameter<First>, _ second: TypedParameter<Second>,
         result words: String, _ result: JSONFormat<Value>
     ) where Parameters == (First, Second) {
         self.init(
-            name, summary, [first.description, second.description], words, result,
+            method, summary, [first.description, second.description], words, result,
             read: { values throws(InvalidArgument) in
                 try (first.value(at: 0, in: values), second.value(at: 1, in: values))
             }, write: { [first.format.write($0.0), second.format.write($0.1)] })
@@ -61,11 +63,11 @@ package struct MethodDeclaration<Parameters, Value>: Sendable {
     where Parameters == (First, Second) { self((first, second)) }
 
     package init<First, Second, Third>(
-        _ name: String, _ summary: String, _ first: TypedParameter<First>, _ second: TypedParameter<Second>,
+        _ method: any NamedMethod, _ summary: String, _ first: TypedParameter<First>, _ second: TypedParameter<Second>,
         _ third: TypedParameter<Third>, result words: String, _ result: JSONFormat<Value>
     ) where Parameters == (First, Second, Third) {
         self.init(
-            name, summary, [first.description, second.description, third.description], words, result,
+            method, summary, [first.description, second.description, third.description], words, result,
             read: { values throws(InvalidArgument) in
                 try (first.value(at: 0, in: values), second.value(at: 1, in: values), third.value(at: 2, in: values))
             }, write: { [first.format.write($0.0), second.format.write($0.1), third.format.write($0.2)] })
@@ -76,12 +78,12 @@ package struct MethodDeclaration<Parameters, Value>: Sendable {
     > where Parameters == (First, Second, Third) { self((first, second, third)) }
 
     package init<First, Second, Third, Fourth>(
-        _ name: String, _ summary: String, _ first: TypedParameter<First>, _ second: TypedParameter<Second>,
+        _ method: any NamedMethod, _ summary: String, _ first: TypedParameter<First>, _ second: TypedParameter<Second>,
         _ third: TypedParameter<Third>, _ fourth: TypedParameter<Fourth>, result words: String,
         _ result: JSONFormat<Value>
     ) where Parameters == (First, Second, Third, Fourth) {
         self.init(
-            name, summary, [first.description, second.description, third.description, fourth.description], words,
+            method, summary, [first.description, second.description, third.description, fourth.description], words,
             result,
             read: { values throws(InvalidArgument) in
                 try (

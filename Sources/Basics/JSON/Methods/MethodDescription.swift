@@ -1,6 +1,6 @@
-/// What documentation says of a method.
+/// A method, and what documentation says of it.
 package struct MethodDescription: Sendable {
-    package let name: String
+    package let identity: MethodIdentity
     package let summary: String
     package let parameters: [Parameter]
     /// What the result is, in words that `Vocabulary` knows where they have a shape.
@@ -8,9 +8,13 @@ package struct MethodDescription: Sendable {
     /// The JSON schema of the result; nil to derive it from the words of `result`.
     package var resultSchema: JSONValue?
 
-    package init(name: String, summary: String, parameters: [Parameter], result: String, resultSchema: JSONValue? = nil)
-    {
-        (self.name, self.summary, self.parameters) = (name, summary, parameters)
+    package var name: String { identity.name }
+
+    package init(
+        _ method: any NamedMethod, summary: String, parameters: [Parameter], result: String,
+        resultSchema: JSONValue? = nil
+    ) {
+        (identity, self.summary, self.parameters) = (method.identity, summary, parameters)
         (self.result, self.resultSchema) = (result, resultSchema)
     }
 }

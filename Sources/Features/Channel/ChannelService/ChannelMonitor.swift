@@ -1,6 +1,7 @@
 import ABI
 import ChainAccess
 import ChannelAgents
+import NodeAPI
 package import NodeHost
 import Primitives
 package import ServiceHost
@@ -11,7 +12,7 @@ extension ServiceKind {
 
 /// What a chain node does for the channel nodes that run beside it.
 package func channelMonitor(in node: NodeContext) -> NodeExtension {
-    ServiceMonitor.nodeExtension(for: .channel, checkName: "channels", in: node) { folder in
+    ServiceMonitor.nodeExtension(for: .channel, checkName: "channels", listing: .channel_nodes, in: node) { folder in
         let contracts = try ChannelContracts.shipped(timeout: folder.channelConfiguration().timeout)
         return RollbackGuard.Terms(contracts: [contracts.registry, contracts.token, contracts.network]) {
             $0.flatMap(commitments)

@@ -1,4 +1,5 @@
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 
@@ -10,15 +11,15 @@ func subbridgeMethods(parent: (any ParentService)?) -> [RPCMethod] {
     }
     return [
         RPCMethod(
-            "subbridge_getAnchoring", "Returns whether this node submits checkpoints to the parent chain.",
+            NetworkMethod.subbridge_getAnchoring, "Returns whether this node submits checkpoints to the parent chain.",
             result: "true or false", .immediate { _, writer in writer.bool(parent?.relayAccount != nil) }),
         RPCMethod(
-            "subbridge_getAnchoringPeriod",
+            NetworkMethod.subbridge_getAnchoringPeriod,
             "Returns the number of blocks between checkpoints when no cross-chain message is pending.",
             result: "number",
             .immediate { _, writer throws(RPCError) in writer.number(Int(clamping: try known(parent).period)) }),
         RPCMethod(
-            "subbridge_getLatestAnchoredBlockNumber",
+            NetworkMethod.subbridge_getLatestAnchoredBlockNumber,
             "Returns the number of the last block checkpointed on the parent chain.",
             result: "number",
             .asking { _, writer throws(RPCError) in
@@ -30,11 +31,11 @@ func subbridgeMethods(parent: (any ParentService)?) -> [RPCMethod] {
                 }
             }),
         RPCMethod(
-            "subbridge_getParentOperatorAddr",
+            NetworkMethod.subbridge_getParentOperatorAddr,
             "Returns the account that pays for this node's transactions on the parent chain.",
             result: "address or null", relayAccount),
         RPCMethod(
-            "subbridge_getChildOperatorAddr",
+            NetworkMethod.subbridge_getChildOperatorAddr,
             "Returns the account that pays for relaying messages from the parent chain to this chain.",
             result: "address or null", relayAccount),
     ]

@@ -1,16 +1,17 @@
 package import EconomyContracts
 package import JSON
+import NodeAPI
 package import Primitives
 
 /// The methods of the `economy_` namespace. All amounts are in peb.
 package enum EconomyAPI {
     package static let status: MethodDeclaration<Void, EconomyStatus> = .init(
-        "economy_status",
+        NetworkMethod.economy_status,
         "Returns the current epoch, the total supply, and each validator's stake and balance, in peb.",
         result: "object", EconomyStatus.format)
 
     package static let contributions: MethodDeclaration<UInt64?, EpochRewards?> = .init(
-        "economy_contributions",
+        NetworkMethod.economy_contributions,
         "Returns the rewards paid for an epoch: recipients, reasons and amounts in peb. Defaults to the last "
             + "completed epoch.",
         .optional("epoch", .quantityArgument), result: "object or null", .nullable(EpochRewards.format))

@@ -1,6 +1,7 @@
 import Chain
 import Configuration
 import JSON
+import NodeAPI
 import Primitives
 
 /// What an origin that is a development node like anvil says about itself. Other origins are not asked.
@@ -11,11 +12,11 @@ struct DevelopmentOrigin: Sendable {
     var instance: Hash32?
 
     static let nodeInfo: MethodDeclaration<Void, JSONValue> = .init(
-        "anvil_nodeInfo", "Returns the origin's settings.", result: "object", .any)
+        CheatCodeMethod.anvil_nodeInfo, "Returns the origin's settings.", result: "object", .any)
     private static let metadata: MethodDeclaration<Void, JSONValue> = .init(
-        "anvil_metadata", "Returns the origin's identity.", result: "object", .any)
+        CheatCodeMethod.anvil_metadata, "Returns the origin's identity.", result: "object", .any)
     private static let configuration: MethodDeclaration<Void, JSONValue> = .init(
-        "eth_config", "Returns the origin's rules (EIP-7910).", result: "object", .any)
+        EthMethod.eth_config, "Returns the origin's rules (EIP-7910).", result: "object", .any)
 
     /// A proxy may refuse these methods, and the origin then counts as any other.
     static func ask(_ client: OriginClient) async -> DevelopmentOrigin {

@@ -22,65 +22,49 @@ private enum Subject {
     case proof(Int)
     /// The transaction in argument 0.
     case transaction
+    /// The transaction whose sender transaction hash is argument 0.
+    case senderHash
     /// The logs of a block that the filter names by hash. Ranges are split where logs are collected.
     case logs
     /// The fees of the blocks up to argument 1.
     case fees
     /// The block in argument 0, in a form that the origin does not have.
     case ownFormat
-}
 
-private let subjects: [(methods: [String], subject: Subject)] = [
-    (
-        [
-            "eth_getBlockByNumber", "eth_getBlockByHash", "eth_getHeaderByNumber", "eth_getHeaderByHash",
-            "eth_getBlockReceipts", "eth_getBlockTransactionCountByNumber", "eth_getBlockTransactionCountByHash",
-            "eth_getTransactionByBlockNumberAndIndex", "eth_getTransactionByBlockHashAndIndex",
-            "eth_getRawTransactionByBlockNumberAndIndex", "eth_getRawTransactionByBlockHashAndIndex",
-            "eth_getUncleByBlockNumberAndIndex", "eth_getUncleByBlockHashAndIndex", "eth_getUncleCountByBlockNumber",
-            "eth_getUncleCountByBlockHash", "debug_getRawBlock", "debug_getRawHeader", "debug_getRawReceipts",
-            "debug_traceBlockByNumber", "debug_traceBlockByHash", "trace_block", "trace_replayBlockTransactions",
-            "debug_getRawTransactions", "trace_blockOpcodeGas", "debug_accountInfoAt",
-        ], .block
-    ),
-    (
-        [
-            "eth_getBalance", "eth_getTransactionCount", "eth_getCode", "eth_call", "eth_estimateGas",
-            "eth_createAccessList", "eth_getAccountInfo", "trace_callMany",
-        ], .state(1)
-    ),
-    (["eth_getStorageAt", "trace_call", "trace_rawTransaction"], .state(2)),
-    (["eth_getAccount"], .account), (["debug_traceCall"], .tracedCall),
-    (["eth_getProof"], .proof(2)),
-    (
-        [
-            "eth_getTransactionByHash", "eth_getTransactionReceipt", "eth_getRawTransactionByHash",
-            "debug_getRawTransaction", "debug_traceTransaction", "trace_transaction", "trace_replayTransaction",
-            "trace_transactionOpcodeGas", "trace_get", "ots_traceTransaction",
-        ], .transaction
-    ),
-    (["eth_getLogs"], .logs), (["eth_feeHistory"], .fees),
-    (
-        [
-            "ots_getBlockDetails", "ots_getBlockDetailsByHash", "ots_getBlockTransactions",
-            "eth_getBlockWithConsensusInfoByHash", "eth_getBlockWithConsensusInfoByNumber",
-        ], .ownFormat
-    ),
-]
+    /// Nil if the method's own body answers for all blocks.
+    init?(_ method: MethodIdentity) {
+        guard let subject = method.traits.subject, !method.traits.has(.notForwarded) else { return nil }
+        switch (method.originalName, subject) {
+        // Klaytn's accounts have a form of their own.
+        case (EthMethod.eth_getAccount.rawValue, _): self = method.name == method.originalName ? .account : .proof(1)
+        case (EthMethod.eth_getProof.rawValue, .state(let index, _)): self = .proof(index)
+        case (EthMethod.eth_feeHistory.rawValue, _): self = .fees
+        case (DebugMethod.debug_traceCall.rawValue, _): self = .tracedCall
+        case (KaiaMethod.klay_getTransactionBySenderTxHash.rawValue, _),
+            (KaiaMethod.klay_getTransactionReceiptBySenderTxHash.rawValue, _):
+            self = .senderHash
+        case (_, .block(0)), (_, .blockHash): self = method.traits.has(.ownFormat) ? .ownFormat : .block
+        case (_, .state(let index, nil)): self = .state(index)
+        case (_, .transaction): self = .transaction
+        case (_, .range): self = .logs
+        case (_, .block), (_, .state), (_, .head), (_, .search), (_, .stream): return nil
+        }
+    }
+}
 
 /// The table, with rows that pass questions about earlier blocks on to `history`.
 func passingOnHistory(_ table: [RPCMethod], _ context: RPCContext, _ history: any ChainHistory) -> [RPCMethod] {
     table.map { method in
+        guard let subject = Subject(method.identity) else { return method }
         // Klaytn's and Erigon's names get the origin's answer in Ethereum's form.
-        let family: Substring = method.name.prefix { $0 != "_" }
-        let name: String =
-            ["klay", "kaia", "erigon"].contains(family) ? "eth" + method.name.dropFirst(family.count) : method.name
-        guard let listed = subjects.first(where: { $0.methods.contains(name) })?.subject else { return method }
-        // Klaytn's accounts have a form of their own.
-        let subject: Subject = if case .account = listed, name != method.name { .proof(1) } else { listed }
+        var name: String = method.identity.originalName
+        if case .senderHash = subject {
+            // Few origins have these methods. Without a fee payer, both hashes of a transaction are the same.
+            name = method.identity.traits.content == .receipt ? EthAPI.receipt.name : EthAPI.transaction.name
+        }
         let route: HistoryRoute = .init(method: name, subject: subject, context: context, history: history)
         switch (method.body, subject) {
-        case (.reading(let own), .transaction):
+        case (.reading(let own), .transaction), (.reading(let own), .senderHash):
             return method.replacing(
                 .asking { arguments, writer throws(RPCError) in
                     guard let result = try await route.result(arguments) else { return try own(arguments, &writer) }
@@ -136,8 +120,12 @@ private struct HistoryRoute: Sendable {
     private var pin: Origin.Pin { history.lastBlock }
 
     func result(_ arguments: Arguments) async throws(RPCError) -> JSONValue? {
-        if case .account = subject { return try await account(arguments) }
-        guard case .transaction = subject else { return try blockResult(arguments) }
+        switch subject {
+        case .account: return try await account(arguments)
+        case .senderHash: if try context.sealed(arguments.hash(0), as: \.senderHash) != nil { return nil }
+        case .transaction: break
+        default: return try blockResult(arguments)
+        }
         guard let hash = try? arguments.hash(0), try await context.envelope(of: hash) == nil,
             try isOfHistory(hash, as: context.tool(arguments))
         else { return nil }
@@ -171,7 +159,7 @@ private struct HistoryRoute: Sendable {
                 return nil
             }
             throw .server("block \(height) is the origin's: use eth_getBlockByNumber")
-        case .transaction, .fees: return nil
+        case .transaction, .senderHash, .fees: return nil
         }
     }
 

@@ -47,30 +47,20 @@ struct OriginLagCheck {
     /// One answer is compared with at most this many blocks. An answer that covers more stays unconfirmed.
     private static let blocksMax: Height = 32
     private static let emptyBloom: LogsBloom = .init(Bytes(repeating: 0, count: LogsBloom.byteCount))
-    /// They return something for every mined transaction, or for every block with transactions.
-    private static let neverEmpty: Set<String> = [
-        "eth_getTransactionByHash", "eth_getTransactionReceipt", "eth_getRawTransactionByHash",
-        "debug_getRawTransaction", "eth_getBlockReceipts", "debug_getRawReceipts", "debug_getRawTransactions",
-    ]
-    /// Methods with these prefixes return null only if the server lacks the block.
-    private static let neverNull: [String] = [
-        "eth_getBlockBy", "eth_getBlockReceipts", "eth_getUncleCount", "debug_trace", "trace_block", "trace_replay",
-        "trace_transaction",
-    ]
 
     /// Whether a server that lacks a block could return this, without an error.
     static func isSuspect(_ result: JSONValue, of request: RawRequest) -> Bool {
         switch request.method {
         case EthAPI.logs.name: return true
         case EthAPI.transaction.name: return result["blockNumber"]?.word == nil
-        case "eth_feeHistory":
+        case EthAPI.feeHistory.name:
             guard let first = result["oldestBlock"]?.word, let count = result["gasUsedRatio"]?.array?.count,
                 let last = request.parameters.dropFirst().first?.word
             else { return true }
             return first &+ UInt256(UInt64(count)) <= last
         default:
             return result.isNull || result.array?.isEmpty == true
-                || (result == "0x" && request.method.contains("_getRaw"))
+                || (result == "0x" && MethodCatalog.identity(of: request.method).traits.has(.encoded))
         }
     }
 
@@ -110,13 +100,15 @@ struct OriginLagCheck {
     }
 
     private static func contradicts(_ result: JSONValue, of request: RawRequest, _ block: CheckedBlock) -> Bool {
-        let method: String = request.method
-        if method.hasSuffix("AndIndex") {
-            let items: [JSONValue] = method.contains("Uncle") ? block.json["uncles"]?.array ?? [] : block.transactions
+        let traits: MethodTraits = MethodCatalog.identity(of: request.method).traits
+        if traits.has(.indexesTransactions) || traits.has(.indexesUncles) {
+            let items: [JSONValue] = traits.has(.indexesUncles) ? block.json["uncles"]?.array ?? [] : block.transactions
             return request.parameters.last?.word?.asUInt64.map { $0 < items.count } ?? false
         }
-        if method == "eth_feeHistory" || (neverEmpty.contains(method) && !block.transactions.isEmpty) { return true }
-        return result.isNull && neverNull.contains(where: method.hasPrefix)
+        if request.method == EthAPI.feeHistory.name || (traits.has(.neverEmpty) && !block.transactions.isEmpty) {
+            return true
+        }
+        return result.isNull && (traits.has(.neverNull) || traits.content == .traces)
     }
 
     /// A range may have been split between servers, so any block can be missing, and not only the last ones.

@@ -18,7 +18,7 @@ struct PinnedBlock: Sendable {
     var development: DevelopmentOrigin = .init()
 
     private static let versionMethod: MethodDeclaration<Void, String> = .init(
-        "web3_clientVersion", "Returns the name and version of the origin's software.", result: "text", .string)
+        EthMethod.web3_clientVersion, "Returns the name and version of the origin's software.", result: "text", .string)
 
     private struct CacheRecord: JSONDocument {
         var chainID: UInt64 = 0

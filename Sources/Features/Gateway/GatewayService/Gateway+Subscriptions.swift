@@ -81,7 +81,7 @@ extension Gateway {
             return record(decision, nil, "skipped a notification\(about)")
         }
         sink.send(result, for: subscription)
-        if MethodTraits.of(subscription.topic.name).hasReceipts { _ = noteReceipts(in: result) }
+        if MethodTraits.of(topic: subscription.topic.name).hasReceipts { _ = noteReceipts(in: result) }
         guard let decision = strike(.socketRepeat, in: decisions) else { return }
         record(decision, nil, "repeated a notification\(about)")
         sink.send(result, for: subscription)

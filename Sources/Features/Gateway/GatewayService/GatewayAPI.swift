@@ -5,30 +5,33 @@ package import Primitives
 /// The gateway's own JSON-RPC methods. No fault applies to them.
 package enum GatewayAPI {
     package static let status: MethodDeclaration<Void, GatewayStatus> = .init(
-        "gateway_status", "Returns the upstreams and the faults.", result: "object", GatewayStatus.format)
+        NetworkMethod.gateway_status, "Returns the upstreams and the faults.", result: "object", GatewayStatus.format)
 
     /// The nodes of a network relay the status to the dashboard.
     static let relayedStatus: MethodDeclaration<Void, GatewayStatus?> = .init(
-        status.name,
+        status,
         "Returns the faults of this network's gateway and the latest requests that they have disturbed, or null if "
             + "none is running.", result: "object or null", .nullable(GatewayStatus.format))
 
-    static let position: CoordinationAPI.PositionMethod = CoordinationAPI.position(named: "gateway_position")
+    static let position: CoordinationAPI.PositionMethod = CoordinationAPI.position(
+        named: NetworkMethod.gateway_position)
 
     package static let log: MethodDeclaration<UInt64?, [GatewayDisturbance]> = .init(
-        "gateway_log", "Returns the latest disturbed requests.", .optional("after", .integer),
+        NetworkMethod.gateway_log, "Returns the latest disturbed requests.", .optional("after", .integer),
         result: "array of objects", .array(GatewayDisturbance.format))
 
     package static let setFaults: MethodDeclaration<(String, UInt64?), GatewayStatus> = .init(
-        "gateway_setFaults", "Replaces the faults.", .required("profile", .textArgument), .optional("seed", seed),
+        NetworkMethod.gateway_setFaults, "Replaces the faults.", .required("profile", .textArgument),
+        .optional("seed", seed),
         result: "object", GatewayStatus.format)
 
     package static let reorg: MethodDeclaration<(String?, String?), String> = .init(
-        "gateway_reorg", "Replaces the latest blocks now.", .optional("depth", setting),
+        NetworkMethod.gateway_reorg, "Replaces the latest blocks now.", .optional("depth", setting),
         .optional("transactions", setting), result: "text", .string)
 
     package static let feeSpike: MethodDeclaration<(String?, String?), String> = .init(
-        "gateway_feeSpike", "Raises the base fee now.", .optional("factor", setting), .optional("delay", setting),
+        NetworkMethod.gateway_feeSpike, "Raises the base fee now.", .optional("factor", setting),
+        .optional("delay", setting),
         result: "text", .string)
 
     /// A seed is written as a string, because JavaScript would round a number of 64 bits.

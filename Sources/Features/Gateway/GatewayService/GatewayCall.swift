@@ -4,6 +4,7 @@ import Crypto
 import EthRPC
 import GatewayAgents
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 
@@ -11,28 +12,32 @@ import RPCServer
 struct GatewayCall: Sendable {
     let json: JSONValue
     let method: String
-    /// The method under its Ethereum name.
+    /// The method under its original name, if the call uses an alias.
     let name: String
     let traits: MethodTraits
     /// Set if the call stands for a request to the beacon API.
     let beacon: BeaconRequest?
 
-    private static let aliases: [String] = ["klay_", "kaia_"]
-    /// Methods that do something else when they run a second time.
-    private static let unrepeatable: [String] = [
-        "evm_", "anvil_", "hardhat_", "testnet_", "personal_", "eth_sendTransaction", "eth_sendUnsigned",
-    ]
-
-    private static let heightMethods: [String] = [
-        "eth_blockNumber", "eth_getBlockBy", "eth_getBlockReceipts", "eth_getHeader", "eth_getTransaction",
-        "eth_getLogs",
-    ]
+    /// An upstream may have methods that the catalog lacks. They are repeated unless they begin with one of these.
+    private static let unrepeatablePrefixes: [String] =
+        ["evm_", "anvil_", "hardhat_", "testnet_", "personal_"]
+        + ["eth", "klay", "kaia"].flatMap { ["\($0)_sendTransaction", "\($0)_sendUnsigned"] }
 
     init(_ json: JSONValue, beacon: BeaconRequest? = nil) {
         let method: String = json["method"]?.string ?? ""
         (self.json, self.method, self.beacon) = (json, method, beacon)
-        name = Self.aliases.contains(where: method.hasPrefix) ? "eth_" + method.dropFirst(5) : method
-        traits = .of(name)
+        let known: MethodIdentity? = MethodCatalog[method]
+        name = known?.originalName ?? method
+        if case .blobs = beacon?.subject {
+            traits = EthMethod.eth_getBlobSidecars.identity.traits
+        } else {
+            traits = known?.traits ?? Self.assumedTraits(of: method)
+        }
+    }
+
+    /// These decide only retries. The token protects every unknown method.
+    private static func assumedTraits(of unknown: String) -> MethodTraits {
+        MethodTraits(unrepeatablePrefixes.contains(where: unknown.hasPrefix) ? .control : .read)
     }
 
     /// Nil for a notification, which gets no response.
@@ -45,11 +50,13 @@ struct GatewayCall: Sendable {
     var sendsTransaction: Bool { traits.submission == .signed || name == "eth_sendTransaction" }
     /// Whether its result promises something that the next node must keep: a transaction, or a height.
     var mustSurviveFailover: Bool { sendsTransaction || showsHeight }
-    var showsHeight: Bool {
-        Self.heightMethods.contains(where: name.hasPrefix) && name != "eth_getTransactionCount"
-            && self[0] != .string("pending")
+    var showsHeight: Bool { traits.showsHeight && self[0] != .string("pending") }
+    var isRepeatable: Bool {
+        guard name == NetworkMethod.council_relay.rawValue, let carried = self[1] else {
+            return traits.effect.isRepeatable
+        }
+        return (carried.array ?? [carried]).allSatisfy { GatewayCall($0).isRepeatable }
     }
-    var isRepeatable: Bool { traits.content == .blobs || !Self.unrepeatable.contains(where: name.hasPrefix) }
 
     /// Nil unless it sends a signed transaction.
     var transactionHash: Hash32? { traits.submission == .signed ? self[0]?.hashOfRawTransaction : nil }

@@ -2,6 +2,7 @@ import Chain
 import ChainAccess
 import ChainClient
 import JSON
+import NodeAPI
 package import NodeHost
 import OffChain
 import PlasmaAgents
@@ -14,7 +15,7 @@ import Validation
 package func plasmaMonitor(in node: NodeContext) -> NodeExtension {
     let chainID: UInt64 = node.chain.rules.contractChainID
     return ServiceMonitor.nodeExtension(
-        for: .plasma, checkName: "plasma", in: node, methods: { [historyMethod(in: $0)] },
+        for: .plasma, checkName: "plasma", listing: .plasma_nodes, in: node, methods: { [historyMethod(in: $0)] },
         terms: { folder in
             let contract = try PlasmaNodeConfiguration(of: folder).contract(chainID: chainID)
             return RollbackGuard.Terms(contracts: [contract.address]) { logs throws(ChainError) in
@@ -45,7 +46,7 @@ private func commitments(in logs: [ChainLog], operator account: Address) throws(
 /// The methods of the `plasma_` namespace, besides the list of nodes that every kind of service has.
 enum PlasmaAPI {
     static let history: MethodDeclaration<(String, Bytes), CoinLookup> = .init(
-        "plasma_history", "Returns a coin of a Plasma wallet, with its owners since the checkpoint.",
+        NetworkMethod.plasma_history, "Returns a coin of a Plasma wallet, with its owners since the checkpoint.",
         .required("wallet", .textArgument), .required("coin", .dataArgument), result: "object", CoinLookup.format)
 }
 

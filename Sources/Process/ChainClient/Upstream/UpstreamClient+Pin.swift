@@ -8,16 +8,6 @@ import Synchronization
 
 // Keeps a fork's requests on one chain: an upstream is used only after it has shown the pinned block.
 extension UpstreamClient {
-    private static let neverNull: Set<String> = [
-        "eth_chainId", "eth_blockNumber", "eth_getBalance", "eth_getTransactionCount", "eth_getCode",
-        "eth_getStorageAt", "eth_getLogs",
-    ]
-    /// Their first parameter names a block, and they return null only if the node lacks it.
-    private static let nullWithoutBlock: Set<String> = [
-        "eth_getBlockByNumber", "eth_getBlockByHash", "eth_getBlockReceipts", "eth_getBlockTransactionCountByNumber",
-        "eth_getBlockTransactionCountByHash",
-    ]
-
     /// From now on, only upstreams that have this block are used.
     package func pin(_ hash: Hash32, at height: Height) {
         state.withLock { state in
@@ -32,9 +22,9 @@ extension UpstreamClient {
 
     /// Whether a null can only come from a server that lags.
     func mustHaveResult(_ call: RawRequest) -> Bool {
-        guard Self.nullWithoutBlock.contains(call.method), let block = call.parameters.first else {
-            return Self.neverNull.contains(call.method)
-        }
+        guard let traits = MethodCatalog[call.method]?.traits, traits.has(.neverNull) else { return false }
+        guard traits.subject == .block(0) || traits.subject == .blockHash else { return true }
+        guard let block = call.parameters.first else { return false }
         guard let pin = state.withLock({ $0.pin }) else { return !options.followsHead }
         guard let hash = block.hash32 else { return block.hexNumber.map { $0 <= pin.height } ?? false }
         return hash == pin.hash

@@ -14,10 +14,12 @@ private let comparedEntriesMax: Int = 100_000
 
 /// The debug_ methods that Kaia has besides those of `table`.
 func kaiaDebugMethods(_ context: RPCContext, besides table: [RPCMethod]) -> [RPCMethod] {
-    let forms: [(suffix: String, kind: Parameter.Kind)] = [("Number", .looseBlock), ("Hash", .hash)]
-    var rows: [RPCMethod] = forms.map { suffix, kind in
+    let forms: [(method: DebugMethod, kind: Parameter.Kind)] = [
+        (.debug_getModifiedAccountsByNumber, .looseBlock), (.debug_getModifiedAccountsByHash, .hash),
+    ]
+    var rows: [RPCMethod] = forms.map { method, kind in
         RPCMethod(
-            "debug_getModifiedAccountsBy\(suffix)",
+            method,
             "Returns the accounts that differ between two blocks, or that one block has changed.",
             [.required("first", kind), .optional("last", kind)], result: "array of addresses",
             .reading { arguments, writer throws(RPCError) in writer.addresses(try context.modifiedAccounts(arguments)) }
@@ -25,7 +27,8 @@ func kaiaDebugMethods(_ context: RPCContext, besides table: [RPCMethod]) -> [RPC
     }
     rows.append(
         RPCMethod(
-            "debug_getBlockRlp", "Like debug_getRawBlock, without the prefix 0x.", [.required("block", .looseBlock)],
+            DebugMethod.debug_getBlockRlp, "Like debug_getRawBlock, without the prefix 0x.",
+            [.required("block", .looseBlock)],
             result: "text",
             .reading { arguments, writer throws(RPCError) in
                 let block: LoadedBlock = try context.sealedHere(arguments.looseBlock(0))
@@ -38,7 +41,7 @@ func kaiaDebugMethods(_ context: RPCContext, besides table: [RPCMethod]) -> [RPC
 
 private func rangeTraceMethod(_ context: RPCContext, _ trace: RPCMethod) -> RPCMethod {
     RPCMethod(
-        "debug_traceBlockByNumberRange",
+        DebugMethod.debug_traceBlockByNumberRange,
         "Returns the traces of up to \(tracedBlocksMax.grouped) blocks, keyed by decimal block number.",
         [.required("first", .looseBlock), .required("last", .looseBlock)] + trace.parameters.dropFirst(),
         result: "object of objects: block, hash, traces",

@@ -14,7 +14,7 @@ private let rangeMax: Height = 64
 func klaytnBlockMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
     [
         RPCMethod(
-            "\(family)_getBlockWithConsensusInfoByNumber",
+            KaiaMethod.klay_getBlockWithConsensusInfoByNumber.inNamespace(family),
             "Returns a block by number, with full transactions, proposer and committee.",
             [.required("block", .block)], result: "object or null",
             .asking { arguments, writer throws(RPCError) in
@@ -22,7 +22,7 @@ func klaytnBlockMethods(_ context: RPCContext, of family: String) -> [RPCMethod]
                 try await context.consensusInfo(of: block, &writer)
             }),
         RPCMethod(
-            "\(family)_getBlockWithConsensusInfoByHash",
+            KaiaMethod.klay_getBlockWithConsensusInfoByHash.inNamespace(family),
             "Returns a block by hash, with full transactions, proposer and committee.",
             [.required("hash", .hash)], result: "object or null",
             .asking { arguments, writer throws(RPCError) in
@@ -30,7 +30,7 @@ func klaytnBlockMethods(_ context: RPCContext, of family: String) -> [RPCMethod]
                 try await context.consensusInfo(of: block, &writer)
             }),
         RPCMethod(
-            "\(family)_getBlockWithConsensusInfoByNumberRange",
+            KaiaMethod.klay_getBlockWithConsensusInfoByNumberRange.inNamespace(family),
             "Returns up to \(rangeMax) blocks keyed by number, each with full transactions, proposer and committee.",
             [.required("first", .block), .required("last", .block)], result: "object",
             .asking { arguments, writer throws(RPCError) in
@@ -49,13 +49,15 @@ func klaytnBlockMethods(_ context: RPCContext, of family: String) -> [RPCMethod]
                 writer.endObject()
             }),
         RPCMethod(
-            "\(family)_getHeaderByNumber", "Returns a block header by number.", [.required("block", .block)],
+            EthMethod.eth_getHeaderByNumber.inNamespace(family), "Returns a block header by number.",
+            [.required("block", .block)],
             result: "header or null",
             .reading { arguments, writer throws(RPCError) in
                 try writer.headerOrNull(context.block(arguments.block(0)))
             }),
         RPCMethod(
-            "\(family)_getHeaderByHash", "Returns a block header by hash.", [.required("hash", .hash)],
+            EthMethod.eth_getHeaderByHash.inNamespace(family), "Returns a block header by hash.",
+            [.required("hash", .hash)],
             result: "header or null",
             .reading { arguments, writer throws(RPCError) in
                 try writer.headerOrNull(context.block(.hash(arguments.hash(0))))
@@ -74,14 +76,9 @@ extension RPCError {
 }
 
 extension RPCMethod {
-    private static let blockGetters: Set<Substring> = [
-        "_getBlockByNumber", "_getBlockByHash", "_getHeaderByNumber", "_getHeaderByHash", "_getBlockReceipts",
-        "_getBlockWithConsensusInfoByNumber", "_getBlockWithConsensusInfoByHash",
-    ]
-
     /// With `--like kaia`, the methods that return a block fail if it does not exist, instead of returning null.
     func refusingMissingBlocks(_ context: RPCContext) -> RPCMethod {
-        guard Self.blockGetters.contains(name.drop { $0 != "_" }) else { return self }
+        guard identity.traits.content == .block || identity.traits.content == .blockReceipts else { return self }
         @Sendable func check(_ arguments: Arguments) throws(RPCError) {
             guard context.isLikeKaia(arguments) else { return }
             let reference: BlockReference = try arguments.looseBlock(0)

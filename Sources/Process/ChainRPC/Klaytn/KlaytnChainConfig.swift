@@ -12,10 +12,11 @@ import Validation
 /// The parameters and hard forks of the chain, in the formats of Kaia's `params.ChainConfig` and `params.Rules`.
 func klaytnChainConfigMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
     func method(
-        _ name: String, _ summary: String, _ result: @escaping @Sendable (EthereumHeader) throws(RPCError) -> JSONValue
+        _ name: KaiaMethod, _ summary: String,
+        _ result: @escaping @Sendable (EthereumHeader) throws(RPCError) -> JSONValue
     ) -> RPCMethod {
         RPCMethod(
-            "\(family)_\(name)", "\(summary) Defaults to the latest block.", [.optional("block", .block)],
+            name.inNamespace(family), "\(summary) Defaults to the latest block.", [.optional("block", .block)],
             result: "object",
             .reading { arguments, writer throws(RPCError) in
                 guard let header = try context.block(arguments.block(0))?.header else { throw .server("unknown block") }
@@ -24,9 +25,9 @@ func klaytnChainConfigMethods(_ context: RPCContext, of family: String) -> [RPCM
     }
     return [
         method(
-            "getChainConfig", "Returns the chain parameters at a block in Kaia's ChainConfig format.",
+            .klay_getChainConfig, "Returns the chain parameters at a block in Kaia's ChainConfig format.",
             context.chainConfig),
-        method("forkStatus", "Returns which of Kaia's hard forks apply to a block.", context.forkStatus),
+        method(.klay_forkStatus, "Returns which of Kaia's hard forks apply to a block.", context.forkStatus),
     ]
 }
 

@@ -12,13 +12,15 @@ import Validation
 func klaytnFeeMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
     [
         RPCMethod(
-            "\(family)_call", "Executes a call like eth_call, but the sender needs no balance for the gas.",
+            EthMethod.eth_call.inNamespace(family),
+            "Executes a call like eth_call, but the sender needs no balance for the gas.",
             callParameters, result: "bytes",
             .asking { arguments, writer throws(RPCError) in
                 writer.hex(try await context.at(arguments.blockOrHash(1)).call(arguments, lendsFee: true))
             }),
         RPCMethod(
-            "\(family)_gasPriceAt", "Returns the base fee of a block. Defaults to the latest block.",
+            KaiaMethod.klay_gasPriceAt.inNamespace(family),
+            "Returns the base fee of a block. Defaults to the latest block.",
             [.optional("block", .block)], result: "quantity",
             .reading { arguments, writer throws(RPCError) in
                 let reference = try arguments.block(0)
@@ -26,13 +28,14 @@ func klaytnFeeMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
                 writer.quantity(try reference == .pending ? context.nextBaseFee(after: header) : header.baseFee)
             }),
         RPCMethod(
-            "\(family)_lowerBoundGasPrice", "Returns the minimum base fee that applies to the next block.",
+            KaiaMethod.klay_lowerBoundGasPrice.inNamespace(family),
+            "Returns the minimum base fee that applies to the next block.",
             result: "quantity",
             .reading { _, writer throws(RPCError) in
                 writer.quantity(try context.baseFeeBounds(at: context.chain.headHeight + 1).lowerBound)
             }),
         RPCMethod(
-            "\(family)_upperBoundGasPrice",
+            KaiaMethod.klay_upperBoundGasPrice.inNamespace(family),
             "Returns the maximum base fee that applies to the next block, or 2^64 - 1 if there is none.",
             result: "quantity",
             .reading { _, writer throws(RPCError) in

@@ -15,14 +15,15 @@ func klaytnKeyMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
     let block = Parameter.optional("block", .blockOrHash)
     return [
         RPCMethod(
-            "\(family)_getAccount",
+            EthMethod.eth_getAccount.inNamespace(family),
             "Returns an account with its account key. accType is 2 for a contract and 1 otherwise.",
             [.required("address", .address), block], result: "object or null",
             context.onState(1) { state, height, arguments, writer throws(RPCError) in
                 try state.write(account: arguments.address(0), at: height, to: &writer)
             }),
         RPCMethod(
-            "\(family)_getAccountKey", "Returns the account key, which defines who can sign for an account.",
+            KaiaMethod.klay_getAccountKey.inNamespace(family),
+            "Returns the account key, which defines who can sign for an account.",
             [.required("address", .address), block],
             result: "object or null",
             context.onState(1) { state, height, arguments, writer throws(RPCError) in
@@ -30,19 +31,21 @@ func klaytnKeyMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
                 writer.accountKey(found.key)
             }),
         RPCMethod(
-            "\(family)_encodeAccountKey", "Encodes an account key for use in an account update transaction.",
+            KaiaMethod.klay_encodeAccountKey.inNamespace(family),
+            "Encodes an account key for use in an account update transaction.",
             [.required("key", .accountKey)],
             result: "bytes",
             .reading { arguments, writer throws(RPCError) in
                 writer.hex(try arguments.read(0, validKeyArgument).encoding)
             }),
         RPCMethod(
-            "\(family)_decodeAccountKey", "Decodes an RLP-encoded account key.", [.required("key", .data)],
+            KaiaMethod.klay_decodeAccountKey.inNamespace(family), "Decodes an RLP-encoded account key.",
+            [.required("key", .data)],
             result: "object",
             .reading { arguments, writer throws(RPCError) in writer.accountKey(try arguments.read(0, validKeyArgument))
             }),
         RPCMethod(
-            "\(family)_recoverFromTransaction",
+            KaiaMethod.klay_recoverFromTransaction.inNamespace(family),
             "Returns the sender of a transaction if the signatures match its account key. The fee payer's signature "
                 + "is not required.",
             [.required("transaction", .data), block], result: "address",
@@ -50,7 +53,7 @@ func klaytnKeyMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
                 writer.hex(try state.sender(of: arguments.data(0), at: height))
             }),
         RPCMethod(
-            "\(family)_recoverFromMessage",
+            KaiaMethod.klay_recoverFromMessage.inNamespace(family),
             "Returns the signer of a message with the Ethereum or Klaytn prefix, if it is one of the account's "
                 + "keys, in any role.",
             [.required("address", .address), .required("message", .data), .required("signature", .data), block],

@@ -29,48 +29,38 @@ func klaytnMethods(_ context: RPCContext, besides table: [RPCMethod]) -> [RPCMet
         rows += table.filter { $0.name.hasPrefix("eth_") }
             .map { $0.alias(family + $0.name.dropFirst("eth".count)) }
             .filter { !own.contains($0.name) }
-        rows += [("web3_clientVersion", "clientVersion"), ("web3_sha3", "sha3"), ("eth_chainId", "chainID")]
-            .compactMap { original, name in table.row(original)?.alias("\(family)_\(name)") }
         if let send = rows.row("\(family)_sendTransaction") {
             rows += klaytnPoolMethods(context, of: family, send: send)
         }
     }
     rows += kaiaNetMethods(context) + personalMethods(context, reusing: rows)
-    rows += kaiaAliases.compactMap { name, original in (rows.row(original) ?? table.row(original))?.alias(name) }
     rows = rows.map { $0.refusingMissingBlocks(context) }
     guard context.profile.hasKlaytnTransactions else { return rows }
     let dialect = KlaytnDialect(context)
     return rows.map { $0.speaking(dialect) }
 }
 
-/// The other names that Kaia has for a method.
-private let kaiaAliases: KeyValuePairs<String, String> = [
-    "governance_nodeAddress": "klay_nodeAddress", "governance_getChainConfig": "klay_getChainConfig",
-    "governance_chainConfig": "klay_getChainConfig", "governance_itemsAt": "klay_getParams",
-    "eth_lowerBoundGasPrice": "klay_lowerBoundGasPrice", "eth_upperBoundGasPrice": "klay_upperBoundGasPrice",
-    "eth_etherbase": "eth_coinbase", "personal_listAccounts": "eth_accounts",
-]
-
 /// *_getCouncil and the like: who may seal, and who is drawn to. A node that does not know answers null.
 private func councilMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
     let block: [Parameter] = [.optional("block", .block)]
     return [
         RPCMethod(
-            "\(family)_getCouncil", "Returns the addresses of the council at a block.", block,
+            KaiaMethod.klay_getCouncil.inNamespace(family), "Returns the addresses of the council at a block.", block,
             result: "array of addresses or null",
             .asking { arguments, writer throws(RPCError) in
                 let sealers = try await context.sealers(arguments)
                 writer.addressesOrNull(sealers?.council.members.map(\.address))
             }),
         RPCMethod(
-            "\(family)_getCouncilSize", "Returns the number of validators in the council.", block,
+            KaiaMethod.klay_getCouncilSize.inNamespace(family), "Returns the number of validators in the council.",
+            block,
             result: "number or null",
             .asking { arguments, writer throws(RPCError) in
                 let sealers = try await context.sealers(arguments)
                 if let sealers { writer.number(sealers.council.members.count) } else { writer.null() }
             }),
         RPCMethod(
-            "\(family)_getCommittee",
+            KaiaMethod.klay_getCommittee.inNamespace(family),
             "Returns the addresses of the committee that is drawn from the council for a block.",
             block, result: "array of addresses or null",
             .asking { arguments, writer throws(RPCError) in
@@ -78,19 +68,22 @@ private func councilMethods(_ context: RPCContext, of family: String) -> [RPCMet
                 writer.addressesOrNull(sealers?.committee.members.map(\.address))
             }),
         RPCMethod(
-            "\(family)_getCommitteeSize", "Returns the number of validators in the committee of a block.", block,
+            KaiaMethod.klay_getCommitteeSize.inNamespace(family),
+            "Returns the number of validators in the committee of a block.", block,
             result: "number or null",
             .asking { arguments, writer throws(RPCError) in
                 let sealers = try await context.sealers(arguments)
                 if let sealers { writer.number(sealers.committee.members.count) } else { writer.null() }
             }),
         RPCMethod(
-            "\(family)_nodeAddress", "Returns the address of this node's key.", result: "address or null",
+            KaiaMethod.klay_nodeAddress.inNamespace(family), "Returns the address of this node's key.",
+            result: "address or null",
             .immediate { _, writer in
                 if let identity = context.identity { writer.hex(identity.address) } else { writer.null() }
             }),
         RPCMethod(
-            "\(family)_rewardbase", "Returns the account that receives this node's block rewards.", result: "address",
+            KaiaMethod.klay_rewardbase.inNamespace(family),
+            "Returns the account that receives this node's block rewards.", result: "address",
             .asking { _, writer throws(RPCError) in
                 guard let seat = await context.seat() else {
                     throw .server("rewardbase is not set: this node is not a validator")
@@ -104,14 +97,15 @@ private func councilMethods(_ context: RPCContext, of family: String) -> [RPCMet
 private func istanbulMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "istanbul_getValidators", "Returns the addresses of the council at a block.",
+            NetworkMethod.istanbul_getValidators, "Returns the addresses of the council at a block.",
             [.optional("block", .block)], result: "array of addresses or null",
             .asking { arguments, writer throws(RPCError) in
                 let sealers = try await context.sealers(arguments)
                 writer.addressesOrNull(sealers?.council.members.map(\.address))
             }),
         RPCMethod(
-            "istanbul_getValidatorsAtHash", "Returns the addresses of the council at a block, by block hash.",
+            NetworkMethod.istanbul_getValidatorsAtHash,
+            "Returns the addresses of the council at a block, by block hash.",
             [.required("hash", .hash)], result: "array of addresses or null",
             .asking { arguments, writer throws(RPCError) in
                 guard let height = try context.height(of: .hash(arguments.hash(0))) else {
@@ -120,16 +114,16 @@ private func istanbulMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.addressesOrNull(await context.node.sealers(at: height)?.council.members.map(\.address))
             }),
         RPCMethod(
-            "istanbul_getDemotedValidators",
+            NetworkMethod.istanbul_getDemotedValidators,
             "Returns the validators demoted for insufficient stake. Always empty: validators are never demoted.",
             [.optional("block", .block)], result: "array of addresses",
             .immediate { _, writer in writer.addresses([]) }),
         RPCMethod(
-            "istanbul_getDemotedValidatorsAtHash", "Same as istanbul_getDemotedValidators, by block hash.",
+            NetworkMethod.istanbul_getDemotedValidatorsAtHash, "Same as istanbul_getDemotedValidators, by block hash.",
             [.required("hash", .hash)],
             result: "array of addresses", .immediate { _, writer in writer.addresses([]) }),
         RPCMethod(
-            "istanbul_getTimeout", "Returns the timeout of the first consensus round, in milliseconds.",
+            NetworkMethod.istanbul_getTimeout, "Returns the timeout of the first consensus round, in milliseconds.",
             result: "number or null",
             .immediate { _, writer in
                 if let rhythm = context.rhythm {
@@ -146,14 +140,16 @@ private func klaytnAccountMethods(_ context: RPCContext, of family: String) -> [
     let parameters: [Parameter] = [.required("address", .address), .optional("block", .blockOrHash)]
     return [
         RPCMethod(
-            "\(family)_accountCreated", "Returns whether an account exists in the state.", parameters,
+            KaiaMethod.klay_accountCreated.inNamespace(family), "Returns whether an account exists in the state.",
+            parameters,
             result: "true or false",
             .reading { arguments, writer throws(RPCError) in
                 let height = try context.stateHeight(arguments.blockOrHash(1))
                 writer.bool(try context.account(arguments.address(0), at: height) != nil)
             }),
         RPCMethod(
-            "\(family)_isContractAccount", "Returns whether an account has code.", parameters, result: "true or false",
+            KaiaMethod.klay_isContractAccount.inNamespace(family), "Returns whether an account has code.", parameters,
+            result: "true or false",
             .reading { arguments, writer throws(RPCError) in
                 let height = try context.stateHeight(arguments.blockOrHash(1))
                 writer.bool(try context.account(arguments.address(0), at: height)?.hasCode == true)

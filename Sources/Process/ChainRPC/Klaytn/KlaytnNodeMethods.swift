@@ -2,6 +2,7 @@ import Calls
 import Chain
 import EthRPC
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 import Validation
@@ -10,10 +11,12 @@ import Validation
 func klaytnNodeMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
     [
         RPCMethod(
-            "\(family)_isParallelDBWrite", "Returns false: one thread writes each block to the database.",
+            KaiaMethod.klay_isParallelDBWrite.inNamespace(family),
+            "Returns false: one thread writes each block to the database.",
             result: "true or false", .immediate { _, writer in writer.bool(false) }),
         RPCMethod(
-            "\(family)_isConsoleLogEnabled", "Returns whether this node logs the console.log calls of contracts.",
+            KaiaMethod.klay_isConsoleLogEnabled.inNamespace(family),
+            "Returns whether this node logs the console.log calls of contracts.",
             result: "true or false",
             .immediate { _, writer in
                 guard case .own(let chain) = context.profile.rules else { return writer.bool(false) }
@@ -26,10 +29,11 @@ func klaytnNodeMethods(_ context: RPCContext, of family: String) -> [RPCMethod] 
 func kaiaNetMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "net_networkID", "Returns the chain id as a number.", result: "number",
+            EthMethod.net_networkID, "Returns the chain id as a number.", result: "number",
             .immediate { _, writer in writer.number(context.profile.chainID) }),
         RPCMethod(
-            "net_peerCountByType", "Returns the number of peers that are validators (cn), other nodes (en), and both.",
+            EthMethod.net_peerCountByType,
+            "Returns the number of peers that are validators (cn), other nodes (en), and both.",
             result: "object: cn, en, total",
             .asking { _, writer throws(RPCError) in
                 guard let council = await context.node.sealers(at: context.chain.headHeight + 1)?.council else {
@@ -45,7 +49,7 @@ func kaiaNetMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.value(.object(counts.mapValues { .integer($0) }))
             }),
         RPCMethod(
-            "eth_getHashrate", "Returns zero: there is no proof of work.", result: "number",
+            EthMethod.eth_getHashrate, "Returns zero: there is no proof of work.", result: "number",
             .immediate { _, writer in writer.number(0) }),
     ]
 }

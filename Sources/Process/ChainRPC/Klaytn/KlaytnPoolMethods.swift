@@ -13,7 +13,7 @@ import StateFiles
 func klaytnPoolMethods(_ context: RPCContext, of family: String, send: RPCMethod) -> [RPCMethod] {
     [
         RPCMethod(
-            "\(family)_pendingTransactions",
+            EthMethod.eth_pendingTransactions.inNamespace(family),
             "Returns the executable transactions in the pool whose sender this node can sign for.",
             result: "array of transactions",
             .asking { _, writer throws(RPCError) in
@@ -28,7 +28,8 @@ func klaytnPoolMethods(_ context: RPCContext, of family: String, send: RPCMethod
                 writer.endArray()
             }),
         RPCMethod(
-            "\(family)_resend", "Signs a pending transaction of any type again, with this gas price and gas limit.",
+            AccountMethod.eth_resend.inNamespace(family),
+            "Signs a pending transaction of any type again, with this gas price and gas limit.",
             [
                 .required("transaction", .klaytnTransaction), .optional("gasPrice", .wideQuantity),
                 .optional("gas", .quantity),

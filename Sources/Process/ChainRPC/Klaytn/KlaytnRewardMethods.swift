@@ -18,7 +18,7 @@ func klaytnRewardMethods(_ context: RPCContext, of family: String) -> [RPCMethod
     let accumulated = KlaytnAPI.rewardsAccumulated(in: family)
     return [
         RPCMethod(
-            "\(family)_getRewards",
+            KaiaMethod.klay_getRewards.inNamespace(family),
             "Returns the KLAY minted and the fees collected in a block, and their recipients. Defaults to the "
                 + "latest block.",
             [.optional("block", .blockOrHash)], result: "object",
@@ -39,7 +39,7 @@ func klaytnRewardMethods(_ context: RPCContext, of family: String) -> [RPCMethod
                 writer.value(total.json.withDecimalNumbers.setting(times.mapValues(goTime)))
             }),
         RPCMethod(
-            "\(family)_getStakingInfo",
+            KaiaMethod.klay_getStakingInfo.inNamespace(family),
             "Returns each validator's stake after a block, in whole KLAY. Defaults to the latest block.",
             [.optional("block", .block)], result: "object",
             .reading { arguments, writer throws(RPCError) in

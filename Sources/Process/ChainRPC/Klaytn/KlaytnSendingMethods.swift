@@ -14,9 +14,9 @@ func klaytnSendingMethods(_ context: RPCContext, of family: String) -> [RPCMetho
     let transaction: [Parameter] = [.required("transaction", .klaytnTransaction)]
     return [
         RPCMethod(
-            "\(family)_signTransaction", "Signs a transaction of any type as its sender, without sending it.",
-            transaction,
-            result: "object: raw, tx",
+            AccountMethod.eth_signTransaction.inNamespace(family),
+            "Signs a transaction of any type as its sender, without sending it.",
+            transaction, result: "object: raw, tx",
             .asking { arguments, writer throws(RPCError) in
                 guard let argument = try context.klaytnArgument(arguments) else {
                     // anvil has defaults of its own.
@@ -28,11 +28,10 @@ func klaytnSendingMethods(_ context: RPCContext, of family: String) -> [RPCMetho
                 writer.signed(try await context.signed(argument, as: [.sender]))
             }),
         RPCMethod(
-            "\(family)_sendTransaction",
+            AccountMethod.eth_sendTransaction.inNamespace(family),
             "Fills in missing fields, signs as the sender (and as the fee payer for fee-delegated types), and sends "
                 + "the transaction.",
-            transaction,
-            result: "transaction hash",
+            transaction, result: "transaction hash",
             .asking { arguments, writer throws(RPCError) in
                 guard let argument = try context.klaytnArgument(arguments) else {
                     let filled: Arguments =
@@ -45,17 +44,16 @@ func klaytnSendingMethods(_ context: RPCContext, of family: String) -> [RPCMetho
                 writer.hex(try await context.send(argument, as: lacksPayer ? [.sender, .feePayer] : [.sender]))
             }),
         RPCMethod(
-            "\(family)_signTransactionAsFeePayer", "Signs a transaction as its fee payer, without sending it.",
-            transaction,
-            result: "object: raw, tx",
+            AccountMethod.klay_signTransactionAsFeePayer.inNamespace(family),
+            "Signs a transaction as its fee payer, without sending it.",
+            transaction, result: "object: raw, tx",
             .asking { arguments, writer throws(RPCError) in
                 writer.signed(try await context.signed(context.feeDelegated(arguments), as: [.feePayer]))
             }),
         RPCMethod(
-            "\(family)_sendTransactionAsFeePayer",
+            AccountMethod.klay_sendTransactionAsFeePayer.inNamespace(family),
             "Adds the fee payer's signature to a sender-signed transaction and sends it.",
-            transaction,
-            result: "transaction hash",
+            transaction, result: "transaction hash",
             .asking { arguments, writer throws(RPCError) in
                 let argument = try context.feeDelegated(arguments)
                 guard !argument.transaction.signatures.isEmpty else {
@@ -64,7 +62,8 @@ func klaytnSendingMethods(_ context: RPCContext, of family: String) -> [RPCMetho
                 writer.hex(try await context.send(argument, as: [.feePayer]))
             }),
         RPCMethod(
-            "\(family)_estimateGas", "Returns the lowest gas limit at which a transaction of any type succeeds.",
+            EthMethod.eth_estimateGas.inNamespace(family),
+            "Returns the lowest gas limit at which a transaction of any type succeeds.",
             callParameters,
             result: "quantity",
             .asking { arguments, writer throws(RPCError) in

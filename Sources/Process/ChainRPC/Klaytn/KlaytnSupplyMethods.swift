@@ -14,7 +14,7 @@ private let deadAddress: Address = .init(Bytes(repeating: 0, count: 18) + [0xde,
 
 func klaytnSupplyMethod(_ context: RPCContext, of family: String, fees: BurntFeeTotals) -> RPCMethod {
     RPCMethod(
-        "\(family)_getTotalSupply",
+        KaiaMethod.klay_getTotalSupply.inNamespace(family),
         "Returns the total supply after a block, and the amounts minted and burned since genesis, in peb.",
         [.optional("block", .blockOrHash), .optional("showPartial", .flag)], result: "object",
         .reading { arguments, writer throws(RPCError) in writer.value(try context.totalSupply(arguments, fees)) })

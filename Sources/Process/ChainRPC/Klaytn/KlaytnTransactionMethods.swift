@@ -10,7 +10,7 @@ func klaytnTransactionMethods(_ context: RPCContext, of family: String) -> [RPCM
     let hash: [Parameter] = [.required("hash", .hash)]
     return [
         RPCMethod(
-            "\(family)_getTransactionBySenderTxHash",
+            KaiaMethod.klay_getTransactionBySenderTxHash.inNamespace(family),
             "Returns a sealed transaction by its sender transaction hash, which excludes the fee payer's fields.",
             hash, result: "transaction or null",
             .reading { arguments, writer throws(RPCError) in
@@ -18,7 +18,7 @@ func klaytnTransactionMethods(_ context: RPCContext, of family: String) -> [RPCM
                 try writer.sealedTransaction(found)
             }),
         RPCMethod(
-            "\(family)_getTransactionReceiptBySenderTxHash",
+            KaiaMethod.klay_getTransactionReceiptBySenderTxHash.inNamespace(family),
             "Returns a receipt by sender transaction hash, regardless of who paid the fee.", hash,
             result: "receipt or null",
             .reading { arguments, writer throws(RPCError) in
@@ -27,12 +27,12 @@ func klaytnTransactionMethods(_ context: RPCContext, of family: String) -> [RPCM
                 try writer.receipt(at: found.index, of: found.block)
             }),
         RPCMethod(
-            "\(family)_isSenderTxHashIndexingEnabled",
+            KaiaMethod.klay_isSenderTxHashIndexingEnabled.inNamespace(family),
             "Returns whether transactions are indexed by sender transaction hash. Always true.",
             result: "true",
             .immediate { _, writer in writer.bool(true) }),
         RPCMethod(
-            "\(family)_getDecodedAnchoringTransactionByHash",
+            KaiaMethod.klay_getDecodedAnchoringTransactionByHash.inNamespace(family),
             "Decodes the anchoring data of a sealed ChainDataAnchoring transaction.",
             hash,
             result: "JSON or null",
@@ -47,7 +47,7 @@ func klaytnTransactionMethods(_ context: RPCContext, of family: String) -> [RPCM
                 writer.anchor(anchor)
             }),
         RPCMethod(
-            "\(family)_sendRawTransactions",
+            AccountMethod.klay_sendRawTransactions.inNamespace(family),
             "Submits several signed transactions. If one is rejected, the error's data field contains the hashes of "
                 + "the others.",
             [.required("transactions", .transactions)], result: "array of hashes",

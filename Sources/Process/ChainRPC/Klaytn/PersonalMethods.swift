@@ -21,12 +21,14 @@ func personalMethods(_ context: RPCContext, reusing rows: [RPCMethod]) -> [RPCMe
     if let send = rows.row("klay_sendTransaction") {
         methods += [
             send.alias("personal_signAndSendTransaction", further: [password]),
-            sending("ValueTransfer", typeInt: 0x08, with: send), sending("AccountUpdate", typeInt: 0x20, with: send),
+            sending(.personal_sendValueTransfer, "ValueTransfer", typeInt: 0x08, with: send),
+            sending(.personal_sendAccountUpdate, "AccountUpdate", typeInt: 0x20, with: send),
         ]
     }
     return methods + [
         RPCMethod(
-            "personal_unlockAccount", "Returns true if this node can sign for the account, and fails otherwise.",
+            AccountMethod.personal_unlockAccount,
+            "Returns true if this node can sign for the account, and fails otherwise.",
             [.required("address", .address), password, .optional("seconds", .count)], result: "true",
             .reading { arguments, writer throws(RPCError) in
                 let account: Address = try arguments.address(0)
@@ -36,7 +38,7 @@ func personalMethods(_ context: RPCContext, reusing rows: [RPCMethod]) -> [RPCMe
                 writer.bool(true)
             }),
         RPCMethod(
-            "personal_ecRecover", "Returns the address whose key has signed a message (EIP-191).",
+            AccountMethod.personal_ecRecover, "Returns the address whose key has signed a message (EIP-191).",
             [.required("message", .data), .required("signature", .data)], result: "address",
             .reading { arguments, writer throws(RPCError) in
                 let digest: Hash32 = personalDigest(of: try arguments.data(0), for: "Ethereum")
@@ -48,9 +50,9 @@ func personalMethods(_ context: RPCContext, reusing rows: [RPCMethod]) -> [RPCMe
     ]
 }
 
-private func sending(_ kind: String, typeInt: Int, with send: RPCMethod) -> RPCMethod {
+private func sending(_ method: AccountMethod, _ kind: String, typeInt: Int, with send: RPCMethod) -> RPCMethod {
     RPCMethod(
-        "personal_send\(kind)", "Like klay_sendTransaction, for a transaction of type \(kind).",
+        method, "Like klay_sendTransaction, for a transaction of type \(kind).",
         send.parameters + [password], result: send.result,
         .asking { arguments, writer throws(RPCError) in
             try await send.run([arguments.required(0).setting(["typeInt": .integer(typeInt)])], as: arguments, &writer)

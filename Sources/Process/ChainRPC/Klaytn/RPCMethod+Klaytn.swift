@@ -23,7 +23,7 @@ extension RPCMethod {
             case .immediate, .subscribing, .together: body
             }
         guard let words = Self.reworded[result] else { return RPCMethod(description, spoken) }
-        return RPCMethod(name, summary, parameters, result: words, spoken)
+        return RPCMethod(identity, summary, parameters, result: words, spoken)
     }
 
     /// Results that do not have Ethereum's schema then.

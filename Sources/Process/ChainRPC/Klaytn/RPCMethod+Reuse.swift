@@ -7,7 +7,7 @@ extension RPCMethod {
     /// The same row under another name. Its body ignores the `further` parameters.
     func alias(_ name: String, further: [Parameter] = []) -> RPCMethod {
         RPCMethod(
-            name, "Alias of \(self.name). \(summary)", parameters + further, result: result,
+            identity.named(name), "Alias of \(self.name). \(summary)", parameters + further, result: result,
             resultSchema: description.resultSchema, body)
     }
 
@@ -25,4 +25,12 @@ extension RPCMethod {
 
 extension [RPCMethod] {
     func row(_ name: String) -> RPCMethod? { first { $0.name == name } }
+
+    /// A row for each declared alias that has none of its own.
+    var missingAliases: [RPCMethod] {
+        let served: Set<String> = Set(map(\.name))
+        return filter { $0.name == $0.identity.originalName }.flatMap { row in
+            row.identity.traits.aliases.filter { !served.contains($0) }.map { row.alias($0) }
+        }
+    }
 }

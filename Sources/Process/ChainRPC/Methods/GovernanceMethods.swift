@@ -16,7 +16,7 @@ import Validation
 func governanceMethods(_ context: RPCContext) -> [RPCMethod] {
     motionMethods(context) + [
         RPCMethod(
-            "istanbul_propose",
+            AccountMethod.istanbul_propose,
             "Votes to add a validator to the council or to remove one. The first vote for a new validator must give "
                 + "its reward address.",
             [.required("node", .address), .required("joins", .flag), .optional("rewardAddress", .address)],
@@ -30,7 +30,7 @@ func governanceMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.null()
             }),
         RPCMethod(
-            "istanbul_discard", "Withdraws this validator's vote to add or remove a node.",
+            AccountMethod.istanbul_discard, "Withdraws this validator's vote to add or remove a node.",
             [.required("node", .address)], result: "null",
             .asking { arguments, writer throws(RPCError) in
                 let node = try arguments.address(0)
@@ -40,7 +40,7 @@ func governanceMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.null()
             }),
         RPCMethod(
-            "governance_vote",
+            AccountMethod.governance_vote,
             "Votes to change a chain parameter, the council's membership or the service partners. Returns the "
                 + "transaction hash.",
             [.required("name", .text), .required("value", .parameterValue), .optional("height", .quantity)],
@@ -59,7 +59,7 @@ func governanceMethods(_ context: RPCContext) -> [RPCMethod] {
 private func motionMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "istanbul_candidates",
+            NetworkMethod.istanbul_candidates,
             "Returns this validator's open membership votes by node: true to add, false to remove.",
             result: "object of booleans",
             .reading { _, writer throws(RPCError) in
@@ -67,7 +67,7 @@ private func motionMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.value(.object(JSONObject(seats.map { JSONObject.Member($0.node.hex, .bool($0.joins)) })))
             }),
         RPCMethod(
-            "governance_votes", "Returns all open proposals and the validators that voted for each.",
+            NetworkMethod.governance_votes, "Returns all open proposals and the validators that voted for each.",
             [.optional("block", .block)], result: "array of objects",
             .reading { arguments, writer throws(RPCError) in
                 writer.motions(
@@ -75,7 +75,7 @@ private func motionMethods(_ context: RPCContext) -> [RPCMethod] {
                     likeKaia: context.isLikeKaia(arguments))
             }),
         RPCMethod(
-            "governance_myVotes", "Returns the open proposals that this validator has voted for.",
+            NetworkMethod.governance_myVotes, "Returns the open proposals that this validator has voted for.",
             result: "array of objects",
             .reading { arguments, writer throws(RPCError) in
                 writer.motions(try context.ownMotions(), likeKaia: context.isLikeKaia(arguments))
@@ -83,7 +83,8 @@ private func motionMethods(_ context: RPCContext) -> [RPCMethod] {
     ]
         + ["governance", "klay", "kaia"].map { family in
             RPCMethod(
-                "\(family)_getParams", "Returns the chain parameters at a block. Defaults to the latest block.",
+                KaiaMethod.klay_getParams.inNamespace(family),
+                "Returns the chain parameters at a block. Defaults to the latest block.",
                 [.optional("block", .block)], result: "object",
                 .reading { arguments, writer throws(RPCError) in
                     let height = try context.height(of: arguments.blockOrHash(0)) ?? context.chain.headHeight

@@ -29,6 +29,6 @@ func subscriptionMethods(_ context: RPCContext) -> [RPCMethod] {
                     }
                 writer.quantity(try caller.subscribe(to: topic, as: "council_subscription", in: context.subscriptions))
             }),
-        unsubscribeMethod("ranger_unsubscribe"), unsubscribeMethod("council_unsubscribe"),
+        unsubscribeMethod(NetworkMethod.ranger_unsubscribe), unsubscribeMethod(NetworkMethod.council_unsubscribe),
     ]
 }

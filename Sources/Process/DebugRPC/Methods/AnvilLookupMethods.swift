@@ -8,33 +8,32 @@ import Primitives
 import RPCServer
 import ToolProfiles
 
-private let codeByHashMethod: String = "debug_codeByHash"
 /// In geth's database, the key of a contract's code is this byte and the code hash.
 private let codeKeyPrefix: UInt8 = 0x63
 
 /// anvil's methods that look up code and block access lists, and the two that it accepts without any effect.
 func anvilLookupMethods(_ context: RPCContext) -> [RPCMethod] {
-    let forms: [(suffix: String, kind: Parameter.Kind)] = [
-        ("", .blockOrHash), ("Raw", .blockOrHash), ("ByBlockHash", .hash), ("ByBlockNumber", .block),
+    let forms: [(method: EthMethod, kind: Parameter.Kind)] = [
+        (.eth_getBlockAccessList, .blockOrHash), (.eth_getBlockAccessListRaw, .blockOrHash),
+        (.eth_getBlockAccessListByBlockHash, .hash), (.eth_getBlockAccessListByBlockNumber, .block),
     ]
     let accessLists: [RPCMethod] = forms.map { form in
-        let name: String = "eth_getBlockAccessList" + form.suffix
-        return RPCMethod(
-            name, "Returns the access list (EIP-7928) of a block of a fork's origin, and null for other blocks.",
+        RPCMethod(
+            form.method, "Returns the access list (EIP-7928) of a block of a fork's origin, and null for other blocks.",
             [.required("block", form.kind)], result: "the origin's result, or null",
             .reading { arguments, writer throws(RPCError) in
                 writer.mayGrow(context.largeAnswers, "ask the origin")
-                writer.value(try context.originAccessList(name, of: arguments.blockOrHash(0)))
+                writer.value(try context.originAccessList(form.method.rawValue, of: arguments.blockOrHash(0)))
             })
     }
     let code: [RPCMethod] = [
         RPCMethod(
-            codeByHashMethod, "Returns the code with this hash. The block is ignored.",
+            DebugMethod.debug_codeByHash, "Returns the code with this hash. The block is ignored.",
             [.required("hash", .hash), .optional("block", .blockOrHash)], result: "bytes or null",
             .reading { arguments, writer throws(RPCError) in writer.value(try context.code(withHash: arguments.hash(0)))
             }),
         RPCMethod(
-            "debug_dbGet", "Returns code by its key in geth's database: 0x63 and the code hash.",
+            DebugMethod.debug_dbGet, "Returns code by its key in geth's database: 0x63 and the code hash.",
             [.required("key", .data)], result: "bytes or null",
             .reading { arguments, writer throws(RPCError) in
                 let key: Bytes = try arguments.data(0)
@@ -47,8 +46,8 @@ func anvilLookupMethods(_ context: RPCContext) -> [RPCMethod] {
     guard context.cheatCodes.tool.acceptsIdleDebugMethods else { return accessLists + code }
     let summary: String = "Has no effect and returns null, as in anvil."
     let range: [Parameter] = [.required("first", .count), .optional("last", .count)]
-    return accessLists + code + context.cheatCode(["debug_freeOSMemory"], summary) { _ in }
-        + context.cheatCode(["debug_getModifiedAccountsByNumber"], summary, range) { _ in }
+    return accessLists + code + context.cheatCode(DebugMethod.debug_freeOSMemory.withAliases, summary) { _ in }
+        + context.cheatCode(DebugMethod.debug_getModifiedAccountsByNumber.withAliases, summary, range) { _ in }
 }
 
 extension RPCContext {
@@ -71,7 +70,7 @@ extension RPCContext {
             return .string(code.hex)
         }
         guard let pin = origin?.pinned.pin, let history = origin else { return .null }
-        let request = RawRequest(codeByHashMethod, .string(hash.hex), .null)
+        let request = RawRequest(DebugMethod.debug_codeByHash.rawValue, .string(hash.hex), .null)
         let result: JSONValue = try history.result(of: request, about: .blockHash(pin.hash))
         guard result.isNull || result.string.flatMap(Bytes.init(hexText:)).map({ keccak256($0) }) == hash else {
             throw .server("the origin returned code whose hash is not \(hash.hex)")

@@ -9,19 +9,17 @@ import Primitives
 package import RPCServer
 import ToolProfiles
 
-private let accountInfoMethod: String = "eth_getAccountInfo"
-
 /// The requests of anvil that geth lacks, besides the cheat codes.
 func anvilMethods(_ context: RPCContext) -> [RPCMethod] {
     let anyValue: [Parameter] = [.optional("enabled", .flag)]
     return accountMethods(context) + poolMethods(context)
         + context.cheatCode(
-            bothTools("setLoggingEnabled") + ["anvil_enableTraces"],
+            CheatCodeMethod.anvil_setLoggingEnabled.withAliases,
             "Has no effect: logs and traces are always available.", anyValue
         ) { _ in }
         + [
             RPCMethod(
-                "debug_getRawTransactions", "Returns the encodings of a block's transactions.",
+                DebugMethod.debug_getRawTransactions, "Returns the encodings of a block's transactions.",
                 [.required("block", .blockOrHash)], result: "array of bytes or null",
                 .reading { arguments, writer throws(RPCError) in
                     let block: LoadedBlock? = try context.block(arguments.blockOrHash(0))
@@ -30,24 +28,19 @@ func anvilMethods(_ context: RPCContext) -> [RPCMethod] {
         ]
 }
 
-/// The other names that anvil has for methods of `table`.
-package func anvilAliases(of table: [RPCMethod]) -> [RPCMethod] {
+/// anvil's variant of the `eth_sendRawTransaction` in `table`.
+package func conditionalSendMethods(reusing table: [RPCMethod]) -> [RPCMethod] {
     let conditions: Parameter = .optional("conditions", Parameter.Kind("object, which is ignored"))
-    let aliases: [(name: String, of: String, more: [Parameter])] = [
-        ("eth_requestAccounts", "eth_accounts", []), ("eth_networkId", "net_version", []),
-        ("tenderly_setBalance", "anvil_setBalance", []), ("tenderly_addBalance", "anvil_addBalance", []),
-        ("eth_sendRawTransactionConditional", "eth_sendRawTransaction", [conditions]),
-    ]
-    return aliases.compactMap { alias in
-        table.first { $0.name == alias.of }.map {
-            RPCMethod(alias.name, "Alias of \(alias.of).", $0.parameters + alias.more, result: $0.result, $0.body)
-        }
+    return table.filter { $0.name == EthAPI.sendRawTransaction.name }.map {
+        RPCMethod(
+            AccountMethod.eth_sendRawTransactionConditional, "Alias of \($0.name).", $0.parameters + [conditions],
+            result: $0.result, $0.body)
     }
 }
 
 private func accountMethods(_ context: RPCContext) -> [RPCMethod] {
     func method(
-        _ name: String, _ summary: String,
+        _ name: EthMethod, _ summary: String,
         _ fields: @escaping @Sendable (RPCContext, Address, Account, Height) throws(RPCError) -> [JSONObject.Member]
     ) -> RPCMethod {
         RPCMethod(
@@ -57,7 +50,7 @@ private func accountMethods(_ context: RPCContext) -> [RPCMethod] {
                 let context: RPCContext = try await context.at(block)
                 let height: Height = try context.stateHeight(block)
                 let isPlain: Bool =
-                    name == accountInfoMethod && context.tool(arguments).hasPlainPinnedAccounts
+                    name == .eth_getAccountInfo && context.tool(arguments).hasPlainPinnedAccounts
                     && height == context.origin?.pinned.pin.number && block != .latest && block != .pending
                 let state: any ChainReader = isPlain ? context.chain.withoutOverrides : context.chain
                 let account: Account =
@@ -70,7 +63,7 @@ private func accountMethods(_ context: RPCContext) -> [RPCMethod] {
             })
     }
     return [
-        method("eth_getAccount", "Returns an account's balance, nonce, codeHash and storageRoot.") {
+        method(EthMethod.eth_getAccount, "Returns an account's balance, nonce, codeHash and storageRoot.") {
             context, address, account, height throws(RPCError) in
             let root: Hash32? = try reading { () throws(ChainReadError) in
                 try context.chain.proof(of: address, slots: [], at: height).leaf?.storageRoot
@@ -80,7 +73,7 @@ private func accountMethods(_ context: RPCContext) -> [RPCMethod] {
                 .init("storageRoot", .string((root ?? Header.emptyTrieRoot).hex)),
             ]
         },
-        method(accountInfoMethod, "Returns an account's balance, nonce and code.") {
+        method(EthMethod.eth_getAccountInfo, "Returns an account's balance, nonce and code.") {
             context, _, account, _ throws(RPCError) in [.init("code", .string(try context.code(of: account).hex))]
         },
     ]
@@ -89,7 +82,7 @@ private func accountMethods(_ context: RPCContext) -> [RPCMethod] {
 private func poolMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_pendingTransactions", "Returns the transactions in the pool that are executable now.",
+            EthMethod.eth_pendingTransactions, "Returns the transactions in the pool that are executable now.",
             result: "array of transactions",
             .asking { _, writer throws(RPCError) in
                 let senders: [PoolSenderReport] = await context.node.poolContent(of: nil)
@@ -103,7 +96,7 @@ private func poolMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endArray()
             }),
         RPCMethod(
-            "eth_getTransactionBySenderAndNonce",
+            EthMethod.eth_getTransactionBySenderAndNonce,
             "Returns the pending or sealed transaction with this sender and nonce.",
             [.required("sender", .address), .required("nonce", .count)], result: "transaction or null",
             .asking { arguments, writer throws(RPCError) in
@@ -113,7 +106,7 @@ private func poolMethods(_ context: RPCContext) -> [RPCMethod] {
                 guard let hash, try await context.knownTransaction(hash, to: &writer) else { return writer.null() }
             }),
         RPCMethod(
-            "eth_resend", "Replaces a pending transaction with one that has this gas price and gas limit.",
+            AccountMethod.eth_resend, "Replaces a pending transaction with one that has this gas price and gas limit.",
             [.required("transaction", .call), .optional("gasPrice", .wideQuantity), .optional("gas", .quantity)],
             result: "transaction hash",
             .asking { arguments, writer throws(RPCError) in writer.hex(try await context.resend(arguments)) }),

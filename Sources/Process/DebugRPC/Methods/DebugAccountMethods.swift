@@ -11,7 +11,8 @@ import RPCServer
 func debugAccountMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "debug_accountInfoAt", "Returns an account's balance, nonce and code after a transaction of a block.",
+            DebugMethod.debug_accountInfoAt,
+            "Returns an account's balance, nonce and code after a transaction of a block.",
             [.required("block", .looseBlock), .required("index", .count), .required("address", .address)],
             result: "object: balance, nonce, code",
             .reading { arguments, writer throws(RPCError) in

@@ -12,7 +12,8 @@ import ToolProfiles
 package func debugBlockMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "debug_getBadBlocks", "Returns the most recent invalid blocks that this node has seen, newest first.",
+            DebugMethod.debug_getBadBlocks,
+            "Returns the most recent invalid blocks that this node has seen, newest first.",
             result: "array of objects: block, hash, rlp",
             .asking { _, writer throws(RPCError) in
                 writer.beginArray()
@@ -23,7 +24,7 @@ package func debugBlockMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endArray()
             }),
         RPCMethod(
-            "debug_executionWitness", "Returns the witness needed to execute a block without the full state.",
+            DebugMethod.debug_executionWitness, "Returns the witness needed to execute a block without the full state.",
             [.required("block", .blockOrHash)], result: "object: headers, codes, state, keys",
             .reading { arguments, writer throws(RPCError) in
                 try context.witness(arguments.blockOrHash(0), as: context.tool(arguments), to: &writer)

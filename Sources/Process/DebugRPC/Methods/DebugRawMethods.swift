@@ -12,13 +12,15 @@ package func debugRawMethods(_ context: RPCContext) -> [RPCMethod] {
     let block: [Parameter] = [.required("block", .blockOrHash)]
     return [
         RPCMethod(
-            "debug_getRawHeader", "Returns the RLP of a header. Its Keccak-256 hash is the block hash.", block,
+            DebugMethod.debug_getRawHeader, "Returns the RLP of a header. Its Keccak-256 hash is the block hash.",
+            block,
             result: "bytes",
             .reading { arguments, writer throws(RPCError) in
                 writer.hex(try context.existingBlock(arguments, "header").header.rlp)
             }),
         RPCMethod(
-            "debug_getRawBlock", "Returns the RLP of a block: [header, transactions, ommers, withdrawals].", block,
+            DebugMethod.debug_getRawBlock, "Returns the RLP of a block: [header, transactions, ommers, withdrawals].",
+            block,
             result: "bytes",
             .reading { arguments, writer throws(RPCError) in
                 writer.hex(try context.existingBlock(arguments, "block").block.rlp)
@@ -38,7 +40,7 @@ package func debugRawMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endArray()
             }),
         RPCMethod(
-            "debug_getRawTransaction",
+            DebugMethod.debug_getRawTransaction,
             "Returns the encoding of a sealed or pending transaction. Empty if the transaction is unknown.",
             [.required("hash", .hash)], result: "bytes",
             .asking { arguments, writer throws(RPCError) in

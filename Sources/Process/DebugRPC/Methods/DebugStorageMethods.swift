@@ -12,7 +12,7 @@ package import RPCServer
 package func debugStorageMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "debug_storageRangeAt",
+            DebugMethod.debug_storageRangeAt,
             "Returns a range of an account's storage before a transaction of a block, ordered by slot hash.",
             [
                 .required("block", .blockOrHash), .required("index", .count), .required("address", .address),

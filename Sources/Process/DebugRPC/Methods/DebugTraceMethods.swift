@@ -28,7 +28,8 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
                 try context.trace(transaction: hash, options, to: &writer)
             }),
         RPCMethod(
-            "debug_traceBlockByNumber", "Re-executes all transactions of a block, by number, and returns their traces.",
+            DebugMethod.debug_traceBlockByNumber,
+            "Re-executes all transactions of a block, by number, and returns their traces.",
             [.required("block", .block), .optional("options", .traceOptions)],
             result: "array of objects: txHash, result",
             .reading { arguments, writer throws(RPCError) in
@@ -36,7 +37,8 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
                 try context.trace(block: reference, arguments, to: &writer)
             }),
         RPCMethod(
-            "debug_traceBlockByHash", "Re-executes all transactions of a block, by hash, and returns their traces.",
+            DebugMethod.debug_traceBlockByHash,
+            "Re-executes all transactions of a block, by hash, and returns their traces.",
             [.required("hash", .hash), .optional("options", .traceOptions)],
             result: "array of objects: txHash, result",
             .reading { arguments, writer throws(RPCError) in
@@ -44,14 +46,14 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
                 try context.trace(block: reference, arguments, to: &writer)
             }),
         RPCMethod(
-            "debug_traceBlock", "Like debug_traceBlockByHash, for a sealed block that is given as RLP.",
+            DebugMethod.debug_traceBlock, "Like debug_traceBlockByHash, for a sealed block that is given as RLP.",
             [.required("block", .data), .optional("options", .traceOptions)],
             result: "array of objects: txHash, result",
             .reading { arguments, writer throws(RPCError) in
                 try context.trace(block: .hash(arguments.read(0, hashOfEncodedBlock)), arguments, to: &writer)
             }),
         RPCMethod(
-            "debug_traceCall",
+            DebugMethod.debug_traceCall,
             "Executes a call on the state of a block, without sending a transaction, and returns its trace.",
             [.required("transaction", .call), .optional("block", .blockOrHash), .optional("options", .traceOptions)],
             result: "trace in the format of the selected tracer",

@@ -4,6 +4,7 @@ import EVM
 package import EthRPC
 import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 package import RPCServer
 import ToolProfiles
@@ -12,7 +13,7 @@ import ToolProfiles
 package func ethConfigMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_config", "Returns the configuration of the current, next and last scheduled forks (EIP-7910).",
+            EthMethod.eth_config, "Returns the configuration of the current, next and last scheduled forks (EIP-7910).",
             result: "object",
             .reading { arguments, writer throws(RPCError) in
                 let plan: ForkPlan = try context.forkPlan(as: context.tool(arguments))
@@ -26,7 +27,7 @@ package func ethConfigMethods(_ context: RPCContext) -> [RPCMethod] {
                 }
             }),
         RPCMethod(
-            "eth_capabilities", "Returns how much history this node can serve, for each kind of data.",
+            EthMethod.eth_capabilities, "Returns how much history this node can serve, for each kind of data.",
             result: "object",
             .reading { _, writer throws(RPCError) in
                 let head = try context.head()

@@ -7,18 +7,17 @@ import Primitives
 package import RPCServer
 import ToolProfiles
 
-private let simulationMethod: String = "eth_simulateV1"
-
 /// eth_simulateV1 and eth_fillTransaction: what could be sent, and what would come of it.
 package func ethSimulationMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            simulationMethod, "Simulates blocks of transactions on the state of a block, without sending them.",
+            EthMethod.eth_simulateV1, "Simulates blocks of transactions on the state of a block, without sending them.",
             [.required("payload", .simulation), .optional("block", .blockOrHash)],
             result: "array of blocks with calls",
             .asking { arguments, writer throws(RPCError) in try await context.simulate(arguments, &writer) }),
         RPCMethod(
-            "eth_fillTransaction", "Fills in the missing nonce, gas and fees of a transaction and returns it unsigned.",
+            EthMethod.eth_fillTransaction,
+            "Fills in the missing nonce, gas and fees of a transaction and returns it unsigned.",
             [.required("transaction", .call)], result: "object: raw, tx",
             .asking { arguments, writer throws(RPCError) in
                 if context.tool(arguments).fillsWithSender {
@@ -60,7 +59,7 @@ extension RPCContext {
             var payload: JSONValue = try arguments.required(0)
             if request.conventions == .anvil { payload = try scheduled(payload, request, after: base) }
             writer.mayGrow(largeAnswers, "ask the origin")
-            return writer.value(try base.result(of: simulationMethod, [payload, base.selector]))
+            return writer.value(try base.result(of: EthMethod.eth_simulateV1.rawValue, [payload, base.selector]))
         }
         let view: RPCContext = tool(arguments).alwaysBuildsPendingState ? try await at(reference) : self
         // Here anvil has geth's error too.

@@ -12,7 +12,8 @@ import RPCServer
 func opcodeGasMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "trace_transactionOpcodeGas", "Returns how often each opcode ran in a sealed transaction, and its gas.",
+            DebugMethod.trace_transactionOpcodeGas,
+            "Returns how often each opcode ran in a sealed transaction, and its gas.",
             [.required("hash", .hash)], result: "object or null",
             .reading { arguments, writer throws(RPCError) in
                 guard let found = try context.sealed(arguments.hash(0)) else { return writer.null() }
@@ -20,7 +21,7 @@ func opcodeGasMethods(_ context: RPCContext) -> [RPCMethod] {
                 try replay.stage.opcodeGas(of: replay.message(found.index), context.limits, to: &writer)
             }),
         RPCMethod(
-            "trace_blockOpcodeGas", "Same as trace_transactionOpcodeGas, for all transactions of a block.",
+            DebugMethod.trace_blockOpcodeGas, "Same as trace_transactionOpcodeGas, for all transactions of a block.",
             [.required("block", .looseBlock)], result: "object: blockHash, blockNumber, transactions",
             .reading { arguments, writer throws(RPCError) in
                 let block: LoadedBlock = try context.tracedBlock(arguments.looseBlock(0), as: context.tool(arguments))

@@ -17,7 +17,7 @@ private let smallerReplay: String = "omit vmTrace, or request one transaction at
 func parityReplayMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "trace_replayTransaction",
+            DebugMethod.trace_replayTransaction,
             "Re-executes a sealed transaction and returns its calls, state changes or opcodes.",
             [.required("hash", .hash), .required("traceTypes", .traceTypes)], result: replayResult,
             .reading { arguments, writer throws(RPCError) in
@@ -31,7 +31,8 @@ func parityReplayMethods(_ context: RPCContext) -> [RPCMethod] {
                 try replay.stage.replay(replay.message(found.index), types, as: tool, context.limits, to: &writer)
             }),
         RPCMethod(
-            "trace_replayBlockTransactions", "Same as trace_replayTransaction, for all transactions of a block.",
+            DebugMethod.trace_replayBlockTransactions,
+            "Same as trace_replayTransaction, for all transactions of a block.",
             [.required("block", .looseBlock), .required("traceTypes", .traceTypes)], result: "array of objects or null",
             .reading { arguments, writer throws(RPCError) in
                 let (types, tool) = (try arguments.read(1, ReplayTypes.init), context.tool(arguments))
@@ -52,7 +53,8 @@ func parityReplayMethods(_ context: RPCContext) -> [RPCMethod] {
 func parityCallMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "trace_call", "Executes a call on the state of a block and returns its calls, state changes or opcodes.",
+            DebugMethod.trace_call,
+            "Executes a call on the state of a block and returns its calls, state changes or opcodes.",
             [.required("transaction", .call), .required("traceTypes", .traceTypes), .optional("block", .looseBlock)],
             result: replayResult,
             .asking { arguments, writer throws(RPCError) in
@@ -62,7 +64,8 @@ func parityCallMethods(_ context: RPCContext) -> [RPCMethod] {
                 try await context.at(block).replay([call], at: block, as: context.tool(arguments), to: &writer)
             }),
         RPCMethod(
-            "trace_callMany", "Same as trace_call for several calls, each on the state that the previous one left.",
+            DebugMethod.trace_callMany,
+            "Same as trace_call for several calls, each on the state that the previous one left.",
             [.required("calls", .tracedCalls), .optional("block", .looseBlock)], result: "array of objects",
             .asking { arguments, writer throws(RPCError) in
                 let (calls, block) = (try context.requestedTraces(arguments), try arguments.looseBlock(1))
@@ -72,7 +75,8 @@ func parityCallMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endArray()
             }),
         RPCMethod(
-            "trace_rawTransaction", "Same as trace_call for a signed transaction, which is validated but not sent.",
+            DebugMethod.trace_rawTransaction,
+            "Same as trace_call for a signed transaction, which is validated but not sent.",
             [.required("transaction", .data), .required("traceTypes", .traceTypes), .optional("block", .looseBlock)],
             result: replayResult,
             .asking { arguments, writer throws(RPCError) in

@@ -15,14 +15,15 @@ package func parityTraceMethods(_ context: RPCContext) -> [RPCMethod] {
 }
 
 private let smallerRequest = "request fewer blocks, or one transaction at a time"
-private let traceBlock: String = "trace_block"
+
 /// The blocks before the chain's first one that a trace_filter covers. Each of them is a request to a fork's origin.
 private let earlierBlocksMax: UInt64 = 1_000
 
 private func listingMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "trace_transaction", "Returns the calls of a sealed transaction as a flat list, in Parity's format.",
+            DebugMethod.trace_transaction,
+            "Returns the calls of a sealed transaction as a flat list, in Parity's format.",
             [.required("hash", .hash)], result: "array of objects or null",
             .reading { arguments, writer throws(RPCError) in
                 guard let found = try context.sealed(arguments.hash(0)) else { return writer.null() }
@@ -31,7 +32,7 @@ private func listingMethods(_ context: RPCContext) -> [RPCMethod] {
                 try trace.write(outermost, to: &writer)
             }),
         RPCMethod(
-            "trace_get", "Returns the call of a sealed transaction that has the given traceAddress.",
+            DebugMethod.trace_get, "Returns the call of a sealed transaction that has the given traceAddress.",
             [.required("hash", .hash), .required("traceAddress", .traceAddress)], result: "object or null",
             .reading { arguments, writer throws(RPCError) in
                 let place = try arguments.read(1) { value throws(JSONMismatch) in
@@ -47,7 +48,7 @@ private func listingMethods(_ context: RPCContext) -> [RPCMethod] {
                 if let match { try trace.write(match, to: &writer) } else { writer.null() }
             }),
         RPCMethod(
-            traceBlock, "Returns the calls of all transactions in a block as a flat list.",
+            DebugMethod.trace_block, "Returns the calls of all transactions in a block as a flat list.",
             [.required("block", .looseBlock)], result: "array of objects or null",
             .reading { arguments, writer throws(RPCError) in
                 let (reference, tool) = (try arguments.looseBlock(0), context.tool(arguments))
@@ -62,7 +63,8 @@ private func listingMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endArray()
             }),
         RPCMethod(
-            "trace_filter", "Returns the calls in a range of blocks that match the given senders and recipients.",
+            DebugMethod.trace_filter,
+            "Returns the calls in a range of blocks that match the given senders and recipients.",
             [.required("filter", .traceFilter)], result: "array of objects",
             .reading { arguments, writer throws(RPCError) in
                 writer.mayGrow(context.largeAnswers, smallerRequest)
@@ -171,7 +173,7 @@ extension ChainHistory {
     fileprivate func writeCalls(at height: Height, _ filter: inout TraceFilter, to writer: inout JSONWriter)
         throws(RPCError)
     {
-        let request = RawRequest(traceBlock, .string(height.quantity))
+        let request = RawRequest(DebugMethod.trace_block.rawValue, .string(height.quantity))
         guard let traces = try result(of: request, about: .height(height)).array else {
             throw .server("the traces of block \(height) are not available")
         }

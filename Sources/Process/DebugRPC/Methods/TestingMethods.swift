@@ -15,7 +15,7 @@ import Validation
 package func testingMethods(_ context: RPCContext, under rules: EthereumRules) -> [RPCMethod] {
     [
         RPCMethod(
-            "testing_buildBlockV1",
+            NetworkMethod.testing_buildBlockV1,
             "Builds a block from the given transactions on top of a parent block and returns it as an execution "
                 + "payload.",
             [

@@ -12,7 +12,7 @@ package func txpoolMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         .asking(EthAPI.poolStatus) { await context.node.poolCount() },
         RPCMethod(
-            "txpool_content", "Returns all transactions in the pool, by sender and nonce.", result: "object",
+            DebugMethod.txpool_content, "Returns all transactions in the pool, by sender and nonce.", result: "object",
             .asking { arguments, writer throws(RPCError) in
                 if context.tool(arguments).tool == .kaia { writer.dialect = KlaytnDialect(context, isKaia: true) }
                 defer { writer.dialect = nil }
@@ -36,7 +36,8 @@ package func txpoolMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endObject()
             }),
         RPCMethod(
-            "txpool_inspect", "Returns a one-line summary of each transaction in the pool, by sender and nonce.",
+            DebugMethod.txpool_inspect,
+            "Returns a one-line summary of each transaction in the pool, by sender and nonce.",
             result: "object",
             .asking { _, writer throws(RPCError) in
                 try writer.poolContent(await context.node.poolContent(of: nil)) {

@@ -1,4 +1,8 @@
+import JSON
+import NodeAPI
 package import RPCServer
+
+private func bothTools(_ name: String) -> [String] { ["anvil_\(name)", "hardhat_\(name)"] }
 
 /// The methods of anvil and Hardhat that a network does not have, and why.
 private let reasons: [(names: [String], reason: String)] = [
@@ -37,6 +41,11 @@ private let reasons: [(names: [String], reason: String)] = [
     ),
 ]
 
+/// Asks only the groups that can have the name, so that a node's start does not build the whole catalog.
+private func effect(of name: String) -> MethodTraits.Effect {
+    (CheatCodeMethod(rawValue: name)?.declaredTraits ?? DebugMethod(rawValue: name)?.declaredTraits)?.effect ?? .control
+}
+
 package let unsupportedCheatCodes: [UnsupportedMethods] = reasons.map {
-    UnsupportedMethods($0.names, because: $0.reason, isListed: true)
+    UnsupportedMethods(listing: $0.names.map { MethodIdentity($0, MethodTraits(effect(of: $0))) }, because: $0.reason)
 }

@@ -12,13 +12,14 @@ import ToolProfiles
 package func otterscanMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "erigon_getHeaderByNumber", "Alias of eth_getHeaderByNumber. Otterscan calls it first when it connects.",
+            EthMethod.eth_getHeaderByNumber.inNamespace("erigon"),
+            "Alias of eth_getHeaderByNumber. Otterscan calls it first when it connects.",
             [.required("block", .looseBlock)], result: "header or null",
             .reading { arguments, writer throws(RPCError) in
                 try writer.headerOrNull(context.block(arguments.looseBlock(0)))
             }),
         RPCMethod(
-            "ots_getApiLevel", "Returns the supported Otterscan API level: 8.", result: "number",
+            DebugMethod.ots_getApiLevel, "Returns the supported Otterscan API level: 8.", result: "number",
             .immediate { _, writer in writer.number(8) }),
     ] + blockMethods(context) + transactionMethods(context) + accountMethods(context)
 }
@@ -26,19 +27,21 @@ package func otterscanMethods(_ context: RPCContext) -> [RPCMethod] {
 private func blockMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "ots_getBlockDetails", "Returns a block without its transactions, with its issuance and total fees.",
+            DebugMethod.ots_getBlockDetails,
+            "Returns a block without its transactions, with its issuance and total fees.",
             [.required("block", .looseBlock)], result: "object or null",
             .reading { arguments, writer throws(RPCError) in
                 try context.details(of: context.block(arguments.looseBlock(0)), to: &writer)
             }),
         RPCMethod(
-            "ots_getBlockDetailsByHash", "Same as ots_getBlockDetails, by block hash.", [.required("hash", .hash)],
+            DebugMethod.ots_getBlockDetailsByHash, "Same as ots_getBlockDetails, by block hash.",
+            [.required("hash", .hash)],
             result: "object or null",
             .reading { arguments, writer throws(RPCError) in
                 try context.details(of: context.block(.hash(arguments.hash(0))), to: &writer)
             }),
         RPCMethod(
-            "ots_getBlockTransactions",
+            DebugMethod.ots_getBlockTransactions,
             "Returns a page of a block's transactions and receipts. Page 0 contains the last transactions, or the "
                 + "first with --exact.",
             [.required("block", .looseBlock), .required("page", .count), .required("pageSize", .count)],
@@ -54,7 +57,7 @@ private func blockMethods(_ context: RPCContext) -> [RPCMethod] {
 private func transactionMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "ots_getInternalOperations",
+            DebugMethod.ots_getInternalOperations,
             "Returns the internal transfers, contract creations and self-destructs of a transaction, excluding "
                 + "reverted ones.",
             [.required("hash", .hash)], result: "array of objects: type, from, to, value",
@@ -66,7 +69,8 @@ private func transactionMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endArray()
             }),
         RPCMethod(
-            "ots_getTransactionError", "Returns the revert data of a transaction. Empty if it did not revert.",
+            DebugMethod.ots_getTransactionError,
+            "Returns the revert data of a transaction. Empty if it did not revert.",
             [.required("hash", .hash)], result: "bytes",
             .reading { arguments, writer throws(RPCError) in
                 let found = try context.tracedTransaction(arguments.hash(0))
@@ -75,7 +79,7 @@ private func transactionMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.hex(call.status == .reverted ? call.output : [])
             }),
         RPCMethod(
-            "ots_traceTransaction", "Returns the calls made by a transaction, in order, each with its depth.",
+            DebugMethod.ots_traceTransaction, "Returns the calls made by a transaction, in order, each with its depth.",
             [.required("hash", .hash)], result: "array of objects: type, depth, from, to, value, input, output",
             .reading { arguments, writer throws(RPCError) in
                 let found = try context.tracedTransaction(arguments.hash(0))
@@ -93,21 +97,22 @@ private func transactionMethods(_ context: RPCContext) -> [RPCMethod] {
 private func accountMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "ots_hasCode", "Returns whether an account has code.",
+            DebugMethod.ots_hasCode, "Returns whether an account has code.",
             [.required("address", .address), .optional("block", .looseBlock)], result: "true or false",
             .reading { arguments, writer throws(RPCError) in
                 let height = try context.stateHeight(arguments.looseBlock(1))
                 writer.bool(try context.account(arguments.address(0), at: height)?.hasCode == true)
             }),
         searchMethod(
-            "ots_searchTransactionsBefore",
+            DebugMethod.ots_searchTransactionsBefore,
             "Returns a page of an account's transactions before a block, newest first. Block 0 means the end of the "
                 + "chain.", context),
         searchMethod(
-            "ots_searchTransactionsAfter", "Returns a page of an account's transactions after a block, newest first.",
+            DebugMethod.ots_searchTransactionsAfter,
+            "Returns a page of an account's transactions after a block, newest first.",
             context, isForward: true),
         RPCMethod(
-            "ots_getTransactionBySenderAndNonce",
+            DebugMethod.ots_getTransactionBySenderAndNonce,
             "Returns the hash of the sealed transaction with the given sender and nonce.",
             [.required("sender", .address), .required("nonce", .count)], result: "transaction hash or null",
             .reading { arguments, writer throws(RPCError) in
@@ -116,7 +121,8 @@ private func accountMethods(_ context: RPCContext) -> [RPCMethod] {
                 if let hash { writer.hex(hash) } else { writer.null() }
             }),
         RPCMethod(
-            "ots_getContractCreator", "Returns the creator of a contract and the transaction that created it.",
+            DebugMethod.ots_getContractCreator,
+            "Returns the creator of a contract and the transaction that created it.",
             [.required("address", .address)], result: "object or null",
             .reading { arguments, writer throws(RPCError) in
                 guard let found = try context.creation(of: arguments.address(0)) else { return writer.null() }
@@ -126,7 +132,7 @@ private func accountMethods(_ context: RPCContext) -> [RPCMethod] {
 }
 
 private func searchMethod(
-    _ name: String, _ summary: String, _ context: RPCContext, isForward: Bool = false
+    _ name: DebugMethod, _ summary: String, _ context: RPCContext, isForward: Bool = false
 ) -> RPCMethod {
     RPCMethod(
         name, summary,

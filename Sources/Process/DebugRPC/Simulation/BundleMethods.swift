@@ -7,14 +7,11 @@ import NodeAPI
 import Primitives
 import RPCServer
 
-private let callManyMethod: String = "eth_callMany"
-private let callBundleMethod: String = "eth_callBundle"
-
 /// eth_callMany and eth_callBundle, in anvil's formats.
 func bundleMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            callManyMethod, "Runs bundles of calls, each call on the state that the previous one left.",
+            EthMethod.eth_callMany, "Runs bundles of calls, each call on the state that the previous one left.",
             [
                 .required("bundles", .bundles), .optional("state", .bundleState),
                 .optional("stateOverrides", .stateOverrides),
@@ -22,7 +19,8 @@ func bundleMethods(_ context: RPCContext) -> [RPCMethod] {
             result: "for each bundle, an array of objects: value or error",
             .asking { arguments, writer throws(RPCError) in try await context.runCallBundles(arguments, &writer) }),
         RPCMethod(
-            callBundleMethod, "Runs signed transactions without sending them, and reports what the coinbase earns.",
+            EthMethod.eth_callBundle,
+            "Runs signed transactions without sending them, and reports what the coinbase earns.",
             [.required("bundle", .signedBundle)], result: "object: results, bundleHash, coinbaseDiff and other totals",
             .asking { arguments, writer throws(RPCError) in try await context.runSignedBundle(arguments, &writer) }),
     ]
@@ -104,7 +102,9 @@ extension RPCContext {
         if let base = try EarlierBlock(reference, in: self) {
             let state: JSONValue = try arguments.required(1).setting(["blockNumber": base.selector])
             return writer.value(
-                try base.result(of: callManyMethod, [arguments.required(0), state] + arguments.values.dropFirst(2)))
+                try base.result(
+                    of: EthMethod.eth_callMany.rawValue, [arguments.required(0), state] + arguments.values.dropFirst(2))
+            )
         }
         let view: RPCContext = try await at(reference)
         var run: BundleRun = try view.bundleRun(at: view.stateHeight(reference), supposing: overrides)
@@ -129,7 +129,7 @@ extension RPCContext {
         try checkSimulatedCalls(bundle.envelopes.count)
         if let base = try EarlierBlock(bundle.state, in: self) {
             let pinned: JSONValue = try arguments.required(0).setting(["stateBlockNumber": base.selector])
-            return writer.value(try base.result(of: callBundleMethod, [pinned]))
+            return writer.value(try base.result(of: EthMethod.eth_callBundle.rawValue, [pinned]))
         }
         let view: RPCContext = try await at(bundle.state)
         let height: Height = try view.stateHeight(bundle.state)

@@ -34,12 +34,13 @@ extension ClientAccess {
         guard self != .full else { return }
         // The node would relay with the privileges of that server.
         if method == RelayAPI.relay.name { try requireFull(for: "\(method) through a proxy") }
-        try check(method: method)
+        let identity: MethodIdentity = MethodCatalog.identity(of: method)
+        try check(method: identity)
         let arguments: Arguments = .init(values: parameters)
         if method == CoordinationAPI.position.name {
             try check(arguments.parameters(of: CoordinationAPI.position) ?? PositionRequest())
         }
-        guard method.contains("_sendRawTransaction") else { return }
+        guard identity.traits.effect == .submit else { return }
         let first: JSONValue = try arguments.required(0)
         for envelope in first.array ?? [first] { try check(envelope: Arguments(values: [envelope]).data(0)) }
     }

@@ -13,7 +13,8 @@ package func ethBlobMethods(_ context: RPCContext) -> [RPCMethod] {
     let fields: String = "blobSidecar, blockHash, blockNumber, txHash, txIndex"
     return [
         RPCMethod(
-            "eth_getBlobSidecars", "Returns the sidecars of a block. Without fullBlob, each blob is cut to 32 bytes.",
+            EthMethod.eth_getBlobSidecars,
+            "Returns the sidecars of a block. Without fullBlob, each blob is cut to 32 bytes.",
             [.required("block", .looseBlock), .optional("fullBlob", .flag)], result: "array of objects: \(fields)",
             .asking { arguments, writer throws(RPCError) in
                 let isFull: Bool = try arguments.flag(1) ?? false
@@ -27,7 +28,8 @@ package func ethBlobMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endArray()
             }),
         RPCMethod(
-            "eth_getBlobSidecarByTxHash", "Returns the sidecar of a mined transaction, like eth_getBlobSidecars.",
+            EthMethod.eth_getBlobSidecarByTxHash,
+            "Returns the sidecar of a mined transaction, like eth_getBlobSidecars.",
             [.required("hash", .hash), .optional("fullBlob", .flag)], result: "object: \(fields)",
             .asking { arguments, writer throws(RPCError) in
                 let (hash, isFull): (Hash32, Bool) = try (arguments.hash(0), arguments.flag(1) ?? false)
@@ -48,7 +50,8 @@ package func anvilBlobMethods(_ context: RPCContext) -> [RPCMethod] {
     guard context.hasBlobs, let service = context.node.sidecars else { return [] }
     return [
         RPCMethod(
-            "anvil_getBlobByHash", "Returns the blob with this versioned hash.", [.required("hash", .hash)],
+            CheatCodeMethod.anvil_getBlobByHash, "Returns the blob with this versioned hash.",
+            [.required("hash", .hash)],
             result: "bytes or null",
             .asking { arguments, writer throws(RPCError) in
                 let hash: Hash32 = try arguments.hash(0)
@@ -60,7 +63,8 @@ package func anvilBlobMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.hex(blob.data)
             }),
         RPCMethod(
-            "anvil_getBlobsByTransactionHash", "Returns the blobs of a transaction, or null if it has none.",
+            CheatCodeMethod.anvil_getBlobsByTransactionHash,
+            "Returns the blobs of a transaction, or null if it has none.",
             [.required("hash", .hash)], result: "array of bytes or null",
             .asking { arguments, writer throws(RPCError) in
                 guard let sidecar = try await context.sidecar(ofTransaction: arguments.hash(0)) else {

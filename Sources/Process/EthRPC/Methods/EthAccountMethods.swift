@@ -22,21 +22,21 @@ package func ethSigningMethods(
     let typedParameters: [Parameter] = [.required("address", .address), .required("data", .typedData)]
     return [
         RPCMethod(
-            "eth_accounts",
+            EthMethod.eth_accounts,
             "Returns the development accounts that this node can sign for. Empty outside test networks.",
             result: "array of addresses",
             .reading { arguments, writer throws(RPCError) in
                 writer.addresses(try accounts.addresses + others(arguments))
             }),
         RPCMethod(
-            "eth_sign", "Signs a message with a development account (EIP-191).",
+            AccountMethod.eth_sign, "Signs a message with a development account (EIP-191).",
             [.required("address", .address), .required("message", .data)], result: "65 bytes",
             .reading { arguments, writer throws(RPCError) in
                 let key = try accounts.key(of: arguments.address(0))
                 writer.hex(key.signPersonal(try arguments.data(1)))
             }),
         RPCMethod(
-            "personal_sign",
+            AccountMethod.personal_sign,
             "Signs a message with a development account (EIP-191), with the parameter order that wallets use.",
             [.required("message", .data), .required("address", .address), .optional("password", .text)],
             result: "65 bytes",
@@ -45,10 +45,11 @@ package func ethSigningMethods(
                 writer.hex(key.signPersonal(try arguments.data(0)))
             }),
         RPCMethod(
-            "eth_signTypedData_v4", "Signs typed structured data with a development account (EIP-712).",
+            AccountMethod.eth_signTypedData_v4, "Signs typed structured data with a development account (EIP-712).",
             typedParameters, result: "65 bytes", typedData),
         RPCMethod(
-            "eth_signTypedData", "Alias of eth_signTypedData_v4.", typedParameters,
+            AccountMethod.eth_signTypedData_v4.named("eth_signTypedData"), "Alias of eth_signTypedData_v4.",
+            typedParameters,
             result: "65 bytes", typedData),
     ]
 }
@@ -57,13 +58,13 @@ package func ethSigningMethods(
 package func ethAccountMethods(_ context: RPCContext) -> [RPCMethod] {
     ethSigningMethods(context.accounts, others: context.listedImpersonations) + [
         RPCMethod(
-            "eth_signTransaction", "Signs a transaction with a development account, without sending it.",
+            AccountMethod.eth_signTransaction, "Signs a transaction with a development account, without sending it.",
             [.required("transaction", .call)], result: "signed transaction",
             .asking { arguments, writer throws(RPCError) in
                 try await context.signTransaction(arguments, &writer)
             }),
         RPCMethod(
-            "eth_sendTransaction",
+            AccountMethod.eth_sendTransaction,
             "Fills in missing fields, signs the transaction with a development account, and sends it.",
             [.required("transaction", .call)], result: "transaction hash",
             .together { calls in await context.sendTransactions(calls) }),

@@ -33,7 +33,7 @@ package func ethBlockMethods(_ context: RPCContext) -> [RPCMethod] {
                 try writer.blockOrNull(context.block(.hash(arguments.hash(0))), hydrated: hydrated)
             }),
         RPCMethod(
-            "eth_getHeaderByNumber", "Returns a block header by number.", [.required("block", .block)],
+            EthMethod.eth_getHeaderByNumber, "Returns a block header by number.", [.required("block", .block)],
             result: "header or null",
             .asking { arguments, writer throws(RPCError) in
                 let reference = try arguments.block(0)
@@ -45,13 +45,14 @@ package func ethBlockMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.headerObject(pending?.header ?? next, hash: hash)
             }),
         RPCMethod(
-            "eth_getHeaderByHash", "Returns a block header by hash.", [.required("hash", .hash)],
+            EthMethod.eth_getHeaderByHash, "Returns a block header by hash.", [.required("hash", .hash)],
             result: "header or null",
             .reading { arguments, writer throws(RPCError) in
                 try writer.headerOrNull(context.block(.hash(arguments.hash(0))))
             }),
         RPCMethod(
-            "eth_getBlockTransactionCountByNumber", "Returns the number of transactions in a block, by block number.",
+            EthMethod.eth_getBlockTransactionCountByNumber,
+            "Returns the number of transactions in a block, by block number.",
             [.required("block", .block)], result: "quantity or null",
             .asking { arguments, writer throws(RPCError) in
                 let reference = try arguments.block(0)
@@ -59,7 +60,8 @@ package func ethBlockMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.quantity(try await context.pendingBlock()?.block.transactions.count ?? 0)
             }),
         RPCMethod(
-            "eth_getBlockTransactionCountByHash", "Returns the number of transactions in a block, by block hash.",
+            EthMethod.eth_getBlockTransactionCountByHash,
+            "Returns the number of transactions in a block, by block hash.",
             [.required("hash", .hash)], result: "quantity or null",
             .reading { arguments, writer throws(RPCError) in
                 try writer.transactionCount(context.block(.hash(arguments.hash(0))))

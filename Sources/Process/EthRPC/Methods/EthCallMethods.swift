@@ -30,7 +30,8 @@ package func ethCallMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.quantity(try context.estimate(context.run(arguments), as: context.tool(arguments)))
             }),
         RPCMethod(
-            "eth_createAccessList", "Returns an access list for a transaction and the gas used with it (EIP-2930).",
+            EthMethod.eth_createAccessList,
+            "Returns an access list for a transaction and the gas used with it (EIP-2930).",
             Array(callParameters.prefix(3)), result: "object: accessList, gasUsed, error if it fails",
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))

@@ -15,7 +15,8 @@ package func ethChainMethods(_ context: RPCContext) -> [RPCMethod] {
             EthAPI.blockNumber.description,
             .immediate { _, writer in writer.quantity(context.chain.headHeight) }),
         RPCMethod(
-            "eth_syncing", "Returns the sync progress, or false if the node is not syncing.", result: "object or false",
+            EthMethod.eth_syncing, "Returns the sync progress, or false if the node is not syncing.",
+            result: "object or false",
             .asking { _, writer in
                 guard let report = await context.node.syncing() else { return writer.bool(false) }
                 writer.sync(report)

@@ -17,18 +17,18 @@ package func ethFeeMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.quantity(try context.gasPrice(as: context.tool(arguments)))
             }),
         RPCMethod(
-            "eth_maxPriorityFeePerGas", "Returns the suggested priority fee (tip).", result: "quantity",
+            EthMethod.eth_maxPriorityFeePerGas, "Returns the suggested priority fee (tip).", result: "quantity",
             .reading { arguments, writer throws(RPCError) in
                 writer.quantity(try context.suggestedTip(as: context.tool(arguments)))
             }),
         RPCMethod(
-            "eth_baseFee", "Returns the base fee of the next block, or null before London.", result: "quantity",
+            EthMethod.eth_baseFee, "Returns the base fee of the next block, or null before London.", result: "quantity",
             .reading { _, writer throws(RPCError) in
                 guard !context.isBeforeLondon else { return writer.null() }
                 try writer.quantity(context.nextBaseFee(after: try context.head().header))
             }),
         RPCMethod(
-            "eth_blobBaseFee", "Returns the blob base fee of the next block (EIP-4844).", result: "quantity",
+            EthMethod.eth_blobBaseFee, "Returns the blob base fee of the next block (EIP-4844).", result: "quantity",
             .reading { _, writer throws(RPCError) in
                 if context.hasBlobs { return writer.quantity(try context.nextBlobBaseFee()) }
                 // The fee is constant without blobs. An imported chain answers for its head, as geth does.

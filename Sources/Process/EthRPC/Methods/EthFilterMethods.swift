@@ -11,7 +11,7 @@ package func ethFilterMethods(_ context: RPCContext) -> [RPCMethod] {
     let id: [Parameter] = [.required("filterId", .wideQuantity)]
     return [
         RPCMethod(
-            "eth_newFilter", "Creates a log filter. The filter expires if it is not polled.",
+            EthMethod.eth_newFilter, "Creates a log filter. The filter expires if it is not polled.",
             [.required("filter", .logFilter)], result: "filter id",
             .immediate { arguments, writer throws(RPCError) in
                 var filter: LogFilter = try arguments.read(0, LogFilter.init)
@@ -30,32 +30,32 @@ package func ethFilterMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.quantity(try context.filters.install(subject, of: arguments.caller))
             }),
         RPCMethod(
-            "eth_newBlockFilter", "Creates a filter for new blocks.", result: "filter id",
+            EthMethod.eth_newBlockFilter, "Creates a filter for new blocks.", result: "filter id",
             .immediate { arguments, writer throws(RPCError) in
                 let subject = FilterBook.Subject.blocks(next: context.chain.headHeight + 1)
                 writer.quantity(try context.filters.install(subject, of: arguments.caller))
             }),
         RPCMethod(
-            "eth_newPendingTransactionFilter", "Creates a filter for new executable transactions in the pool.",
+            EthMethod.eth_newPendingTransactionFilter, "Creates a filter for new executable transactions in the pool.",
             [.optional("hydrated", .flag)], result: "filter id",
             .immediate { arguments, writer throws(RPCError) in
                 let hydrated = try arguments.flag(0) ?? false
                 writer.quantity(try context.filters.installPending(hydrated: hydrated, of: arguments.caller))
             }),
         RPCMethod(
-            "eth_uninstallFilter", "Removes a filter.", id, result: "true or false",
+            EthMethod.eth_uninstallFilter, "Removes a filter.", id, result: "true or false",
             .immediate { arguments, writer throws(RPCError) in
                 writer.bool(context.filters.uninstall(try arguments.read(0, wideQuantityArgument)))
             }),
         RPCMethod(
-            "eth_getFilterChanges",
+            EthMethod.eth_getFilterChanges,
             "Returns the hashes, transactions or logs that are new since the filter was last polled.", id,
             result: "array of hashes, transactions or logs",
             .asking { arguments, writer throws(RPCError) in
                 try await context.changes(of: arguments.read(0, wideQuantityArgument), &writer)
             }),
         RPCMethod(
-            "eth_getFilterLogs", "Returns all logs that match a log filter.", id, result: "array of logs",
+            EthMethod.eth_getFilterLogs, "Returns all logs that match a log filter.", id, result: "array of logs",
             .reading { arguments, writer throws(RPCError) in
                 let filter = try context.filters.logFilter(try arguments.read(0, wideQuantityArgument))
                 try context.logs(of: filter, as: context.tool(arguments), to: &writer)

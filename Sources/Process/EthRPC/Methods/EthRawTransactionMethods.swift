@@ -10,13 +10,13 @@ import ToolProfiles
 package func ethRawTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_getRawTransactionByHash", "Returns the encoding of a sealed or pending transaction, by hash.",
+            EthMethod.eth_getRawTransactionByHash, "Returns the encoding of a sealed or pending transaction, by hash.",
             [.required("hash", .hash)], result: "bytes",
             .asking { arguments, writer throws(RPCError) in
                 writer.envelope(try await context.envelope(of: arguments.hash(0)), as: context.tool(arguments))
             }),
         RPCMethod(
-            "eth_getRawTransactionByBlockHashAndIndex",
+            EthMethod.eth_getRawTransactionByBlockHashAndIndex,
             "Returns the encoding of a transaction, by block hash and index.",
             [.required("hash", .hash), .required("index", .quantity)], result: "bytes",
             .reading { arguments, writer throws(RPCError) in
@@ -25,7 +25,7 @@ package func ethRawTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.envelope(block?.envelope(at: index), as: context.tool(arguments))
             }),
         RPCMethod(
-            "eth_getRawTransactionByBlockNumberAndIndex",
+            EthMethod.eth_getRawTransactionByBlockNumberAndIndex,
             "Returns the encoding of a transaction, by block number and index.",
             [.required("block", .block), .required("index", .quantity)], result: "bytes",
             .asking { arguments, writer throws(RPCError) in

@@ -10,13 +10,13 @@ import ToolProfiles
 package func ethSealingMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_protocolVersion", "Returns the version of the peer-to-peer protocol.",
+            EthMethod.eth_protocolVersion, "Returns the version of the peer-to-peer protocol.",
             result: "quantity or null",
             .immediate { _, writer in
                 if let identity = context.identity { writer.quantity(identity.protocolVersion) } else { writer.null() }
             }),
         RPCMethod(
-            "eth_coinbase", "Returns the account that receives this node's block rewards.", result: "address",
+            EthMethod.eth_coinbase, "Returns the account that receives this node's block rewards.", result: "address",
             .asking { arguments, writer throws(RPCError) in
                 if context.tool(arguments).showsOverriddenCoinbase,
                     let coinbase = await context.cheatCodes.overrides?.clock().coinbase
@@ -27,33 +27,33 @@ package func ethSealingMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.hex(seat.rewardAddress)
             }),
         RPCMethod(
-            "eth_mining", "Returns whether this node is a validator and therefore proposes blocks.",
+            EthMethod.eth_mining, "Returns whether this node is a validator and therefore proposes blocks.",
             result: "true or false",
             .asking { _, writer in writer.bool(await context.seat() != nil) }),
         RPCMethod(
-            "eth_hashrate", "Returns zero: there is no proof of work.", result: "quantity",
+            EthMethod.eth_hashrate, "Returns zero: there is no proof of work.", result: "quantity",
             .immediate { _, writer in writer.quantity(0) }),
         RPCMethod(
-            "eth_getUncleCountByBlockHash", "Returns the number of uncles in a block, by block hash.",
+            EthMethod.eth_getUncleCountByBlockHash, "Returns the number of uncles in a block, by block hash.",
             [.required("hash", .hash)], result: "quantity or null",
             .reading { arguments, writer throws(RPCError) in
                 try writer.uncleCount(context.block(.hash(arguments.hash(0))), as: context.tool(arguments))
             }),
         RPCMethod(
-            "eth_getUncleCountByBlockNumber", "Returns the number of uncles in a block, by block number.",
+            EthMethod.eth_getUncleCountByBlockNumber, "Returns the number of uncles in a block, by block number.",
             [.required("block", .block)], result: "quantity or null",
             .reading { arguments, writer throws(RPCError) in
                 try writer.uncleCount(context.block(arguments.block(0)), as: context.tool(arguments))
             }),
         RPCMethod(
-            "eth_getUncleByBlockHashAndIndex", "Returns an uncle by block hash and index.",
+            EthMethod.eth_getUncleByBlockHashAndIndex, "Returns an uncle by block hash and index.",
             [.required("hash", .hash), .required("index", .quantity)], result: "header or null",
             .reading { arguments, writer throws(RPCError) in
                 let index = try arguments.quantity(1)
                 try writer.uncle(at: index, of: context.block(.hash(arguments.hash(0))))
             }),
         RPCMethod(
-            "eth_getUncleByBlockNumberAndIndex", "Returns an uncle by block number and index.",
+            EthMethod.eth_getUncleByBlockNumberAndIndex, "Returns an uncle by block number and index.",
             [.required("block", .block), .required("index", .quantity)], result: "header or null",
             .reading { arguments, writer throws(RPCError) in
                 let index = try arguments.quantity(1)

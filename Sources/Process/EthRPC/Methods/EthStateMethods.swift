@@ -46,7 +46,7 @@ package func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.hex(word.hash)
             }),
         RPCMethod(
-            "eth_getStorageValues", "Returns the values of storage slots of several accounts.",
+            EthMethod.eth_getStorageValues, "Returns the values of storage slots of several accounts.",
             [.required("requests", .storageRequests), .optional("block", .blockOrHash)],
             result: "object of 32-byte values",
             .asking { arguments, writer throws(RPCError) in try await context.storageValues(arguments, &writer) }),

@@ -25,7 +25,7 @@ package func ethSyncSendMethods(_ context: RPCContext) -> [RPCMethod] {
                 try await context.awaitReceipt(of: sent.get(), for: timeout, &writer)
             }),
         RPCMethod(
-            "eth_sendTransactionSync", "Sends like eth_sendTransaction, and waits for the receipt.",
+            AccountMethod.eth_sendTransactionSync, "Sends like eth_sendTransaction, and waits for the receipt.",
             [.required("transaction", .call)], result: "receipt",
             .asking { arguments, writer throws(RPCError) in
                 guard room.enter() else { throw .server("too many calls are waiting for receipts; try again") }

@@ -20,7 +20,7 @@ package func ethTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
                 if try await !context.knownTransaction(hash, to: &writer) { writer.null() }
             }),
         RPCMethod(
-            "eth_getTransactionByBlockNumberAndIndex", "Returns a transaction by block number and index.",
+            EthMethod.eth_getTransactionByBlockNumberAndIndex, "Returns a transaction by block number and index.",
             [.required("block", .block), .required("index", .quantity)], result: "transaction or null",
             .asking { arguments, writer throws(RPCError) in
                 let index = try arguments.quantity(1)
@@ -35,7 +35,7 @@ package func ethTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
                     pending.block.transactions[place], sender: try pending.senders()[place], in: nil, at: nil)
             }),
         RPCMethod(
-            "eth_getTransactionByBlockHashAndIndex", "Returns a transaction by block hash and index.",
+            EthMethod.eth_getTransactionByBlockHashAndIndex, "Returns a transaction by block hash and index.",
             [.required("hash", .hash), .required("index", .quantity)], result: "transaction or null",
             .reading { arguments, writer throws(RPCError) in
                 let index = try arguments.quantity(1)

@@ -10,16 +10,17 @@ package import RPCServer
 package func netMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "web3_clientVersion", "Returns the client name and version.", result: "text",
+            EthMethod.web3_clientVersion, "Returns the client name and version.", result: "text",
             .immediate { _, writer in writer.string(context.clientVersion) }),
         RPCMethod(
-            "web3_sha3", "Returns the Keccak-256 hash of the data.", [.required("data", .data)], result: "32 bytes",
+            EthMethod.web3_sha3, "Returns the Keccak-256 hash of the data.", [.required("data", .data)],
+            result: "32 bytes",
             .reading { arguments, writer throws(RPCError) in writer.hex(keccak256(try arguments.data(0))) }),
         RPCMethod(
-            "net_version", "Returns the chain id as a decimal string.", result: "text",
+            EthMethod.net_version, "Returns the chain id as a decimal string.", result: "text",
             .immediate { _, writer in writer.string(String(context.profile.chainID)) }),
         RPCMethod(
-            "net_listening", "Returns whether this node accepts peer connections.", result: "true",
+            EthMethod.net_listening, "Returns whether this node accepts peer connections.", result: "true",
             .immediate { _, writer in writer.bool(true) }),
         RPCMethod(
             EthAPI.peerCount.description,

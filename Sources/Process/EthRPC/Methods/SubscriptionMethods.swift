@@ -1,4 +1,4 @@
-import JSON
+package import JSON
 import NodeAPI
 import Primitives
 package import RPCServer
@@ -8,7 +8,7 @@ import ToolProfiles
 package func ethSubscriptionMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
     [
         RPCMethod(
-            "\(family)_subscribe",
+            EthMethod.eth_subscribe.inNamespace(family),
             "Subscribes to new heads, matching logs, receipts or pending transactions (WebSocket only).",
             [.required("subscription", .subscription), .optional("options", .subscriptionOptions)],
             result: "subscription id",
@@ -23,12 +23,14 @@ package func ethSubscriptionMethods(_ context: RPCContext, of family: String) ->
                 }
                 writer.quantity(id)
             }),
-        unsubscribeMethod("\(family)_unsubscribe") { context.tool($0).toleratesUnknownSubscriptions },
+        unsubscribeMethod(EthMethod.eth_unsubscribe.inNamespace(family)) {
+            context.tool($0).toleratesUnknownSubscriptions
+        },
     ]
 }
 
 package func unsubscribeMethod(
-    _ name: String, toleratesUnknown: @escaping @Sendable (Arguments) -> Bool = { _ in false }
+    _ name: any NamedMethod, toleratesUnknown: @escaping @Sendable (Arguments) -> Bool = { _ in false }
 ) -> RPCMethod {
     RPCMethod(
         name, "Cancels a subscription of this connection.", [.required("id", .quantity)], result: "true",

@@ -4,13 +4,13 @@ package import Primitives
 /// The methods about a chain's parent and children.
 package enum ChildChainAPI {
     package static let parent: MethodDeclaration<Void, ParentReport?> = .init(
-        "council_parent",
+        NetworkMethod.council_parent,
         "Returns the parent chain, the parent node that this node uses, the number of cross-chain messages sent "
             + "and received, and any problem between the two chains. Null if there is no parent chain.",
         result: "object or null", .nullable(ParentReport.format))
 
     package static let children: MethodDeclaration<Void, [ChildReport]> = .init(
-        "council_children",
+        NetworkMethod.council_children,
         "Returns each child chain's last checkpointed and finalized blocks, the number of cross-chain messages "
             + "sent and received, and its bond and user deposits in peb. If a block has been demanded, also "
             + "returns the missing block and the deadline for publishing it, as a height of this chain. `rangers` "
@@ -18,7 +18,7 @@ package enum ChildChainAPI {
         result: "array of objects", .array(ChildReport.format))
 
     package static let followParent: MethodDeclaration<Void, Height?> = .init(
-        "council_followParent",
+        NetworkMethod.council_followParent,
         "Discards the blocks of this node that depend on messages that a rollback of the root chain has discarded, "
             + "and returns the last block kept. Null if there are none. Nodes also do this by themselves.",
         result: "quantity or null", .nullable(.quantity))

@@ -6,10 +6,10 @@ import Primitives
 package enum CoordinationAPI {
     package typealias PositionMethod = MethodDeclaration<PositionRequest?, PositionReport>
 
-    package static let position: PositionMethod = position(named: "council_position")
+    package static let position: PositionMethod = position(named: NetworkMethod.council_position)
 
     /// A service that relays `position` to nodes reports its own position under another name.
-    package static func position(named name: String) -> PositionMethod {
+    package static func position(named name: NetworkMethod) -> PositionMethod {
         MethodDeclaration(
             name,
             "Returns the chain, era, height and pending cheat codes. With {targets}, it first waits briefly to reach "
@@ -19,7 +19,7 @@ package enum CoordinationAPI {
     }
 
     package static let wait: MethodDeclaration<(Duration?, Bool?, [String]?), BarrierReceipt> = .init(
-        "testnet_wait",
+        NetworkMethod.testnet_wait,
         "Returns once every reachable node and service has all that any node had at the call. The result names those that are "
             + "stopped, paused or partitioned. The timeout is at most 25 s. With a list of names, it waits for a long "
             + "sync of only these nodes.",
@@ -28,7 +28,7 @@ package enum CoordinationAPI {
         result: "object", BarrierReceipt.format)
 
     package static let waitForChange: MethodDeclaration<(ChainChange, UInt64?, Duration?), UInt64> = .init(
-        "council_waitForChange",
+        NetworkMethod.council_waitForChange,
         "Returns a new cursor as soon as the chain has changed since the given one, or the same after the timeout. The kind "
             + "is block, or state to ignore empty blocks.",
         .required("kind", JSONFormat<ChainChange>.choice.described(as: Parameter.Kind.text.description)),

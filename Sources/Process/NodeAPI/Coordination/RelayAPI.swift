@@ -3,7 +3,7 @@ package import JSON
 /// The method by which a client that can reach one node reaches all members of its network.
 package enum RelayAPI {
     package static let relay: MethodDeclaration<(String, JSONValue, UInt64?), RelayOutcome> = .init(
-        "council_relay",
+        NetworkMethod.council_relay,
         "Passes a request or a batch to another node of this network, such as cn2, or shop/cn1 of a child chain. The "
             + "timeout is in milliseconds.",
         .required("node", .textArgument), .required("request", JSONFormat.any.described(as: "request or batch")),

@@ -4,35 +4,35 @@ package import Primitives
 
 /// The methods that take snapshots of a whole network and roll it back.
 package enum RollbackAPI {
-    package static let snapshot: MethodDeclaration<Void, UInt256> = snapshot(named: "evm_snapshot")
-    package static let anvilSnapshot: MethodDeclaration<Void, UInt256> = snapshot(named: "anvil_snapshot")
-    package static let revert: MethodDeclaration<UInt256, Bool> = revert(named: "evm_revert")
-    package static let anvilRevert: MethodDeclaration<UInt256, Bool> = revert(named: "anvil_revert")
+    package static let snapshot: MethodDeclaration<Void, UInt256> = snapshot(named: CheatCodeMethod.evm_snapshot)
+    package static let anvilSnapshot: MethodDeclaration<Void, UInt256> = snapshot(named: snapshot.inNamespace("anvil"))
+    package static let revert: MethodDeclaration<UInt256, Bool> = revert(named: CheatCodeMethod.evm_revert)
+    package static let anvilRevert: MethodDeclaration<UInt256, Bool> = revert(named: revert.inNamespace("anvil"))
 
     package static let snapshotContent: MethodDeclaration<UInt64, Bytes?> = .init(
-        "testnet_snapshotContent",
+        NetworkMethod.testnet_snapshotContent,
         "Returns the RLP of what was pending at a snapshot that this node has taken. Nodes call it on each other.",
         .required("key", .quantityArgument), result: "data or null", .nullable(.data))
 
     package static let setHead: MethodDeclaration<BlockReference, Void> = .init(
-        "debug_setHead", "Rolls the whole network back to the given block.",
+        NetworkMethod.debug_setHead, "Rolls the whole network back to the given block.",
         .required("block", .block), result: "null", .null)
 
     package static let rollBack: MethodDeclaration<RollbackOrder, RollbackReceipt> = .init(
-        "testnet_goOn",
+        NetworkMethod.testnet_goOn,
         "Rolls the whole network back to a block and resumes from there: {block, without?, keepTransactions?}. "
             + "Validators listed in without are removed from the council. keepTransactions returns the "
             + "transactions of the discarded blocks to the pool.",
         .required("order", RollbackOrder.format.described(as: "object: block, without, keepTransactions")),
         result: "object: era, height, hash, absent", RollbackReceipt.format)
 
-    private static func snapshot(named name: String) -> MethodDeclaration<Void, UInt256> {
+    private static func snapshot(named name: any NamedMethod) -> MethodDeclaration<Void, UInt256> {
         MethodDeclaration(
             name, "Takes a snapshot of the whole network and returns its id for evm_revert.", result: "snapshot id",
             .quantity)
     }
 
-    private static func revert(named name: String) -> MethodDeclaration<UInt256, Bool> {
+    private static func revert(named name: any NamedMethod) -> MethodDeclaration<UInt256, Bool> {
         MethodDeclaration(
             name,
             "Rolls the whole network back to a snapshot, with the cheat codes and transactions that were pending then. "

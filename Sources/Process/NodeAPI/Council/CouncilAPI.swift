@@ -7,84 +7,87 @@ package import Ranger
 /// The methods of the `council_` namespace.
 package enum CouncilAPI {
     package static let scores: MethodDeclaration<Void, [ValidatorScore]> = .init(
-        "council_scores", "Returns each validator's performance over the latest sealed blocks.",
+        NetworkMethod.council_scores, "Returns each validator's performance over the latest sealed blocks.",
         result: "array of objects", .array(ValidatorScore.format))
 
     /// It is far cheaper than `ranger_status`, which also computes the validators' scores.
     package static let status: MethodDeclaration<Void, WatchReport> = .init(
-        "council_status",
+        NetworkMethod.council_status,
         "Returns whether this node is live and, if it has stopped, the reason, the signers at fault and what to "
             + "do. Also lists its connected and banned peers.",
         result: "object", WatchReport.format)
 
     package static let health: MethodDeclaration<Void, HealthReport> = .init(
-        "council_health",
+        NetworkMethod.council_health,
         "Returns the health of the network, as `firetower status` reports it: the status (healthy, unknown, "
             + "degraded or failing), the findings, and the checks that were run.",
         result: "object", HealthReport.format)
 
     package static let nodeHealth: MethodDeclaration<Void, HealthReport> = .init(
-        "council_nodeHealth", "Returns only this node's checks. council_health combines those of all nodes.",
+        NetworkMethod.council_nodeHealth,
+        "Returns only this node's checks. council_health combines those of all nodes.",
         result: "object", HealthReport.format)
 
     package static let members: MethodDeclaration<BlockReference?, CouncilReport?> = .init(
-        "council_members", "Returns the council and the committee for a block. Defaults to the next block.",
+        NetworkMethod.council_members, "Returns the council and the committee for a block. Defaults to the next block.",
         .optional("block", .block), result: "object or null", .nullable(CouncilReport.format))
 
     package static let proposer: MethodDeclaration<(BlockReference?, UInt64?), ProposerReport?> = .init(
-        "council_proposer",
+        NetworkMethod.council_proposer,
         "Returns the proposer for a height and round. Defaults to the next height and its current round.",
         .optional("block", .block), .optional("round", .quantityArgument), result: "object or null",
         .nullable(.proposer))
 
     package static let contracts: MethodDeclaration<Void, [ContractReport]> = .init(
-        "council_contracts", "Returns the name, address and ABI of each native contract.",
+        NetworkMethod.council_contracts, "Returns the name, address and ABI of each native contract.",
         result: "array of objects", .array(ContractReport.format))
 
     package static let roundSummary: MethodDeclaration<BlockReference?, HeightSummary?> = .init(
-        "council_roundSummary",
+        NetworkMethod.council_roundSummary,
         "Returns the consensus rounds that this node observed at a height. Defaults to the next height.",
         .optional("block", .block), result: "object or null", .nullable(HeightSummary.format))
 
     package static let heightRecords: MethodDeclaration<BlockReference?, [HeightRecord]> = .init(
-        "council_heightRecords",
+        NetworkMethod.council_heightRecords,
         "Returns the votes that this node has received at a height, discarded eras first. Defaults to the next height.",
         .optional("block", .block), result: "array of objects", .array(HeightRecord.format))
 
     package static let certificate: MethodDeclaration<BlockReference, CertificateReport?> = .init(
-        "council_certificate", "Returns the commit seals of a block: which validators signed it and which did not.",
+        NetworkMethod.council_certificate,
+        "Returns the commit seals of a block: which validators signed it and which did not.",
         .required("block", .blockOrHash), result: "object or null", .nullable(CertificateReport.format))
 
     package static let skipEmptyBlocks: MethodDeclaration<UInt64, UInt64?> = .init(
-        "council_skipEmptyBlocks",
+        NetworkMethod.council_skipEmptyBlocks,
         "Returns the first sealed block above a height that may have transactions, or null if all are empty.",
         .required("height", .quantityArgument), result: "quantity or null", .nullable(.quantity))
 
     package static let sealedBlock: MethodDeclaration<BlockReference, CertifiedBlock?> = .init(
-        "council_sealedBlock",
+        NetworkMethod.council_sealedBlock,
         "Returns the RLP of a block with its extension and certificate, as sent to peers. Null for the genesis "
             + "block.",
         .required("block", .blockOrHash), result: "data or null", .nullable(.rlp))
 
     package static let genesis: MethodDeclaration<Void, Genesis?> = .init(
-        "council_genesis", "Returns the RLP of the chain's genesis. Null if the chain has an Ethereum genesis.",
+        NetworkMethod.council_genesis,
+        "Returns the RLP of the chain's genesis. Null if the chain has an Ethereum genesis.",
         result: "data or null", .nullable(.rlp))
 
     /// The pending block belongs to a new era at once, while the latest may still be the last one of the old era.
     package static let decision: MethodDeclaration<BlockReference, Decision?> = .init(
-        "council_decision",
+        NetworkMethod.council_decision,
         "Returns the RLP of the signed recovery record that started the era of a block. Null if the chain was "
             + "not rolled back before that block.",
         .required("block", .block), result: "data or null", .nullable(.rlp))
 
     package static let history: MethodDeclaration<BlockReference?, CouncilHistory> = .init(
-        "council_history",
+        NetworkMethod.council_history,
         "Returns the RLP of the sealed headers before a block that changed the council, as included in a fault "
             + "bundle.",
         .optional("block", .block), result: "data", .rlp)
 
     package static let subscribe: MethodDeclaration<String, UInt64> = .init(
-        "council_subscribe",
+        NetworkMethod.council_subscribe,
         "Subscribes to the results of consensus rounds or to votes as this node receives them (WebSocket only).",
         .subscription("rounds or votes"), result: "subscription id", .quantity)
 }

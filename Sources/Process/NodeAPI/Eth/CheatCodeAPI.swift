@@ -8,52 +8,55 @@ package enum CheatCodeAPI {
     private static let confirmation: JSONFormat<Void> = JSONFormat<JSONValue>.any.map({ _ in }, back: { .null })
 
     package static let mine: MethodDeclaration<MiningOptions?, String> = .init(
-        "evm_mine", "Mines a block immediately, optionally with the given timestamp.",
+        CheatCodeMethod.evm_mine, "Mines a block immediately, optionally with the given timestamp.",
         .optional("timestamp", MiningOptions.format), result: "text", .string)
 
     package static let mineBlocks: MethodDeclaration<(UInt64?, UInt64?), Void> = .init(
-        "anvil_mine",
+        CheatCodeMethod.anvil_mine,
         "Mines a number of blocks immediately, with the given number of seconds between their timestamps.",
         .optional("blocks", .looseNumber), .optional("secondsBetween", .looseNumber), result: "null", confirmation)
 
     package static let setAutomine: MethodDeclaration<Bool, Void> = .init(
-        "evm_setAutomine",
+        CheatCodeMethod.evm_setAutomine,
         "Turns automine on or off. If on, a block is mined as soon as a transaction is pending, and only then. "
             + "If off, blocks are mined on request.", .required("automine", .flagArgument), result: "null", confirmation
     )
 
     package static let setIntervalMining: MethodDeclaration<UInt64, Void> = .init(
-        "evm_setIntervalMining",
+        CheatCodeMethod.evm_setIntervalMining,
         "Sets the block interval in milliseconds, or in seconds on a network like anvil. "
             + "With 0, blocks are mined only on request.", .required("interval", .looseNumber), result: "null",
         confirmation)
 
     package static let setIntervalSeconds: MethodDeclaration<UInt64, Void> = .init(
-        "anvil_setIntervalMining", "Sets the block interval in seconds. With 0, blocks are mined only on request.",
+        CheatCodeMethod.anvil_setIntervalMining,
+        "Sets the block interval in seconds. With 0, blocks are mined only on request.",
         .required("seconds", .looseNumber), result: "null", confirmation)
 
     package static let addBalance: MethodDeclaration<(Address, UInt256), Void> = .init(
-        "anvil_addBalance", "Adds to the balance of an account, in peb.", .required("address", .addressArgument),
+        CheatCodeMethod.anvil_addBalance, "Adds to the balance of an account, in peb.",
+        .required("address", .addressArgument),
         .required("amount", .looseNumber.documented(as: .wideQuantity)), result: "null", confirmation)
 
     package static let setCoinbase: MethodDeclaration<Address, Void> = .init(
-        "anvil_setCoinbase", "Sets the beneficiary of the next block and later ones.",
+        CheatCodeMethod.anvil_setCoinbase, "Sets the beneficiary of the next block and later ones.",
         .required("address", .addressArgument), result: "null", confirmation)
 
     package static let setNextBaseFee: MethodDeclaration<UInt256, Void> = .init(
-        "anvil_setNextBlockBaseFeePerGas", "Sets the base fee of the next block, in peb per gas.",
+        CheatCodeMethod.anvil_setNextBlockBaseFeePerGas, "Sets the base fee of the next block, in peb per gas.",
         .required("baseFee", .looseNumber), result: "null", confirmation)
 
     package static let repeatCheatCodes: MethodDeclaration<[Override.Change], Void> = .init(
-        "testnet_repeatCheatCodes", "Applies a result of testnet_cheatCodes again.",
+        NetworkMethod.testnet_repeatCheatCodes, "Applies a result of testnet_cheatCodes again.",
         .required("cheatCodes", cheatCodes.result.documented(as: .words)), result: "null", confirmation)
 
     package static let cheatCodes: MethodDeclaration<Height, [Override.Change]> = .init(
-        "testnet_cheatCodes", "Returns the lasting cheat codes that were used while a block was the head, each as RLP.",
+        NetworkMethod.testnet_cheatCodes,
+        "Returns the lasting cheat codes that were used while a block was the head, each as RLP.",
         .required("number", .quantityArgument), result: "array of strings", .array(.rlp))
 
     package static let dumpState: MethodDeclaration<(DumpCursor?, [Address]?, Bool?, UInt64?), DumpPart> = .init(
-        "testnet_dumpState",
+        NetworkMethod.testnet_dumpState,
         "Returns a part of a dump's JSON as gzipped `text`, and the cursor of the `next` part or null.",
         .optional("cursor", DumpCursor.format.described(as: "object: next of the previous part")),
         .optional(
@@ -63,7 +66,7 @@ package enum CheatCodeAPI {
         result: "object", DumpPart.format)
 
     package static let dropTransactions: MethodDeclaration<PoolSelection, Int> = .init(
-        "testnet_dropTransactions",
+        NetworkMethod.testnet_dropTransactions,
         "Removes transactions from this node's pool only, and returns how many: {hash}, {from}, or {} for all.",
         .required("filter", PoolSelection.format), result: "number", .integer)
 

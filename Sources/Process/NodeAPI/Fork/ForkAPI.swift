@@ -4,21 +4,21 @@ package import Primitives
 /// The methods that only the nodes of a fork have.
 package enum ForkAPI {
     package static let status: MethodDeclaration<Void, ForkStatus> = .init(
-        "fork_status",
+        NetworkMethod.fork_status,
         "Returns the origin of a fork: origin, chainId, number, hash, cachedValues, problem; and its genesisHash.",
         result: "object", ForkStatus.format)
 
     package static let setURL: MethodDeclaration<String, Void> = .init(
-        "anvil_setRpcUrl", "Makes all nodes of a fork use another URL. It must have the pinned block.",
+        CheatCodeMethod.anvil_setRpcUrl, "Makes all nodes of a fork use another URL. It must have the pinned block.",
         .required("url", .textArgument.documented(as: Parameter.Kind("string"))), result: "null", .null)
 
     package static let suspend: MethodDeclaration<Void, Void> = .init(
-        "testnet_suspendForReplacement",
+        NetworkMethod.testnet_suspendForReplacement,
         "Closes this node's files, but not its connections, while anvil_loadState or anvil_reset on another node "
             + "replaces the chain. It fails at any other time.", result: "null", .null)
 
     package static let fixNextBlock: MethodDeclaration<[Bytes], Void> = .init(
-        "fork_fixNextBlock",
+        NetworkMethod.fork_fixNextBlock,
         "Makes this node build its next block from exactly these transactions. --fork-transaction-hash calls it on every validator.",
         .required(
             "transactions",
@@ -26,7 +26,7 @@ package enum ForkAPI {
                 as: Parameter.Kind("array of bytes"))), result: "null", .null)
 
     package static let reset: MethodDeclaration<Height, Void> = .init(
-        "anvil_reset", "Starts a fork again at a block of its origin.",
+        CheatCodeMethod.anvil_reset, "Starts a fork again at a block of its origin.",
         .required("options", JSONFormat<Height>.output("ForkReset") { $0.derived("blockNumber", .quantity) { $0 } }),
         result: "null", .null)
 

@@ -5,25 +5,25 @@ package import Primitives
 /// The methods that report what happened at a height, and what came of injected faults.
 package enum IncidentAPI {
     package static let explain: MethodDeclaration<Height?, HeightExplanation> = .init(
-        "testnet_explain",
+        NetworkMethod.testnet_explain,
         "Returns what happened at a height according to all nodes, as `explain --json` does. Defaults to the present "
             + "halt or stall, or else the latest block.",
         .optional("height", .quantityArgument), result: "object", HeightExplanation.format)
 
     package static let injectionStatus: MethodDeclaration<Void, [InjectionSummary]> = .init(
-        "testnet_injectionStatus",
+        NetworkMethod.testnet_injectionStatus,
         "Returns the verdict on each injection according to all nodes, as `inject --status --json` does.",
         result: "array of objects", .array(InjectionSummary.format))
 
     /// Clients use `RPCClient.injectionRecords(of:from:)`, which fills in the node of each record.
     package static let injectionRecords: MethodDeclaration<Height?, [InjectionRecord]> = .init(
-        "testnet_injectionRecords",
+        NetworkMethod.testnet_injectionRecords,
         "Returns this node's part in each injection, with the culprits and the blocks that it has signed. The records "
             + "survive restarts and rollbacks.",
         .optional("fromHeight", .quantityArgument), result: "array of objects", .array(InjectionRecord.format))
 
     package static let waitForEvent: MethodDeclaration<(UInt64?, Duration?), EventCursor> = .init(
-        "testnet_waitForEvent",
+        NetworkMethod.testnet_waitForEvent,
         "Returns a new cursor as soon as this node has seen a proposal, a timeout, a block or a proof since the given "
             + "one, or the same after the timeout. The field injections changes with its injection records.",
         .optional("cursor", .quantityArgument), CoordinationAPI.timeout, result: "object", EventCursor.format)

@@ -8,7 +8,7 @@ package enum KlaytnAPI {
         (BlockReference, BlockReference), AccumulatedRewards
     > {
         .init(
-            "\(family)_getRewardsAccumulated",
+            KaiaMethod.klay_getRewardsAccumulated.inNamespace(family),
             "Returns the rewards summed over a range of up to \(RewardReport.blocksMax.grouped) blocks.",
             .required("first", .block), .required("last", .block), result: "object", AccumulatedRewards.format)
     }

@@ -4,47 +4,48 @@ package import Primitives
 /// The methods of the `ranger_` namespace.
 package enum RangerAPI {
     package static let status: MethodDeclaration<Void, RangerReport> = .init(
-        "ranger_status", "Returns how far this node has validated the chain.",
+        NetworkMethod.ranger_status, "Returns how far this node has validated the chain.",
         result: "object", RangerReport.format)
 
     package static let faults: MethodDeclaration<(UInt64?, UInt64?), [FaultReport]> = .init(
-        "ranger_getFaults", "Returns the proven faults from a position on, oldest first.",
+        NetworkMethod.ranger_getFaults, "Returns the proven faults from a position on, oldest first.",
         .optional("start", .quantityArgument), .optional("limit", .quantityArgument), result: "array of faults",
         .array(FaultReport.format))
 
     package static let conduct: MethodDeclaration<Void, [ValidatorConduct]> = .init(
-        "ranger_conduct", "Returns what this node has proven against each validator, and what it has only observed.",
+        NetworkMethod.ranger_conduct,
+        "Returns what this node has proven against each validator, and what it has only observed.",
         result: "array of objects", .array(ValidatorConduct.format))
 
     package static let fault: MethodDeclaration<Hash32, FaultReport?> = .init(
-        "ranger_getFault",
+        NetworkMethod.ranger_getFault,
         "Returns a fault with its proof. The evidence field is a file that anyone can verify with the genesis "
             + "file.",
         .required("id", .hashArgument), result: "fault or null", .nullable(FaultReport.format))
 
     package static let explainFault: MethodDeclaration<Hash32, ExplanationReport?> = .init(
-        "ranger_explainFault",
+        NetworkMethod.ranger_explainFault,
         "Explains a fault in plain text: where execution diverged from the block, and who signed it.",
         .required("id", .hashArgument), result: "object or null", .nullable(ExplanationReport.format))
 
     package static let findings: MethodDeclaration<(UInt64?, UInt64?), [Discrepancy]?> = .init(
-        "ranger_findings",
+        NetworkMethod.ranger_findings,
         "Returns the discrepancies found on an external network that this node follows, oldest first. Null on "
             + "other nodes.",
         .optional("start", .quantityArgument), .optional("limit", .quantityArgument),
         result: "array of findings or null", .nullable(.array(Discrepancy.format)))
 
     package static let verdict: MethodDeclaration<BlockReference, VerdictReport?> = .init(
-        "ranger_verdict", "Returns this node's verdict from re-executing a block.",
+        NetworkMethod.ranger_verdict, "Returns this node's verdict from re-executing a block.",
         .required("block", .blockOrHash), result: "object or null", .nullable(VerdictReport.format))
 
     package static let badBlocks: MethodDeclaration<Void, [BadBlockReport]> = .init(
-        "ranger_getBadBlocks",
+        NetworkMethod.ranger_getBadBlocks,
         "Returns the most recent invalid blocks that this node has seen and why each was rejected, newest first.",
         result: "array of objects: hash, number, reason, proposer, round", .array(BadBlockReport.format))
 
     package static let subscribe: MethodDeclaration<String, UInt64> = .init(
-        "ranger_subscribe", "Subscribes to proven faults or to this node's verdicts (WebSocket only).",
+        NetworkMethod.ranger_subscribe, "Subscribes to proven faults or to this node's verdicts (WebSocket only).",
         .subscription("faults or verdicts"), result: "subscription id", .quantity)
 }
 

@@ -23,7 +23,7 @@ package struct APIDescription: Sendable {
 package func discoveryMethods(documenting table: [RPCMethod], as api: APIDescription) -> [RPCMethod] {
     let modules: RPCMethod = modulesMethod(listing: table)
     let discover = MethodDescription(
-        name: "rpc.discover",
+        MethodIdentity.discover,
         summary: "Returns the OpenRPC 1.3 document that describes every method with its parameters and result.",
         parameters: [], result: "object")
     let methods: [MethodDescription] = table.map(\.description) + [modules.description, discover]
@@ -69,7 +69,8 @@ extension MethodDescription {
 package func modulesMethod(listing table: [RPCMethod]) -> RPCMethod {
     let namespaces: [Substring] = Set(table.map { $0.name.prefix { $0 != "_" && $0 != "." } } + ["rpc"]).sorted()
     return RPCMethod(
-        "rpc_modules", "Returns the available method namespaces and their versions.", result: "object of strings",
+        MethodIdentity.modules, "Returns the available method namespaces and their versions.",
+        result: "object of strings",
         .immediate { _, writer in
             writer.value(.object(JSONObject(namespaces.map { JSONObject.Member(String($0), "1.0") })))
         })

@@ -1,4 +1,5 @@
 import Crypto
+package import JSON
 import NIOHTTP1
 import Platform
 import Primitives
@@ -35,7 +36,7 @@ package struct AccessPolicy: Sendable {
     }
 }
 
-/// Whether a client may use more than the `OpenMethods`, and if not, why.
+/// Whether a client may use the methods that need the token, and if not, why.
 package enum ClientAccess: Sendable {
     case full, tokenMissing, tokenWrong, hardened
 
@@ -61,8 +62,8 @@ package enum ClientAccess: Sendable {
         throw RPCError(code: Self.unauthorizedCode, message: "\(action) requires the network's rpcToken: \(problem)")
     }
 
-    package func check(method: String) throws(RPCError) {
-        guard self != .full, !OpenMethods.contains(method) else { return }
-        try requireFull(for: String(method.prefix(RPCError.echoedTextMax)))
+    package func check(method: MethodIdentity) throws(RPCError) {
+        guard self != .full, method.traits.effect.needsToken else { return }
+        try requireFull(for: String(method.name.prefix(RPCError.echoedTextMax)))
     }
 }

@@ -75,6 +75,11 @@ package final class Dispatcher: Sendable {
 
     var servesAnyPath: Bool { dialect?.servesAnyPath == true }
 
+    func awaitsNewChain(_ call: JSONValue) -> Bool {
+        guard let name = call["method"]?.string, let place = places[name] else { return false }
+        return table[place].identity.traits.has(.awaitsNewChain)
+    }
+
     /// The JSON that a body holds, or the error to answer.
     package func parse(_ body: Bytes) throws(RPCError) -> JSONValue {
         do {
@@ -290,7 +295,7 @@ package final class Dispatcher: Sendable {
 
     private func arguments(of call: RPCCall, from caller: Caller? = nil) throws(RPCError) -> Arguments {
         guard let place = call.place else { throw absence(of: call) }
-        try call.access.check(method: call.method)
+        if call.access != .full { try call.access.check(method: table[place].identity) }
         guard var values = call.arguments else { throw .nonArrayArguments }
         if let dialect, !call.isPlain {
             let parameters: [Parameter] = table[place].parameters

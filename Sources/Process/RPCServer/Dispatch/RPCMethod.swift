@@ -23,16 +23,17 @@ package struct RPCMethod: Sendable {
     private(set) var recall: (@Sendable (Arguments) -> UInt256?)?
 
     package var name: String { description.name }
+    package var identity: MethodIdentity { description.identity }
     package var summary: String { description.summary }
     package var parameters: [Parameter] { description.parameters }
     package var result: String { description.result }
 
     package init(
-        _ name: String, _ summary: String, _ parameters: [Parameter] = [], result: String,
+        _ method: any NamedMethod, _ summary: String, _ parameters: [Parameter] = [], result: String,
         resultSchema: JSONValue? = nil, _ body: Body
     ) {
         let description = MethodDescription(
-            name: name, summary: summary, parameters: parameters, result: result, resultSchema: resultSchema)
+            method, summary: summary, parameters: parameters, result: result, resultSchema: resultSchema)
         self.init(description, body)
     }
 

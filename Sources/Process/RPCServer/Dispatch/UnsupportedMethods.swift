@@ -1,4 +1,4 @@
-import JSON
+package import JSON
 
 /// Methods of another implementation that a server may lack, and why. They fail with "method not found" and the reason.
 package struct UnsupportedMethods: Sendable {
@@ -7,13 +7,16 @@ package struct UnsupportedMethods: Sendable {
 
     private let names: [String]
     private let reason: String
-    private let isListed: Bool
+    private let listed: [MethodIdentity]
 
-    /// - Parameters:
-    ///   - names: Unless they are listed, a name such as `admin_*` stands for a whole namespace.
-    ///   - isListed: Whether each gets a row, so that the page of methods shows it and the access rules apply to it.
-    package init(_ names: [String], because reason: String, isListed: Bool = false) {
-        (self.names, self.reason, self.isListed) = (names, reason, isListed)
+    /// - Parameter names: A name such as `admin_*` stands for a whole namespace.
+    package init(_ names: [String], because reason: String) {
+        (self.names, self.reason, listed) = (names, reason, [])
+    }
+
+    /// Each method gets a row, so that the page of methods shows it and the access rules apply to it.
+    package init(listing methods: [MethodIdentity], because reason: String) {
+        (names, self.reason, listed) = (methods.map(\.name), reason, methods)
     }
 
     /// Nil if `method` is none of these.
@@ -26,10 +29,10 @@ package struct UnsupportedMethods: Sendable {
     func rows(besides supported: Set<String>) -> [RPCMethod] {
         let parameters: [Parameter] = .init(
             repeating: .optional("ignored", Parameter.Kind("any value")), count: Self.parametersMax)
-        return names.compactMap { name in
-            guard isListed, !supported.contains(name), let error = error(for: name) else { return nil }
+        return listed.compactMap { method in
+            guard !supported.contains(method.name), let error = error(for: method.name) else { return nil }
             return RPCMethod(
-                name, "Not supported: \(reason).", parameters, result: "null",
+                method, "Not supported: \(reason).", parameters, result: "null",
                 .immediate { _, _ throws(RPCError) in throw error })
         }
     }

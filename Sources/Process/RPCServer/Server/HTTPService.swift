@@ -57,8 +57,6 @@ final class HTTPService: Sendable {
     /// The requests that wait for it. They count towards `requestsWaitingMax`.
     let heldCount: Atomic<Int> = .init(0)
 
-    private static let heldNamespaces: [String] = ["eth_", "net_", "web3_", "klay_", "kaia_"]
-
     var reporter: Reporter { current.withLock { $0 } }
     var dispatcher: Dispatcher { current.withLock { $0.dispatcher } }
 
@@ -98,7 +96,7 @@ final class HTTPService: Sendable {
     /// While the chain is being replaced, queries wait for the next one, so that polling clients see no error.
     private func answer(_ request: JSONValue, from caller: Caller) async -> Answer {
         var (dispatcher, isSuspended): (Dispatcher, Bool) = current.withLock { ($0.dispatcher, $0.suspension != nil) }
-        if isSuspended, (request.array ?? [request]).allSatisfy(Self.isQuery) {
+        if isSuspended, (request.array ?? [request]).allSatisfy(dispatcher.awaitsNewChain) {
             heldCount.add(1, ordering: .relaxed)
             // The request's timeout cancels the wait.
             _ = await resumptions.wait {
@@ -108,11 +106,6 @@ final class HTTPService: Sendable {
             heldCount.subtract(1, ordering: .relaxed)
         }
         return await dispatcher.answer(request, from: caller)
-    }
-
-    private static func isQuery(_ call: JSONValue) -> Bool {
-        guard let method = call["method"]?.string else { return false }
-        return heldNamespaces.contains { method.hasPrefix($0) && !method.hasPrefix($0 + "send") }
     }
 
     var tooLarge: HTTPAnswer {

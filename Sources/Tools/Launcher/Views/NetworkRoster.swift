@@ -1,6 +1,7 @@
 package import Chain
 internal import Configuration
 package import JSON
+import NodeAPI
 package import Primitives
 
 /// The members of a tree of chains. It has no secret, so every node keeps a copy and gives it to any client.
@@ -101,18 +102,19 @@ package struct ServiceRecord: JSONDocument {
 /// The methods by which a command learns about a network from one of its nodes.
 package enum RosterAPI {
     package static let roster: MethodDeclaration<Void, NetworkRoster> = .init(
-        "council_roster", "Returns the chains, nodes and services of this network, and which of them run.",
+        NetworkMethod.council_roster, "Returns the chains, nodes and services of this network, and which of them run.",
         result: "object", NetworkRoster.format)
 
     package static let publicKey: MethodDeclaration<Void, Bytes> = .init(
-        "council_publicKey", "Returns this node's public key, by which the council votes it in.", result: "data", .data)
+        NetworkMethod.council_publicKey, "Returns this node's public key, by which the council votes it in.",
+        result: "data", .data)
 
     package static let links: MethodDeclaration<Void, LinkState> = .init(
-        "council_links", "Returns this node's record of the link faults of its chain.", result: "object",
+        NetworkMethod.council_links, "Returns this node's record of the link faults of its chain.", result: "object",
         LinkState.format)
 
     package static let storeLinks: MethodDeclaration<LinkState, Void> = .init(
-        "testnet_storeLinks",
+        NetworkMethod.testnet_storeLinks,
         "Records the link faults of the whole chain for nodes that start later. testnet_setLinks applies them.",
         .required("links", LinkState.format.described(as: "object: version, faults")), result: "null", .null)
 }

@@ -18,7 +18,8 @@ import Waiting
 /// A client calls a method with `chain.request(HeartbeatAPI.count())`.
 enum HeartbeatAPI {
     static let count: MethodDeclaration<Void, UInt64> = .init(
-        "heartbeat_count", "Returns the number of beats.", result: "quantity", .quantity)
+        MethodIdentity("heartbeat_count", MethodTraits(.read)), "Returns the number of beats.", result: "quantity",
+        .quantity)
 }
 
 /// Every node of a chain with the feature answers `heartbeat_count`, and its rangers run the agent.

@@ -12,26 +12,26 @@ import Validation
 
 /// The cheat codes that set fields of the next blocks, on a chain with overrides.
 func blockCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
-    let gasLimit = ["anvil_setBlockGasLimit", "evm_setBlockGasLimit"]
+    let gasLimit = CheatCodeMethod.anvil_setBlockGasLimit.withAliases
     var table = context.cheatCode(
         gasLimit, "Sets the gas limit of the next block and later ones.", [.required("gasLimit", .count)],
-        trueFor: gasLimit
+        trueFor: gasLimit.map(\.name)
     ) { arguments throws(RPCError) in try await context.setGasLimit(arguments.read(0, looseQuantity)) }
-    table += context.cheatCode(CheatCodeAPI.setNextBaseFee, prefixes: toolPrefixes) { fee throws(RPCError) in
+    table += context.cheatCode(CheatCodeAPI.setNextBaseFee) { fee throws(RPCError) in
         guard try context.profile.fork(of: context.head().header) >= .london || fee.isZero else {
             throw .invalidArgument(0, "a base fee is only supported when EIP-1559 is active")
         }
         try await context.apply(.baseFee(fee))
     }
-    table += context.cheatCode(CheatCodeAPI.setCoinbase, prefixes: toolPrefixes) { address throws(RPCError) in
+    table += context.cheatCode(CheatCodeAPI.setCoinbase) { address throws(RPCError) in
         try await context.apply(.coinbase(address))
     }
     table += context.cheatCode(
-        ["anvil_setNextBlockPrevRandao", "hardhat_setPrevRandao"], "Sets the prevRandao of the next block.",
+        CheatCodeMethod.anvil_setNextBlockPrevRandao.withAliases, "Sets the prevRandao of the next block.",
         [.required("value", .hash)]
     ) { arguments throws(RPCError) in try await context.apply(.prevRandao(arguments.hash(0))) }
     table += context.cheatCode(
-        ["anvil_setNextBlockParentBeaconBlockRoot"],
+        CheatCodeMethod.anvil_setNextBlockParentBeaconBlockRoot.withAliases,
         "Sets the parent beacon block root of the next block. It needs --like anvil.",
         [.required("root", .hash)]
     ) { arguments throws(RPCError) in
@@ -40,13 +40,14 @@ func blockCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
         if try context.profile.fork(of: context.head().header) >= .cancun { try await context.apply(.beaconRoot(root)) }
     }
     table += context.cheatCode(
-        ["anvil_setBlockTimestampInterval"], "Makes each block's timestamp this many seconds later than its parent's.",
+        CheatCodeMethod.anvil_setBlockTimestampInterval.withAliases,
+        "Makes each block's timestamp this many seconds later than its parent's.",
         [.required("seconds", .count)]
     ) { arguments throws(RPCError) in
         try await context.apply(.timestampInterval(seconds: arguments.read(0, looseQuantity)))
     }
     let remove = RPCMethod(
-        "anvil_removeBlockTimestampInterval",
+        CheatCodeMethod.anvil_removeBlockTimestampInterval,
         "Lets timestamps follow the clock again, and returns whether an interval was set.", result: "true or false",
         .asking { _, writer throws(RPCError) in
             let wasSet = await context.cheatCodes.overrides?.clock().timestampInterval != nil

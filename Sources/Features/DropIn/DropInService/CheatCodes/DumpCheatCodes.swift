@@ -15,9 +15,9 @@ import ToolProfiles
 /// The cheat codes that export and import accounts in anvil's format: gzipped JSON, in hex.
 func stateDumpCheatCodes(_ context: any ChainQueries, _ timeline: ChainTimeline) -> [RPCMethod] {
     let dumper: StateDumper = timeline.loading.dumper
-    return bothTools("dumpState").map { name in
+    return CheatCodeMethod.anvil_dumpState.withAliases.map { method in
         RPCMethod(
-            name,
+            method,
             "Returns the accounts in anvil's format, with the blocks on a network like a tool, and optionally earlier states.",
             [.optional("withHistory", .flag)], result: "bytes",
             .asking { arguments, writer throws(RPCError) in
@@ -27,9 +27,9 @@ func stateDumpCheatCodes(_ context: any ChainQueries, _ timeline: ChainTimeline)
             })
     }
         + context.cheatCode(
-            bothTools("loadState"),
+            CheatCodeMethod.anvil_loadState.withAliases,
             "Sets the accounts of a dump, and continues from its height and time, or on a network like a tool from its blocks.",
-            [.required("dump", .data)], trueFor: bothTools("loadState")
+            [.required("dump", .data)], trueFor: CheatCodeMethod.anvil_loadState.withAliases.map(\.name)
         ) { arguments throws(RPCError) in try await timeline.load(arguments.read(0, AnvilDump.init(argument:))) }
         + [
             .reading(CheatCodeAPI.dumpState) { cursor, listed, withStates, recentBlocks throws(RPCError) in

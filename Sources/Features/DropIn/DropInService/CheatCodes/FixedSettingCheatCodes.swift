@@ -4,6 +4,7 @@ import DebugRPC
 import EthRPC
 import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 
@@ -11,7 +12,7 @@ import RPCServer
 /// the chain already has, so that call succeeds.
 func fixedSettingCheatCodes(_ context: any ChainQueries) -> [RPCMethod] {
     func confirming(
-        _ names: [String], _ what: String, _ parameter: String, option: String, trueFor: [String] = [],
+        _ names: [MethodIdentity], _ what: String, _ parameter: String, option: String, trueFor: [String] = [],
         _ current: @escaping @Sendable () throws(RPCError) -> UInt256
     ) -> [RPCMethod] {
         context.cheatCode(
@@ -26,15 +27,17 @@ func fixedSettingCheatCodes(_ context: any ChainQueries) -> [RPCMethod] {
             }
         }
     }
-    var table = confirming(["anvil_setChainId"], "chain id", "chainId", option: "chainId") {
+    var table = confirming(CheatCodeMethod.anvil_setChainId.withAliases, "chain id", "chainId", option: "chainId") {
         () throws(RPCError) in UInt256(context.profile.chainID)
     }
     guard context.cheatCodes.overrides == nil else { return table }
-    let gasLimit = ["anvil_setBlockGasLimit", "evm_setBlockGasLimit"]
-    table += confirming(gasLimit, "block gas limit", "gasLimit", option: "gasLimit", trueFor: gasLimit) {
+    let gasLimit = CheatCodeMethod.anvil_setBlockGasLimit.withAliases
+    table += confirming(gasLimit, "block gas limit", "gasLimit", option: "gasLimit", trueFor: gasLimit.map(\.name)) {
         () throws(RPCError) in UInt256(try context.head().header.gasLimit)
     }
-    table += confirming(bothTools("setNextBlockBaseFeePerGas"), "next base fee", "baseFee", option: "baseFeePerGas") {
+    table += confirming(
+        CheatCodeMethod.anvil_setNextBlockBaseFeePerGas.withAliases, "next base fee", "baseFee", option: "baseFeePerGas"
+    ) {
         () throws(RPCError) in try context.nextBaseFee(after: context.head().header)
     }
     return table

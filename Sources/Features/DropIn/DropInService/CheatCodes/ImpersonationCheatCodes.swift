@@ -13,24 +13,24 @@ import ToolProfiles
 func impersonationCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
     let address: [Parameter] = [.required("address", .address)]
     var table = context.cheatCode(
-        bothTools("impersonateAccount"),
+        CheatCodeMethod.anvil_impersonateAccount.withAliases,
         "Lets eth_sendTransaction send from an account without its private key.", address
     ) { arguments throws(RPCError) in try context.sending.impersonation.begin(arguments.address(0)) }
-    table += bothTools("stopImpersonatingAccount").map { name in
-        let isHardhat = context.dialect(of: name).confirmsWithTrue
+    table += CheatCodeMethod.anvil_stopImpersonatingAccount.withAliases.map { method in
+        let isHardhat = context.dialect(of: method.name).confirmsWithTrue
         return RPCMethod(
-            name, "Stops impersonating an account.", address, result: isHardhat ? "true or false" : "null",
+            method, "Stops impersonating an account.", address, result: isHardhat ? "true or false" : "null",
             .asking { arguments, writer throws(RPCError) in
                 let wasImpersonated = try context.sending.impersonation.end(arguments.address(0))
                 if isHardhat { writer.bool(wasImpersonated) } else { writer.null() }
             })
     }
     table += context.cheatCode(
-        bothTools("autoImpersonateAccount"), "Turns impersonation of all accounts on or off.",
+        CheatCodeMethod.anvil_autoImpersonateAccount.withAliases, "Turns impersonation of all accounts on or off.",
         [.required("enabled", .flag)]
     ) { arguments throws(RPCError) in try context.sending.impersonation.setAll(arguments.read(0, booleanArgument)) }
     let unsigned = RPCMethod(
-        "eth_sendUnsignedTransaction", "Fills in missing fields and sends a transaction from any account.",
+        AccountMethod.eth_sendUnsignedTransaction, "Fills in missing fields and sends a transaction from any account.",
         [.required("transaction", .call)], result: "transaction hash",
         .asking { arguments, writer throws(RPCError) in
             let argument = try context.sending.transactionArgument(arguments)
@@ -49,7 +49,7 @@ func impersonationCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
             writer.hex(hash)
         })
     table += context.cheatCode(
-        ["anvil_impersonateSignature"],
+        CheatCodeMethod.anvil_impersonateSignature.withAliases,
         "Makes ecrecover and EIP-7702 take a signature for an account's. It needs --like anvil.",
         [.required("signature", .data)] + address
     ) { arguments throws(RPCError) in try await context.assign(arguments.data(0), to: arguments.address(1)) }

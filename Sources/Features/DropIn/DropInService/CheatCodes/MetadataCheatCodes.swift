@@ -6,6 +6,7 @@ import EmbeddedFiles
 import EthRPC
 import EthereumChain
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 import ToolProfiles
@@ -15,28 +16,28 @@ func metadataCheatCodes(
     _ context: any NodeDescribing, _ session: DevelopmentSession,
     instance: @escaping @Sendable () throws(RPCError) -> Hash32
 ) -> [RPCMethod] {
-    let metadata = bothTools("metadata").map { name in
+    let metadata = CheatCodeMethod.anvil_metadata.withAliases.map { method in
         RPCMethod(
-            name, "Returns chain metadata: clientVersion, chainId, instanceId, latestBlockNumber, latestBlockHash.",
+            method, "Returns chain metadata: clientVersion, chainId, instanceId, latestBlockNumber, latestBlockHash.",
             result: "object",
             .reading { _, writer throws(RPCError) in
-                try writer.metadata(context, session, instance: instance(), in: context.dialect(of: name))
+                try writer.metadata(context, session, instance: instance(), in: context.dialect(of: method.name))
             })
     }
     let wallTime: RPCMethod? = context.cheatCodes.overrides.map { service in
         RPCMethod(
-            "anvil_getLastBlockWallTime",
+            CheatCodeMethod.anvil_getLastBlockWallTime,
             "Returns the real time at which this node got the latest block, in Unix milliseconds.",
             result: "number", .asking { _, writer in writer.number(await service.clock().headArrival) })
     }
     return metadata + [wallTime].compactMap(\.self) + [
         RPCMethod(
-            "anvil_nodeInfo",
+            CheatCodeMethod.anvil_nodeInfo,
             "Returns node information in anvil's format: currentBlockNumber, currentBlockTimestamp, "
                 + "currentBlockHash, hardFork, transactionOrder, environment, forkConfig.", result: "object",
             .reading { _, writer throws(RPCError) in try writer.nodeInfo(context) }),
         RPCMethod(
-            "anvil_getGenesisTime", "Returns the timestamp of block 0.", result: "number",
+            CheatCodeMethod.anvil_getGenesisTime, "Returns the timestamp of block 0.", result: "number",
             .reading { _, writer throws(RPCError) in
                 guard let genesis = try context.blocks.block(at: 0) else { throw .headerNotFound }
                 writer.number(genesis.header.timestamp)

@@ -23,9 +23,9 @@ private func mineMethods(_ context: DevelopmentChain) -> [RPCMethod] {
         _ = try await context.mine(options, blocksMax: .max)
         return context.cheatCodes.tool.returnsDecimalStrings ? "0" : "0x0"
     }
-    let detailed = ["anvil_mine_detailed", "evm_mine_detailed"].map { name in
+    let detailed = CheatCodeMethod.anvil_mine_detailed.withAliases.map { method in
         RPCMethod(
-            name, "Mines like evm_mine, and returns the new blocks with their transactions.", one.parameters,
+            method, "Mines like evm_mine, and returns the new blocks with their transactions.", one.parameters,
             result: "array of objects",
             .asking { arguments, writer throws(RPCError) in
                 let heights = try await context.mine(
@@ -38,17 +38,17 @@ private func mineMethods(_ context: DevelopmentChain) -> [RPCMethod] {
                 writer.endArray()
             })
     }
-    let many = toolPrefixes.flatMap { prefix in
-        context.cheatCode(CheatCodeAPI.mineBlocks, prefixes: [prefix]) { blocks, seconds throws(RPCError) in
+    let many = CheatCodeAPI.mineBlocks.withAliases.flatMap { method in
+        context.cheatCode(CheatCodeAPI.mineBlocks, only: method) { blocks, seconds throws(RPCError) in
             var (step, first): (UInt64?, [Override.Change]) = (seconds, [])
             if context.cheatCodes.overrides != nil {
-                if let usual = context.dialect(of: "\(prefix)_").miningStep {
+                if let usual = context.dialect(of: method.name).miningStep {
                     step = step ?? usual
                 } else if let step {
                     first = [.timeIncrease(seconds: step)]
                 }
             }
-            let tail: UInt64 = min(context.dialect(of: "\(prefix)_").sealedTail, context.cheatCodes.tool.sealedTail)
+            let tail: UInt64 = min(context.dialect(of: method.name).sealedTail, context.cheatCodes.tool.sealedTail)
             try await context.mine(blocks ?? 1, secondsBetween: step, after: first, sealedTail: tail)
         }
     }
@@ -58,16 +58,16 @@ private func mineMethods(_ context: DevelopmentChain) -> [RPCMethod] {
 private func automineMethods(_ context: DevelopmentChain) -> [RPCMethod] {
     let tool: ToolProfile = context.cheatCodes.tool
     let setters = context.cheatCode(
-        CheatCodeAPI.setAutomine, prefixes: ["anvil", "evm"],
+        CheatCodeAPI.setAutomine,
         trueFor: tool.confirmsAutomine ? [CheatCodeAPI.setAutomine.name] : []
     ) { isOn throws(RPCError) in
         if tool.automineKeepsInterval, try context.isAutomining() == isOn { return }
         try await context.apply(.miningMode(isOn ? .onDemand : .byHand))
     }
     return setters
-        + bothTools("getAutomine").map { name in
+        + CheatCodeMethod.anvil_getAutomine.withAliases.map { method in
             RPCMethod(
-                name,
+                method,
                 "Returns whether automine is on: a block is mined as soon as a transaction is pending, and only then.",
                 result: "true or false",
                 .reading { _, writer throws(RPCError) in writer.bool(try context.isAutomining()) })
@@ -87,7 +87,8 @@ private func intervalMethods(_ context: DevelopmentChain) -> [RPCMethod] {
         }
     }
     let getter = RPCMethod(
-        "anvil_getIntervalMining", "Returns the block interval in whole seconds, or null if there is none.",
+        CheatCodeMethod.anvil_getIntervalMining,
+        "Returns the block interval in whole seconds, or null if there is none.",
         result: "number or null",
         .reading { _, writer throws(RPCError) in
             guard case .every(let milliseconds) = try context.miningMode(at: context.chain.headHeight) else {

@@ -11,10 +11,10 @@ func poolCheatCodes(_ context: any ChainQueries, _ pool: any PoolService) -> [RP
     @Sendable func drop(_ selection: PoolSelection) async throws(RPCError) -> Bool {
         try await pool.dropEverywhere(selection).orRPCError()
     }
-    var table = bothTools("dropTransaction").map { name in
-        let isHardhat = context.dialect(of: name).confirmsWithTrue
+    var table = CheatCodeMethod.anvil_dropTransaction.withAliases.map { method in
+        let isHardhat = context.dialect(of: method.name).confirmsWithTrue
         return RPCMethod(
-            name, "Removes a pending transaction from the pools of all running nodes.", [.required("hash", .hash)],
+            method, "Removes a pending transaction from the pools of all running nodes.", [.required("hash", .hash)],
             result: isHardhat ? "true or false" : "transaction hash or null",
             .asking { arguments, writer throws(RPCError) in
                 let hash = try arguments.hash(0)
@@ -28,11 +28,12 @@ func poolCheatCodes(_ context: any ChainQueries, _ pool: any PoolService) -> [RP
             })
     }
     table += context.cheatCode(
-        bothTools("dropAllTransactions") + ["debug_clearTxpool"], "Empties the pools of all running nodes."
+        CheatCodeMethod.anvil_dropAllTransactions.withAliases, "Empties the pools of all running nodes."
     ) { _ throws(RPCError) in _ = try await drop(.all)
     }
     table += context.cheatCode(
-        ["anvil_removePoolTransactions"], "Removes a sender's transactions from the pools of all running nodes.",
+        CheatCodeMethod.anvil_removePoolTransactions.withAliases,
+        "Removes a sender's transactions from the pools of all running nodes.",
         [.required("address", .address)]
     ) { arguments throws(RPCError) in _ = try await drop(.sender(arguments.address(0))) }
     let local: RPCMethod = .asking(CheatCodeAPI.dropTransactions) { selection throws(RPCError) in
@@ -45,7 +46,7 @@ func poolCheatCodes(_ context: any ChainQueries, _ pool: any PoolService) -> [RP
 private func gasPriceCheatCodes(_ context: any ChainQueries) -> [RPCMethod] {
     guard context.isBeforeLondon, let store = context.cheatCodes.changedGasPrice else { return [] }
     return context.cheatCode(
-        bothTools("setMinGasPrice"), "Sets the gas price that all nodes suggest and fill in.",
+        CheatCodeMethod.anvil_setMinGasPrice.withAliases, "Sets the gas price that all nodes suggest and fill in.",
         [.required("gasPrice", .wideQuantity)]
     ) { arguments throws(RPCError) in try store.set(arguments.read(0, looseWideQuantity)) }
 }

@@ -11,13 +11,15 @@ import ToolProfiles
 /// The cheat codes that discard or replace the latest blocks.
 func reorgCheatCodes(_ context: DevelopmentChain, _ eras: any RollbackService) -> [RPCMethod] {
     context.cheatCode(
-        ["anvil_rollback"], "Rolls the whole network back by a number of blocks, by default one.",
+        CheatCodeMethod.anvil_rollback.withAliases,
+        "Rolls the whole network back by a number of blocks, by default one.",
         [.optional("depth", .count)]
     ) { arguments throws(RPCError) in
         try await context.rollBack(arguments.readOptional(0, looseQuantity) ?? 1, by: eras, as: context.tool(arguments))
     }
         + context.cheatCode(
-            ["anvil_reorg"], "Replaces the latest blocks with as many new ones, which contain the given transactions.",
+            CheatCodeMethod.anvil_reorg.withAliases,
+            "Replaces the latest blocks with as many new ones, which contain the given transactions.",
             [
                 .required("depth", .count),
                 .optional(

@@ -12,13 +12,13 @@ import RPCServer
 func rollbackCheatCodes(_ context: DevelopmentChain, _ timeline: ChainTimeline, _ eras: any RollbackService)
     -> [RPCMethod]
 {
-    var table: [RPCMethod] = bothTools("reset").flatMap { name in
+    var table: [RPCMethod] = CheatCodeMethod.anvil_reset.withAliases.flatMap { method in
         context.cheatCode(
-            [name], "Rolls the whole network back to its first block, or starts it again as the fork that is given.",
+            [method], "Rolls the whole network back to its first block, or starts it again as the fork that is given.",
             [.optional("options", Parameter.Kind("object: forking, with jsonRpcUrl and blockNumber"))]
         ) { arguments throws(RPCError) in
             let fork: ForkSettings?? = try arguments.readOptional(0) { options throws(JSONMismatch) in
-                try timeline.forks?.settings(options, as: context.dialect(of: name))
+                try timeline.forks?.settings(options, as: context.dialect(of: method.name))
             }
             try await timeline.reset(forking: fork ?? nil, by: eras)
         }

@@ -12,16 +12,18 @@ import ToolProfiles
 /// The cheat codes that change an account. The `evm_setAccount` names are Ganache's, which returns true.
 func stateCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
     func setter(
-        _ field: String, _ summary: String, _ parameters: [Parameter], trueFor: [String] = [],
+        _ method: CheatCodeMethod, _ summary: String, _ parameters: [Parameter], trueFor: [String] = [],
         _ change: @escaping @Sendable (Address, Arguments) throws(RPCError) -> Override.Change
     ) -> [RPCMethod] {
-        let ganache = "evm_setAccount\(field)"
+        let ganache: [String] = method.declaredTraits.aliases.filter { $0.hasPrefix("evm_") }
         return context.cheatCode(
-            bothTools("set\(field)") + [ganache], summary, [.required("address", .address)] + parameters,
-            trueFor: trueFor + (context.cheatCodes.tool.confirmsGanacheNames ? [ganache] : [])
+            method.withAliases, summary, [.required("address", .address)] + parameters,
+            trueFor: trueFor + (context.cheatCodes.tool.confirmsGanacheNames ? ganache : [])
         ) { arguments throws(RPCError) in try await context.apply(change(arguments.address(0), arguments)) }
     }
-    var table = setter("Balance", "Sets the balance of an account, in peb.", [.required("balance", .wideQuantity)]) {
+    var table = setter(
+        .anvil_setBalance, "Sets the balance of an account, in peb.", [.required("balance", .wideQuantity)]
+    ) {
         address, arguments throws(RPCError) in
         let balance = try arguments.read(1, looseWideQuantity)
         if context.cheatCodes.overrides != nil, SystemAddress.nativeRange.contains(address),
@@ -32,19 +34,19 @@ func stateCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
         }
         return .balance(address, balance)
     }
-    table += setter("Nonce", "Sets the nonce of an account.", [.required("nonce", .count)]) {
+    table += setter(.anvil_setNonce, "Sets the nonce of an account.", [.required("nonce", .count)]) {
         address, arguments throws(RPCError) in .nonce(address, try arguments.read(1, looseQuantity))
     }
-    table += setter("Code", "Sets the code of an account.", [.required("code", .data)]) {
+    table += setter(.anvil_setCode, "Sets the code of an account.", [.required("code", .data)]) {
         address, arguments throws(RPCError) in .code(address, try arguments.data(1))
     }
     table += setter(
-        "StorageAt", "Sets the value of a storage slot of a contract.",
+        .anvil_setStorageAt, "Sets the value of a storage slot of a contract.",
         [.required("slot", .storageKey), .required("value", .storageKey)], trueFor: ["anvil_setStorageAt"]
     ) { address, arguments throws(RPCError) in
         .storage(address, slot: try arguments.read(1, looseWord), value: try arguments.read(2, looseWord))
     }
-    table += context.cheatCode(CheatCodeAPI.addBalance, prefixes: toolPrefixes) { address, amount throws(RPCError) in
+    table += context.cheatCode(CheatCodeAPI.addBalance) { address, amount throws(RPCError) in
         let room: UInt256 = try .max - (context.account(address, at: context.chain.headHeight)?.balance ?? 0)
         guard amount <= room || context.cheatCodes.tool.saturatesBalances else {
             throw .server("that is more than an account can have")

@@ -16,7 +16,7 @@ func timeCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
         let isHardhat = dialect.returnsDecimalStrings
         return [
             RPCMethod(
-                "\(prefix)_increaseTime",
+                CheatCodeMethod.anvil_increaseTime.inNamespace(prefix),
                 "Advances the chain's clock by a number of seconds and returns the total offset.",
                 [.required("seconds", .count)], result: isHardhat ? "text" : "number",
                 .asking { arguments, writer throws(RPCError) in
@@ -24,7 +24,7 @@ func timeCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
                     if isHardhat { writer.string(String(offset)) } else { writer.number(Int(clamping: offset)) }
                 }),
             RPCMethod(
-                "\(prefix)_setNextBlockTimestamp",
+                CheatCodeMethod.anvil_setNextBlockTimestamp.inNamespace(prefix),
                 "Sets the timestamp of the next block, in Unix seconds. Later blocks continue from that time.",
                 [.required("timestamp", .count)], result: isHardhat ? "text" : "null",
                 .asking { arguments, writer throws(RPCError) in
@@ -33,7 +33,7 @@ func timeCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
                     if isHardhat { writer.string(String(timestamp)) } else { writer.null() }
                 }),
             RPCMethod(
-                "\(prefix)_setTime",
+                CheatCodeMethod.anvil_setTime.inNamespace(prefix),
                 "Sets the chain's clock to a Unix time, in seconds or milliseconds, and returns the seconds skipped.",
                 [.required("timestamp", .count)], result: "number",
                 .asking { arguments, writer throws(RPCError) in

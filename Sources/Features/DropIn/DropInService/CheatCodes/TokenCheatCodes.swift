@@ -3,6 +3,7 @@ import Chain
 import DebugRPC
 import EthRPC
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 
@@ -10,7 +11,7 @@ import RPCServer
 func tokenCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
     let rest: [Parameter] = [.required("token", .address), .required("amount", .wideQuantity)]
     let balance = context.cheatCode(
-        bothTools("dealERC20") + ["anvil_setERC20Balance"], "Sets the balance of an account in an ERC-20 token.",
+        CheatCodeMethod.anvil_dealERC20.withAliases, "Sets the balance of an account in an ERC-20 token.",
         [.required("address", .address)] + rest
     ) { arguments throws(RPCError) in
         let getter = TokenGetter(
@@ -19,7 +20,7 @@ func tokenCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
         try await context.set(getter, to: arguments.read(2, looseWideQuantity))
     }
     let allowance = context.cheatCode(
-        ["anvil_setERC20Allowance"], "Sets the allowance of a spender in an ERC-20 token.",
+        CheatCodeMethod.anvil_setERC20Allowance.withAliases, "Sets the allowance of a spender in an ERC-20 token.",
         [.required("owner", .address), .required("spender", .address)] + rest
     ) { arguments throws(RPCError) in
         let getter = TokenGetter(

@@ -44,10 +44,10 @@ extension Gateway {
     private func encodings(ofUnsent call: GatewayCall) async throws(RPCError) -> [JSONValue]? {
         guard var fields = call[0], let submission = call.traits.submission else { return nil }
         // Only Klaytn's methods know its types of transactions.
-        if let type = call.traits.klaytnType { fields = fields.setting(["typeInt": .integer(type)]) }
-        let isKlaytn: Bool =
-            call.method.hasPrefix("personal_") && (fields["typeInt"] != nil || submission == .feePayerFields)
-        let family: Substring = isKlaytn ? "klay" : call.name == call.method ? "eth" : call.method.prefix { $0 != "_" }
+        if case .klaytnFields(let type) = submission { fields = fields.setting(["typeInt": .integer(type)]) }
+        let isKlaytn: Bool = fields["typeInt"] != nil || submission == .feePayerFields
+        let namespace: Substring = call.method.prefix { $0 != "_" }
+        let family: Substring = namespace != "personal" ? namespace : isKlaytn ? "klay" : "eth"
         func ask(_ method: String, _ fields: JSONValue) async throws(RPCError) -> JSONValue? {
             try await upstreams.callUnlessRefused(RawRequest("\(family)_\(method)", fields))
         }
@@ -57,7 +57,7 @@ extension Gateway {
         case .signedList: return fields.array
         case .unsignedFields: method = "fillTransaction"
         case .feePayerFields: method = "signTransactionAsFeePayer"
-        case .fields, .replacement:
+        case .fields, .klaytnFields, .replacement:
             if submission == .replacement {
                 if let price = call[1], !price.isNull { fields = fields.setting(["gasPrice": price]) }
                 if let gas = call[2], !gas.isNull { fields = fields.setting(["gas": gas]) }

@@ -73,7 +73,7 @@ extension Gateway {
     }
 
     private static func delays(_ fault: GatewayFault, _ topic: String) -> Bool {
-        subscriptionFaults.contains(fault) && MethodTraits.of(topic).isCovered(by: fault) == true
+        subscriptionFaults.contains(fault) && MethodTraits.of(topic: topic).isCovered(by: fault) == true
     }
 
     /// How many blocks follow the change's block. The removal of a log waits for none.

@@ -35,7 +35,7 @@ extension ShardRouter {
             table.filter { $0.name.hasPrefix("eth_") }.map { original in
                 guard original.name != "eth_subscribe" else { return subscribeMethod(of: family) }
                 return RPCMethod(
-                    family + original.name.dropFirst("eth".count), "Alias of \(original.name).", original.parameters,
+                    original.identity.inNamespace(family), "Alias of \(original.name).", original.parameters,
                     result: original.result, original.body)
             }
         }
@@ -43,7 +43,9 @@ extension ShardRouter {
     }
 
     /// - Parameter parameters: Their names. One that ends in a question mark is optional.
-    private func method(_ name: String, _ summary: String, _ parameters: String..., body: @escaping Body) -> RPCMethod {
+    private func method(_ name: any NamedMethod, _ summary: String, _ parameters: String..., body: @escaping Body)
+        -> RPCMethod
+    {
         let declared: [Parameter] = parameters.map {
             let name: String = $0.filter { $0 != "?" }
             let kind: Parameter.Kind = Self.kinds[name] ?? Self.argument
@@ -55,19 +57,21 @@ extension ShardRouter {
     }
 
     private var chainMethods: [RPCMethod] {
-        let constants: [(name: String, summary: String, result: JSONValue)] = [
-            ("eth_chainId", "the chain id of all shards", .quantity(rules.chainID)),
-            ("net_version", "the same in decimal", .string(String(rules.chainID))),
-            ("net_listening", "true", true), ("eth_syncing", "false", false),
-            ("web3_clientVersion", "the router's name", "Firetower/router"),
-            ("eth_gasPrice", "0: shards have no fees", "0x0"), ("eth_maxPriorityFeePerGas", "0", "0x0"),
+        let constants: [(name: EthMethod, summary: String, result: JSONValue)] = [
+            (.eth_chainId, "the chain id of all shards", .quantity(rules.chainID)),
+            (.net_version, "the same in decimal", .string(String(rules.chainID))),
+            (.net_listening, "true", true), (.eth_syncing, "false", false),
+            (.web3_clientVersion, "the router's name", "Firetower/router"),
+            (.eth_gasPrice, "0: shards have no fees", "0x0"), (.eth_maxPriorityFeePerGas, "0", "0x0"),
         ]
         return constants.map { name, summary, result in method(name, "Returns \(summary).") { _ in result } } + [
-            method("eth_blockNumber", "Returns the number of the root's latest indexed block.") { _ throws(RPCError) in
+            method(EthMethod.eth_blockNumber, "Returns the number of the root's latest indexed block.") {
+                _ throws(RPCError) in
                 .quantity(try await self.indexed { $0.head })
             },
             method(
-                "eth_feeHistory", "Returns fees of 0, and how full the blocks are.", "count", "newest", "percentiles?"
+                EthMethod.eth_feeHistory, "Returns fees of 0, and how full the blocks are.", "count", "newest",
+                "percentiles?"
             ) {
                 arguments throws(RPCError) in
                 guard let last = try await self.height(of: arguments.block(1)) else { throw .headerNotFound }
@@ -93,25 +97,27 @@ extension ShardRouter {
 
     private var stateMethods: [RPCMethod] {
         let home: String = "Asks the account's home, at the block that was final there."
-        return ["eth_getBalance", "eth_getTransactionCount", "eth_getCode"].map { name in
+        return [EthMethod.eth_getBalance, EthMethod.eth_getTransactionCount, EthMethod.eth_getCode].map { name in
             method(name, home, "account", "block?") { arguments throws(RPCError) in
-                try await self.readAccount(name, arguments, blockAt: 1)
+                try await self.readAccount(name.rawValue, arguments, blockAt: 1)
             }
         }
-            + ["eth_call", "eth_estimateGas"].map { name in
+            + [EthMethod.eth_call, EthMethod.eth_estimateGas].map { name in
                 method(name, "Runs a call on its recipient's shard.", "call", "block?", "overrides?") {
-                    arguments throws(RPCError) in try await self.execute(name, arguments.values)
+                    arguments throws(RPCError) in try await self.execute(name.rawValue, arguments.values)
                 }
             } + [
-                method("eth_getStorageAt", home, "account", "slot", "block?") { arguments throws(RPCError) in
+                method(EthMethod.eth_getStorageAt, home, "account", "slot", "block?") { arguments throws(RPCError) in
                     try await self.readAccount("eth_getStorageAt", arguments, blockAt: 2)
                 },
-                method("eth_getProof", "Not supported.", "account", "slots", "block?") { _ throws(RPCError) in
+                method(EthMethod.eth_getProof, "Not supported.", "account", "slots", "block?") { _ throws(RPCError) in
                     throw .server(
                         "the router's blocks prove no state: find the account's shard with shard_locate, and ask there")
                 },
-                method("debug_traceTransaction", "Traces the part that ran on the sender's shard.", "hash", "options?")
-                {
+                method(
+                    DebugMethod.debug_traceTransaction, "Traces the part that ran on the sender's shard.", "hash",
+                    "options?"
+                ) {
                     arguments throws(RPCError) in try await self.askSendersShard("debug_traceTransaction", arguments)
                 },
             ]
@@ -119,47 +125,50 @@ extension ShardRouter {
 
     private var blockMethods: [RPCMethod] {
         func aboutBlock(
-            _ name: String, _ read: @escaping @Sendable (RouterBlock, Arguments) async throws(RPCError) -> JSONValue
+            _ name: EthMethod, _ read: @escaping @Sendable (RouterBlock, Arguments) async throws(RPCError) -> JSONValue
         ) -> RPCMethod {
             method(name, "Reads a block of the router.", "block", "detail?") { arguments throws(RPCError) in
                 guard let block = try await self.block(arguments.blockOrHash(0)) else { return .null }
                 return try await read(block, arguments)
             }
         }
-        return ["Number", "Hash"].flatMap { key in
+        return [false, true].flatMap { (byHash: Bool) -> [RPCMethod] in
             [
-                aboutBlock("eth_getBlockBy\(key)") { block, arguments throws(RPCError) in
+                aboutBlock(byHash ? .eth_getBlockByHash : .eth_getBlockByNumber) { block, arguments throws(RPCError) in
                     try await self.json(of: block, transactions: arguments.flag(1) ?? false)
                 },
-                aboutBlock("eth_getHeaderBy\(key)") { block, _ throws(RPCError) in
+                aboutBlock(byHash ? .eth_getHeaderByHash : .eth_getHeaderByNumber) { block, _ throws(RPCError) in
                     try await self.json(of: block, transactions: nil)
                 },
-                aboutBlock("eth_getBlockTransactionCountBy\(key)") { block, _ in
+                aboutBlock(byHash ? .eth_getBlockTransactionCountByHash : .eth_getBlockTransactionCountByNumber) {
+                    block, _ in
                     .quantity(UInt64(block.transactions.count))
                 },
-                aboutBlock("eth_getTransactionByBlock\(key)AndIndex") { block, arguments throws(RPCError) in
+                aboutBlock(byHash ? .eth_getTransactionByBlockHashAndIndex : .eth_getTransactionByBlockNumberAndIndex) {
+                    block, arguments throws(RPCError) in
                     guard case let index = try arguments.read(1, countArgument), index < block.transactions.count
                     else { return .null }
                     return try await self.transactions([index], of: block)[0]
                 },
             ]
         } + [
-            aboutBlock("eth_getBlockReceipts") { block, _ throws(RPCError) in
+            aboutBlock(EthMethod.eth_getBlockReceipts) { block, _ throws(RPCError) in
                 .array(try await self.receipts(Array(block.transactions.indices), of: block))
             },
             RPCMethod(
-                "eth_getTransactionByHash", "Returns a transaction.", [.required("hash", Self.argument)],
+                EthMethod.eth_getTransactionByHash, "Returns a transaction.", [.required("hash", Self.argument)],
                 result: "as from a node",
                 .asking { arguments, writer throws(RPCError) in
                     try await self.writeTransaction(arguments.hash(0), to: &writer)
                 }),
             method(
-                "eth_getTransactionReceipt", "Returns a receipt, once all that the transaction has caused is final.",
+                EthMethod.eth_getTransactionReceipt,
+                "Returns a receipt, once all that the transaction has caused is final.",
                 "hash"
             ) {
                 arguments throws(RPCError) in try await self.receipt(of: arguments.hash(0))
             },
-            method("eth_getLogs", "Returns the logs of all shards that match.", "filter") {
+            method(EthMethod.eth_getLogs, "Returns the logs of all shards that match.", "filter") {
                 arguments throws(RPCError) in
                 try await self.logs(matching: arguments.read(0, LogFilter.init))
             },
@@ -167,13 +176,14 @@ extension ShardRouter {
     }
 
     private var explorerMethods: [RPCMethod] {
-        let relayed: [(name: String, summary: String, isForRoot: Bool)] = [
-            (CouncilAPI.health.name, "Returns the root's health report, which covers the shards and the router.", true),
-            (CouncilAPI.contracts.name, "Returns the system contracts that every shard has.", false),
-            (DebugAPI.decodeConsoleLog.name, "Returns the message of a console.log call, given its input.", true),
+        let relayed: [(name: any NamedMethod, summary: String, isForRoot: Bool)] = [
+            (CouncilAPI.health, "Returns the root's health report, which covers the shards and the router.", true),
+            (CouncilAPI.contracts, "Returns the system contracts that every shard has.", false),
+            (DebugAPI.decodeConsoleLog, "Returns the message of a console.log call, given its input.", true),
         ]
         let search: RPCMethod = method(
-            "ots_searchTransactionsBefore", "Returns a page of an account's transactions before a block, newest first.",
+            DebugMethod.ots_searchTransactionsBefore,
+            "Returns a page of an account's transactions before a block, newest first.",
             "account", "blockNumber", "pageSize"
         ) { arguments throws(RPCError) in
             try await self.searchTransactions(
@@ -182,7 +192,7 @@ extension ShardRouter {
         }
         return relayed.map { name, summary, isForRoot in
             method(name, summary, "argument?") { arguments throws(RPCError) in
-                let request: RawRequest = RawRequest(name, parameters: arguments.values)
+                let request: RawRequest = RawRequest(name.identity.name, parameters: arguments.values)
                 return try await self.ask(isForRoot ? self.root : self.shard(1), request)
             }
         } + [search]
@@ -191,14 +201,14 @@ extension ShardRouter {
     private var sendingMethods: [RPCMethod] {
         [
             RPCMethod(
-                "eth_sendRawTransaction", "Sends a transaction to its sender's shard.",
+                AccountMethod.eth_sendRawTransaction, "Sends a transaction to its sender's shard.",
                 [.required("transaction", .data)],
                 result: "hash",
                 .together { calls in
                     await self.submit(
                         calls.map { call in Result { () throws(RPCError) in try call.data(0).withoutKaiaPrefix } })
                 }),
-            method("eth_sendTransaction", "Signs for a development account, and sends.", "transaction") {
+            method(AccountMethod.eth_sendTransaction, "Signs for a development account, and sends.", "transaction") {
                 arguments throws(RPCError) in .string(try await self.send(arguments.required(0)).hex)
             },
         ]
@@ -206,25 +216,26 @@ extension ShardRouter {
 
     private var eventMethods: [RPCMethod] {
         [
-            method("eth_newFilter", "Starts to collect logs.", "filter") { arguments throws(RPCError) in
+            method(EthMethod.eth_newFilter, "Starts to collect logs.", "filter") { arguments throws(RPCError) in
                 try self.feed.filters.install(.logs(arguments.read(0, LogFilter.init)), of: arguments.caller)
             },
-            method("eth_newBlockFilter", "Starts to collect block hashes.") { arguments throws(RPCError) in
+            method(EthMethod.eth_newBlockFilter, "Starts to collect block hashes.") { arguments throws(RPCError) in
                 try self.feed.filters.install(.heads, of: arguments.caller)
             },
-            method("eth_getFilterChanges", "Returns what a filter has collected.", "id") { arguments throws(RPCError) in
+            method(EthMethod.eth_getFilterChanges, "Returns what a filter has collected.", "id") {
+                arguments throws(RPCError) in
                 try self.feed.filters.takeQueue(of: arguments.read(0, wideQuantityArgument))
             },
-            method("eth_getFilterLogs", "Returns all logs of a filter.", "id") { arguments throws(RPCError) in
+            method(EthMethod.eth_getFilterLogs, "Returns all logs of a filter.", "id") { arguments throws(RPCError) in
                 try await self.logs(
                     matching: self.feed.filters.logFilter(arguments.read(0, wideQuantityArgument)))
             },
-            method("eth_uninstallFilter", "Removes a filter.", "id") { arguments throws(RPCError) in
+            method(EthMethod.eth_uninstallFilter, "Removes a filter.", "id") { arguments throws(RPCError) in
                 .bool(self.feed.filters.uninstall(try arguments.read(0, wideQuantityArgument)))
             },
             subscribeMethod(of: "eth"),
             RPCMethod(
-                "eth_unsubscribe", "Ends a subscription.", [.required("id", .wideQuantity)], result: "true",
+                EthMethod.eth_unsubscribe, "Ends a subscription.", [.required("id", .wideQuantity)], result: "true",
                 .subscribing { arguments, caller, writer throws(RPCError) in
                     try caller.unsubscribe(arguments.read(0, wideQuantityArgument))
                     writer.value(true)
@@ -234,7 +245,7 @@ extension ShardRouter {
 
     private func subscribeMethod(of family: String) -> RPCMethod {
         RPCMethod(
-            "\(family)_subscribe", "Subscribes to newHeads or logs.",
+            EthMethod.eth_subscribe.inNamespace(family), "Subscribes to newHeads or logs.",
             [.required("topic", .text), .optional("filter", .logFilter)],
             result: "quantity",
             .subscribing { arguments, caller, writer throws(RPCError) in
@@ -248,15 +259,17 @@ extension ShardRouter {
     }
 
     private var rollbackMethods: [RPCMethod] {
-        [RollbackAPI.snapshot.name, CouncilAPI.decision.name, CoordinationAPI.wait.name].map { name in
-            method(name, "Asks the root, with which all shards roll back.", "argument?") { arguments throws(RPCError) in
-                let request = RawRequest(name, parameters: arguments.values)
+        [RollbackAPI.snapshot.identity, CouncilAPI.decision.identity, CoordinationAPI.wait.identity].map { relayed in
+            method(relayed, "Asks the root, with which all shards roll back.", "argument?") {
+                arguments throws(RPCError) in
+                let request = RawRequest(relayed.name, parameters: arguments.values)
                 return try await self.relaying { () throws(ChainError) in
-                    try await (name == CouncilAPI.decision.name ? self.root : self.coordinator).requestOnce(request)
+                    try await (relayed.name == CouncilAPI.decision.name ? self.root : self.coordinator).requestOnce(
+                        request)
                 }
             }
         } + [
-            method(RollbackAPI.revert.name, "Rolls the root and all shards back.", "snapshot") {
+            method(RollbackAPI.revert, "Rolls the root and all shards back.", "snapshot") {
                 arguments throws(RPCError) in
                 try await self.revert(RawRequest(RollbackAPI.revert.name, arguments.required(0)))
             },
