@@ -630,8 +630,8 @@ let contractsTests: [Target] = [
     tests(
         "FaultProofsTests",
         uses: [
-            "Primitives", "Crypto", "Trie", "EVM", "Chain", "Blobs", "Validation", "FaultProofs", "SystemContracts",
-            "Consensus", "Misconduct", "SampleChain", "ProofCases",
+            "Primitives", "Crypto", "Trie", "JSON", "EVM", "Chain", "Blobs", "Validation", "FaultProofs",
+            "SystemContracts", "Consensus", "Misconduct", "SampleChain", "ProofCases",
         ]),
     tests("WasmTests", uses: ["Primitives", "Crypto", "Wasm", "WasmCases"]),
     tests(
