@@ -8,6 +8,11 @@ public import Validation
 /// One live connection, numbered by the host; never used twice.
 public typealias PeerNumber = UInt64
 
+extension PeerNumber {
+    /// The sender of a proof that came over JSON-RPC. No connection has this number.
+    package static let rpcClient: PeerNumber = .max
+}
+
 /// What happens to a node.
 public enum Event: Sendable {
     /// The host is up: begin.

@@ -72,8 +72,7 @@ extension Node {
 
     /// Whether the council is not known yet by which a proof is verified. Then the proof is kept until it is.
     mutating func comesEarly(_ proof: FaultProof, from number: PeerNumber?) -> Bool {
-        // The host verifies by the councils of sealed and executed blocks.
-        guard mayCouncilChange, proof.height > followedHeight + 1, proof.recovery == eras.latest else { return false }
+        guard isEarly(proof) else { return false }
         proofQueue.holdEarly(proof, from: number)
         return true
     }

@@ -1,7 +1,7 @@
 import Chain
 import Consensus
 import Crypto
-import FaultProofs
+package import FaultProofs
 import Primitives
 import Ranger
 import Validation
@@ -42,8 +42,13 @@ extension Node {
 
     /// Whether this node knows by whom the proof has to be judged: of an era that the chain has left, it may have
     /// forgotten who came into the council.
-    private func isJudgeable(_ proof: FaultProof) -> Bool {
+    package func isJudgeable(_ proof: FaultProof) -> Bool {
         !mayCouncilChange || proof.recovery == eras.recovery(at: proof.height) && proof.height <= followedHeight + 1
+    }
+
+    /// Whether the proof's council is not known yet. The host verifies by the councils of sealed and executed blocks.
+    package func isEarly(_ proof: FaultProof) -> Bool {
+        mayCouncilChange && proof.height > followedHeight + 1 && proof.recovery == eras.latest
     }
 
     mutating func verified(_ proof: FaultProof, from number: PeerNumber?, _ outcome: ProofOutcome) {
@@ -65,7 +70,7 @@ extension Node {
             } else {
                 tell(proof, showing: fault, except: number)
             }
-            heed(proof.id, fault, of: proof, from: number)
+            heed(proof.id, fault, of: proof, from: number == .rpcClient ? nil : number)
             keepRecord(of: proof, dropping: dropped.map(\.fault))
             accuseFurtherSealers()
         case .refused(let why):

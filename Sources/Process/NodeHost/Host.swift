@@ -87,6 +87,8 @@ actor Host {
     var isSaidToSync = false
     /// Whether the crew has blocks that a peer has sent.
     var isLookingAhead: Bool = false
+    /// How many proofs of clients are being verified.
+    var submittedProofsOpen: Int = 0
     var stranded = StrandedTransactions()
 
     init(

@@ -121,6 +121,8 @@ struct HostService: NodeService {
 
     func fault(_ id: Hash32) async -> FaultRecord? { board.fault(id) }
 
+    func submitFault(_ bundle: FaultBundle) async throws(RPCError) -> FaultRecord { try await host.submit(bundle) }
+
     /// Only for choosing a nonce: as on any network, a slower peer may have another transaction with the same one.
     func awaitGossip() async { _ = await host.receiveGossip(from: nil, atMost: Host.gossipTime) }
 

@@ -3,7 +3,7 @@ package struct MethodTraits: Sendable {
     package enum Effect: Sendable {
         /// Changes nothing but the caller's own filters and subscriptions.
         case read
-        /// Submits transactions that the client has signed.
+        /// Submits transactions that the client has signed, or a proof.
         case submit
         /// Uses a key of the node, and sends nothing.
         case sign

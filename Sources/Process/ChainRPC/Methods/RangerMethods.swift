@@ -36,6 +36,14 @@ func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.mayGrow(context.largeAnswers, "request one proof at a time")
                 writer.value(report.json)
             }),
+        .asking(RangerAPI.submitFault) { bytes throws(RPCError) in
+            let bundle: FaultBundle
+            do throws(ProofRejection) { bundle = try FaultBundle(checking: bytes) } catch {
+                throw .invalidArgument(0, "\(error)")
+            }
+            let record: FaultRecord = try await context.node.submitFault(bundle)
+            return await context.faultReporter()(record)
+        },
         .asking(RangerAPI.conduct) { await context.conduct() },
     ] + verdictMethods(context)
 }

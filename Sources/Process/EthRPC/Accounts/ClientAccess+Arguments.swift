@@ -40,7 +40,7 @@ extension ClientAccess {
         if method == CoordinationAPI.position.name {
             try check(arguments.parameters(of: CoordinationAPI.position) ?? PositionRequest())
         }
-        guard identity.traits.effect == .submit else { return }
+        guard identity.traits.effect == .submit, identity.traits.submission != nil else { return }
         let first: JSONValue = try arguments.required(0)
         for envelope in first.array ?? [first] { try check(envelope: Arguments(values: [envelope]).data(0)) }
     }

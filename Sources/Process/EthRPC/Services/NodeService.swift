@@ -3,6 +3,7 @@ public import Crypto
 public import FaultProofs
 public import NodeAPI
 public import Primitives
+public import RPCServer
 public import Ranger
 public import ToolProfiles
 
@@ -105,6 +106,9 @@ public protocol NodeService: Sendable {
     /// One fault with its proof, or nil.
     func fault(_ id: Hash32) async -> FaultRecord?
 
+    /// Verifies a client's proof, and stores and gossips it if it shows something new.
+    func submitFault(_ bundle: FaultBundle) async throws(RPCError) -> FaultRecord
+
     /// Returns once the pool has the transactions that peers had accepted at the time of the call, or after a timeout.
     func awaitGossip() async
 
@@ -144,6 +148,10 @@ public protocol NodeService: Sendable {
 
 extension NodeService {
     public var sidecars: (any SidecarService)? { nil }
+
+    public func submitFault(_ bundle: FaultBundle) async throws(RPCError) -> FaultRecord {
+        throw .server("this node is not part of a Firetower network, so it takes no fault proofs")
+    }
 
     /// For a node without peers.
     public func awaitGossip() async {}

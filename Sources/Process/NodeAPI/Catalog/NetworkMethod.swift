@@ -18,7 +18,7 @@ package enum NetworkMethod: String, CatalogMethod {
     case istanbul_getValidators, istanbul_getValidatorsAtHash
     case plasma_history, plasma_nodes
     case ranger_conduct, ranger_explainFault, ranger_findings, ranger_getBadBlocks, ranger_getFault, ranger_getFaults
-    case ranger_status, ranger_subscribe, ranger_unsubscribe, ranger_verdict
+    case ranger_status, ranger_submitFault, ranger_subscribe, ranger_unsubscribe, ranger_verdict
     case shard_followRoot, shard_locate, shard_nodes, shard_slotCount, shard_status
     case subbridge_getAnchoring, subbridge_getAnchoringPeriod, subbridge_getChildOperatorAddr
     case subbridge_getLatestAnchoredBlockNumber, subbridge_getParentOperatorAddr
@@ -47,6 +47,7 @@ package enum NetworkMethod: String, CatalogMethod {
         case .ranger_conduct, .ranger_explainFault, .ranger_findings, .ranger_getBadBlocks, .ranger_getFault,
             .ranger_getFaults, .ranger_status, .ranger_subscribe, .ranger_unsubscribe, .ranger_verdict:
             .init(.read)
+        case .ranger_submitFault: .init(.submit)
         case .testnet_clockSkew, .testnet_dryRun, .testnet_explain, .testnet_injectionRecords, .testnet_injectionStatus,
             .testnet_injections, .testnet_listFaults, .testnet_network, .testnet_snapshotContent, .testnet_wait,
             .testnet_waitForEvent:

@@ -23,6 +23,11 @@ package enum RangerAPI {
             + "file.",
         .required("id", .hashArgument), result: "fault or null", .nullable(FaultReport.format))
 
+    package static let submitFault: MethodDeclaration<Bytes, FaultReport> = .init(
+        NetworkMethod.ranger_submitFault,
+        "Verifies a fault proof or bundle and returns its fault. A new fault is stored and sent to all peers.",
+        .required("proof", .dataArgument), result: "fault", FaultReport.format)
+
     package static let explainFault: MethodDeclaration<Hash32, ExplanationReport?> = .init(
         NetworkMethod.ranger_explainFault,
         "Explains a fault in plain text: where execution diverged from the block, and who signed it.",

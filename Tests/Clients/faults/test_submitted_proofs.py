@@ -1,0 +1,60 @@
+"""Tests `ranger_submitFault` with proofs that the network has not seen."""
+
+import json
+import shutil
+import unittest
+
+import rlp
+
+from support.client import wait_until
+from support.network import Network
+from support.paths import REPOSITORY
+
+VECTORS = json.loads((REPOSITORY / "docs/reference/specification-vectors.json").read_text("utf-8"))
+INVALID, NOT_YET = -32602, -32000
+
+
+def bundle(proof: str, *genesis: str) -> str:
+    decoded = [rlp.decode(bytes.fromhex(item[2:])) for item in (proof, *genesis)]
+    return "0x" + bytes(rlp.encode([b"firetower/fault-bundle/1", decoded[0], decoded[1:], []])).hex()
+
+
+def unseen_fault(network):
+    """Has an invalid block sealed, and returns its fault after restoring the files from before."""
+    network.run("down")
+    shutil.copytree(network.folder, network.directory / "before")
+    network.run("up")
+    network.run("inject", "hidden-mint", "--height", "+1", "--wait", "60s")
+    ranger = network.clients[-1]
+    wait_until("the proof", lambda: any(fault["sealed"] for fault in ranger("ranger_getFaults")))
+    fault = ranger("ranger_getFault", next(one["id"] for one in ranger("ranger_getFaults") if one["sealed"]))
+    network.run("down")
+    shutil.rmtree(network.folder)
+    (network.directory / "before").rename(network.folder)
+    network.run("up")
+    return fault
+
+
+class Submission(unittest.TestCase):
+    def test_only_a_valid_proof_is_stored_and_gossiped(self):
+        network = self.enterContext(Network(validators=1, rangers=1))
+        fault = unseen_fault(network)
+        validator, ranger = network.clients
+        proof = fault["proof"]
+        self.assertEqual((network.faults(), validator.head("number") + 1), ([], int(fault["height"], 16)))
+
+        wrong_witness = proof[:-2] + f"{int(proof[-2:], 16) ^ 1:02x}"
+        for invalid in ("0x", proof + "00", wrong_witness, bundle(proof, VECTORS["genesisRlp"])):
+            self.assertEqual(validator.error_code("ranger_submitFault", invalid), INVALID)
+        # More refusals than there are places for proofs that are being verified.
+        self.assertEqual({validator.error_code("ranger_submitFault", wrong_witness) for _ in range(20)}, {INVALID})
+        self.assertEqual(validator.error_code("ranger_submitFault", VECTORS["valid"][0]["proof"]), NOT_YET)
+        self.assertEqual(network.faults(), [])
+
+        accepted = validator("ranger_submitFault", bundle(proof, validator("council_genesis")))
+        self.assertEqual((accepted["id"], accepted["rule"], accepted["guilty"]), (fault["id"], "stateRoot", fault["guilty"]))
+        self.assertEqual(validator("ranger_submitFault", proof), accepted)
+        wait_until("the ranger to halt", lambda: ranger("ranger_status").get("stopped"))
+        network.run("down")
+        network.run("up", check=False)
+        self.assertEqual([one["id"] for one in network.faults()], [fault["id"]] * 2)
