@@ -29,6 +29,8 @@ COMMANDS, METHODS = REPOSITORY / "docs/reference/commands.md", REPOSITORY / "doc
 WRITTEN_PAGES = [page for page in PAGES if page not in (COMMANDS, METHODS, METHODS.with_name("json-rpc-objects.md"))]
 README_LINES_MAX = 110
 PAGE_LINES_MAX = 300
+# A second implementation is written from this page alone, so it must be complete and cannot be short.
+SPECIFICATION = REPOSITORY / "docs/reference/specification.md"
 # How the program can be called. The manual says `firetower`.
 CALLS = ("firetower", "scripts/testnet", "node", ".build/scripts/release/node", ".build/scripts/debug/node")
 # Whoever reads these has the sources at hand, and may run the program from there.
@@ -133,7 +135,7 @@ class ManualTests(unittest.TestCase):
         self.assertEqual([], faults, "\n" + "\n".join(map(str, faults)))
 
     def test_pages_are_short(self):
-        lengths = {page: len(read(page).splitlines()) for page in WRITTEN_PAGES}
+        lengths = {page: len(read(page).splitlines()) for page in WRITTEN_PAGES if page != SPECIFICATION}
         self.assertLessEqual(lengths[README], README_LINES_MAX)
         self.expect_none([f"{page.name}: {length} lines" for page, length in lengths.items() if length > PAGE_LINES_MAX])
 
