@@ -32,6 +32,7 @@ package struct Example: Sendable {
         Example(name: "dogecoin", files: files { $0.hasPrefix("samples/dogecoin/") }),
         Example(name: "indexer", files: files { $0.hasPrefix("samples/indexer/") || $0 == "samples/token/Token.vy" }),
         Example(name: "monitoring", files: files { $0.hasPrefix("samples/monitoring/") }),
+        Example(name: "ranger", files: files { $0.hasPrefix("samples/ranger/") }),
         Example(name: "shards", files: files { $0.hasPrefix("samples/shards/") }),
         Example(name: "shop", files: files { $0.hasPrefix("samples/shop/") }),
     ]

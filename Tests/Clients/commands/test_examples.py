@@ -16,7 +16,7 @@ DIRECTORIES = {
     "bridge": {"BridgeDeployer.vy", "TokenBridge.vy", "TwinCollectible.vy", "TwinToken.vy"},
     "indexer": {"Token.vy", "careful.py", "check.py", "naive.py"},
     "monitoring": {"alerts.yml", "prometheus.yml"},
-    **{sample: {name for name, path in SOURCES.items() if path.parent.name == sample} for sample in ("court", "dogecoin", "shards", "shop")}}
+    **{sample: {name for name, path in SOURCES.items() if path.parent.name == sample} for sample in ("court", "dogecoin", "ranger", "shards", "shop")}}
 
 
 class Examples(unittest.TestCase):
