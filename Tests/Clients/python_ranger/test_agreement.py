@@ -1,0 +1,19 @@
+"""Compares the Python ranger with the program on small samples."""
+
+from python_ranger.sample import load
+
+
+def test_it_reproduces_the_vectors_of_the_specification():
+    load("comparison").check_vectors()
+
+
+def test_it_gives_no_verdict_outside_its_scope():
+    load("comparison").check_scope()
+
+
+def test_opcodes_load_and_access_what_the_specification_says():
+    load("comparison").check_opcodes(share=0.05)
+
+
+def test_it_accuses_only_those_who_have_signed_a_fault():
+    load("comparison").check_honest_chain(transactions=30, mutations=30, seed=1, blobs=0)
