@@ -145,6 +145,9 @@ class Packages(UserSession):
         # Python and pip's configuration may be readable only by this user.
         tutorial.run(self.wheel, self.user_folder(), lambda *command: alone(*command, is_user=False))
 
+    def test_the_python_ranger_works_with_the_wheel(self):
+        tutorial.run(self.wheel, self.user_folder(), lambda *command: alone(*command, is_user=False), tutorial.RANGER_PAGE)
+
     def test_the_dogecoin_page_works_with_the_wheel(self):
         dogecoin_page.run(self.environment() / "bin/firetower", self.user_folder(), lambda *command: alone(*command, is_user=False))
 

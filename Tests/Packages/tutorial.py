@@ -3,6 +3,7 @@
 
     tutorial.py --wheel dist/firetower-*.whl
     tutorial.py --program .build/scripts/debug/node        makes a wheel of that executable first
+    tutorial.py --program PROGRAM --ranger                 runs docs/guides/python-ranger.md instead
 
 Every `sh` block runs in one shell. Every `python` block is saved under the name that the text before it gives, and must be
 run by a later command. A `text` block is how the output of the preceding commands must end; "…" stands for any text.
@@ -21,6 +22,7 @@ import tempfile
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 PAGE = REPOSITORY / "docs/start/tutorial-bapp.md"
+RANGER_PAGE = REPOSITORY / "docs/guides/python-ranger.md"
 SECONDS_MAX = 600
 MARK = "--- end of block ---"
 # The only deviation from the page: networks take free ports, so that the test can run beside others.
@@ -37,9 +39,9 @@ def expect(condition, message):
         raise AssertionError(message)
 
 
-def read_page():
+def read_page(page):
     """The page as steps: [shell commands, the expected end of their output or None]."""
-    text, steps, position = PAGE.read_text(encoding="utf-8"), [], 0
+    text, steps, position = page.read_text(encoding="utf-8"), [], 0
     blocks = list(re.finditer(r"^```(\w*)\n(.*?)^```$", text, re.DOTALL | re.MULTILINE))
     expect(2 * len(blocks) == text.count("```"), "the page has a code block that this test cannot read")
     for block in blocks:
@@ -55,13 +57,13 @@ def read_page():
             steps[-1][1] = code
         position = block.end()
     shown = [output.splitlines()[-1] for _, output in steps if output]
-    expect(shown == BALANCES, f"the page shows the balances {shown}")
+    expect(page != PAGE or shown == BALANCES, f"the page shows the balances {shown}")
     return steps
 
 
-def run(wheel, directory, wrap=lambda *command: list(command)):
+def run(wheel, directory, wrap=lambda *command: list(command), page=PAGE):
     """Follows the tutorial in `directory`, and returns its output. `wrap` turns a command into the one that is started."""
-    steps = read_page()
+    steps = read_page(page)
     script = PRELUDE + "".join(f"{commands}echo {shlex.quote(MARK)}\n" for commands, _ in steps)
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"} | {"WHEEL": str(wheel)}
     with tempfile.TemporaryFile("w+", encoding="utf-8") as log:
@@ -103,16 +105,17 @@ def main():
     source.add_argument("--wheel", type=pathlib.Path)
     source.add_argument("--program", type=pathlib.Path)
     parser.add_argument("--verbose", action="store_true", help="print the output of the commands")
+    parser.add_argument("--ranger", action="store_true", help="run the guide to the Python ranger")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="firetower-tutorial-") as name:
         directory = pathlib.Path(name)
         wheel = options.wheel.resolve() if options.wheel else make_wheel(options.program.resolve(), directory)
         (directory / "empty").mkdir()
         try:
-            output = run(wheel, directory / "empty")
+            output = run(wheel, directory / "empty", page=RANGER_PAGE if options.ranger else PAGE)
         except AssertionError as error:
             sys.exit(f"{parser.prog}: {error}")
-    print(output if options.verbose else "", "tutorial: every command ran, and all balances are right", sep="")
+    print(output if options.verbose else "", "tutorial: every command ran, and all results are right", sep="")
 
 
 if __name__ == "__main__":
