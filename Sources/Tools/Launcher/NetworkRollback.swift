@@ -129,6 +129,7 @@ public struct NetworkRollback: Sendable {
     ) async throws(TestnetError) -> Outcome {
         let start = ContinuousClock.now
         try requireOwnDecision()
+        let isIdle: Bool = try network.sealsOnlyTransactions()
         let running: [NodeRecord] = Links(network).groups.first ?? []
         guard
             let guide = await network.preferringSynced(
@@ -149,7 +150,7 @@ public struct NetworkRollback: Sendable {
                 absent = try await awaitSlowRollback(after: error, through: guide, reaching: running)
             }
             // If blocks come by themselves, the next one shows that the council works.
-            let isTimed: Bool = try await chain.miningMode() == .timed
+            let isTimed: Bool = try await chain.miningMode() == .timed && !isIdle
             if isTimed {
                 for node in running where !absent.contains(where: { $0.name == node.name }) {
                     try await wait(for: node, above: height)

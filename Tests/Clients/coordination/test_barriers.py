@@ -20,6 +20,14 @@ class Case(unittest.TestCase):
         self.assertEqual([int(node("eth_getBalance", STRANGER, "latest"), 16) for node in nodes], [amount] * len(nodes))
 
 
+class IdleChain(Case):
+    def test_a_rollback_waits_for_no_block_that_is_not_due(self):
+        with Network(blockTime="0s", idlePeriod="3600s", council=1, rangers=0) as network:
+            network.run("mine", 2)
+            network.run("rollback", 1)
+            self.assertEqual(network.everywhere("eth_blockNumber"), {'"0x1"'})
+
+
 class Nodes(Case):
     def setUp(self):
         self.network = self.enterContext(Network(like="anvil", rangers=1))
