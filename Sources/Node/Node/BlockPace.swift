@@ -61,12 +61,9 @@ struct WorkPace: Sendable {
         if begun.count > Self.piecesMax { begun.removeFirst() }
     }
 
-    /// Returns how long it has taken.
-    @discardableResult
-    mutating func end(_ block: Hash32?, at now: Duration) -> Duration? {
-        guard let index = begun.firstIndex(where: { $0.block == block }) else { return nil }
+    mutating func end(_ block: Hash32?, at now: Duration) {
+        guard let index = begun.firstIndex(where: { $0.block == block }) else { return }
         taken.append(now - begun.remove(at: index).at)
         if taken.count > Self.piecesMax { taken.removeFirst() }
-        return taken.last
     }
 }

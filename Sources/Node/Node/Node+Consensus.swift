@@ -82,9 +82,8 @@ extension Node {
     }
 
     mutating func candidateValidated(_ block: Hash32, _ outcome: ValidationOutcome) {
-        let valid: ValidatedBlock? = if case .valid(let validated) = outcome { validated } else { nil }
-        endWork(on: block, valid)
-        let isValid: Bool = valid != nil
+        endWork(on: block)
+        let isValid: Bool = if case .valid = outcome { true } else { false }
         suspects.endCandidate(block, isValid: isValid)
         defer { if !isValid { examineSuspects() } }
         switch outcome {
@@ -119,8 +118,8 @@ extension Node {
     }
 
     /// What a block has taken tells how long rounds must last.
-    private mutating func endWork(on block: Hash32?, _ result: ValidatedBlock?) {
-        if let taken = time.endWork(on: block), let result { gasBudget.record(result.block.header.gasUsed, in: taken) }
+    private mutating func endWork(on block: Hash32?) {
+        time.endWork(on: block)
         consensus.work = time.longestWork
     }
 
@@ -162,7 +161,7 @@ extension Node {
     private var candidatesMax: Int { max(3_000, Int(nextGasLimit / 20_000)) }
 
     mutating func built(_ block: ValidatedBlock?, height: Height, round: UInt64) {
-        endWork(on: nil, block)
+        endWork(on: nil)
         guard let block, height == tail.height + 1, block.block.header.parentHash == tail.hash else { return }
         for hash in block.oversizedCandidates where mempool.drop(hash) {
             note(.remark("dropped transaction \(hash): it reads more state than a block may"))
@@ -239,6 +238,7 @@ extension Node {
         if !replay.isEmpty { replay.sealed(validated.block, firstPendingOverride: overrides.all.first?.id) }
         heedCouncil(after: tail)
         time.sealed(hash, blockTime: blockTime)
+        gasBudget.record(tail.header.gasUsed, milliseconds: time.millisecondsSinceHead)
         ranger.sealed(SealedHeader(tail.header, hash: hash, certificate: certificate), at: now)
         noteChange(at: height)
         if height.isMultiple(of: FaultyHeights.storingPeriod) { storeRecords() }

@@ -73,8 +73,7 @@ struct NodeTime: Sendable {
         workPace.begin(block, at: now)
     }
 
-    @discardableResult
-    mutating func endWork(on block: Hash32?) -> Duration? {
+    mutating func endWork(on block: Hash32?) {
         workPace.end(block, at: now)
     }
 }
