@@ -917,6 +917,9 @@ extension [SwiftSetting] {
         // Little time is spent in these, and less code is compiled sooner.
         let small = ["ChainAccess", "ChainClient", "ChainRPC", "Follower", "Misconduct", "NodeHost", "OffChain"] + busy
         if small.contains(module) || module.hasSuffix("Agents") { release += ["-Osize"] }
+        // Swift 6.3.1 drops the hop back to the caller's actor at the end of a specialized async function, so that the actor
+        // continues on another thread (see swiftlang/swift#88687).
+        release += ["-Xllvm", "-sil-disable-pass=optimize-hop-to-executor"]
         // Clang applies these only if the target is x86-64. `#if arch` would test the machine that runs the build.
         if module == "Accelerated" {
             always += ["-mbmi", "-mbmi2", "-mavx2"].flatMap { ["-Xcc", "-Xarch_x86_64", "-Xcc", $0] }
