@@ -18,7 +18,13 @@ extension Node {
             return .behind("it is not connected to \(endpoint)")
         }
         let own: Position = position
-        guard let target = request.target(on: own.chainID), !own.isInLaterEra(than: target) else { return .reached }
+        guard var target = request.target(on: own.chainID) else { return .reached }
+        if own.isInLaterEra(than: target) {
+            // A node that is syncing may still lack blocks that the rollback has kept.
+            (target.eraID, target.height, target.overrides) = (
+                own.eraID, min(target.height, eras.latest?.height ?? 0), []
+            )
+        }
         guard own.eraID == target.eraID else { return .behind("it has not followed rollback \(target.era)") }
         // A node that has stopped at a proven fault is as far as it should be.
         guard !isFrozen else { return .reached }

@@ -20,6 +20,10 @@ extension Host {
     func submit(_ changes: [Override.Change]) async -> Result<
         (ids: [UInt64], confirmed: [Address], eraID: Hash32), FaultRefusal
     > {
+        if !changes.isEmpty, syncReport?.timeLeft ?? .zero > NetworkOperation.timeout {
+            return .failure(
+                FaultRefusal("this node is catching up with the chain: use another node, or `firetower wait`"))
+        }
         if let reason = await objection(to: changes) { return .failure(FaultRefusal(reason)) }
         guard
             await self.changes.wait(

@@ -45,6 +45,8 @@ public struct NetworkRollback: Sendable {
     /// Nodes have so long to make the next block.
     private static let deadline = Duration.seconds(30)
     private static let proofDeadline: Duration = .seconds(5)
+    /// A ranger that is further behind may not have reached an invalid block yet.
+    private static let witnessLagMax: Height = 64
     /// Transactions of left blocks that are looked after.
     private static let transactionsMax = 4_096
 
@@ -92,10 +94,18 @@ public struct NetworkRollback: Sendable {
 
     /// Validators that have sealed an invalid block report nothing, so only a ranger can answer for a silent node.
     private func requireWitness(among statuses: [NodeStatus]) throws(TestnetError) {
+        let head: Height = statuses.compactMap(\.height).max() ?? 0
         let silent: [String] = statuses.filter { $0.height == nil }.map(\.node.name)
-        guard !silent.isEmpty, !statuses.contains(where: { $0.node.role == .ranger && $0.height != nil }) else {
-            return
+        let rangers: [NodeStatus] = statuses.filter { $0.node.role == .ranger && $0.height != nil }
+        guard !rangers.contains(where: { head - ($0.height ?? 0) <= Self.witnessLagMax }) else { return }
+        if let ranger = rangers.first {
+            throw .operation(
+                "cannot tell whether the chain is valid",
+                reason:
+                    "\(ranger.node.name) has checked only \(ranger.height ?? 0) of \(head) blocks; run \(network.command("wait"))"
+            )
         }
+        guard !silent.isEmpty else { return }
         guard statuses.contains(where: { $0.state != .stopped }) else { throw network.isDown }
         throw .operation(
             "cannot tell whether a node has halted",
