@@ -15,18 +15,17 @@ from http.client import HTTPException
 from pathlib import Path
 from typing import Any
 
-from follower import Follower
-from formats import (
-    Invalid,
-    Unverifiable,
-    from_hex,
-    keccak,
-    require,
-)
-from genesis import Genesis
-from proofs import PROOF_BYTES_MAX, Fault, verify
-
 VALID, INVALID, UNVERIFIED = range(3)
+
+try:
+    from follower import Follower
+    from formats import Invalid, Unverifiable, from_hex, keccak, require
+    from genesis import Genesis
+    from proofs import PROOF_BYTES_MAX, Fault, verify
+except ImportError as missing:
+    print(f"could not verify: {missing}; run `pip install ethereum-execution==2.20.0`")
+    sys.exit(UNVERIFIED)
+
 POLL_SECONDS: float = 0.25
 TIMEOUT_SECONDS: float = 30
 FAILURES_MAX: int = 40
