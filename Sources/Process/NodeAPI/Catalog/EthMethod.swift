@@ -75,7 +75,8 @@ package enum EthMethod: String, CatalogMethod {
         case .eth_getTransactionByHash: .init(.read, .transaction, returns: .transaction, flags: [.neverEmpty])
         case .eth_getTransactionReceipt: .init(.read, .transaction, returns: .receipt, flags: [.neverEmpty])
         case .eth_getRawTransactionByHash: .init(.read, .transaction, flags: [.encoded, .neverEmpty])
-        case .eth_getBlobSidecarByTxHash: .init(.read, .transaction, returns: .blobs, flags: [.failsIfMissing])
+        case .eth_getBlobSidecarByTxHash:
+            .init(.read, .transaction, returns: .blobs, flags: [.failsIfMissing, .notForwarded])
         case .eth_getTransactionBySenderAndNonce: .init(.read, .search, returns: .transaction)
         case .eth_getLogs: .init(.read, .range, returns: .logs, flags: [.failsIfMissing, .neverNull])
         case .eth_getFilterLogs: .init(.read, .range, returns: .logs, flags: [.failsIfMissing, .notForwarded])
