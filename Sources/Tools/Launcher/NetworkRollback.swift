@@ -209,6 +209,7 @@ public struct NetworkRollback: Sendable {
         var request: PositionRequest = .init([position])
         request.awaitsReplay = true
         let client: RPCClient = network.client(guide)
+        // The node holds each request until the replay ends, but for at most a second.
         let isReplayed: Bool = await Poll(every: .milliseconds(50), atMost: Self.deadline).until {
             await client.reportOrFailure(on: request).progress == .reached
         }

@@ -25,6 +25,7 @@ extension NetworkView {
     /// Writes those lines to standard error every few seconds, until the task is cancelled.
     package func showSyncProgress() -> Task<Void, Never> {
         Task {
+            // The interval paces the output. No result depends on it.
             while await Poll(every: Self.syncReportInterval).next() {
                 // The command may have added a node. It reports itself if the network cannot be read.
                 let current: any NetworkView = (try? chain(at: location.child)) ?? self
