@@ -11,6 +11,8 @@ package struct NodeChoice: Sendable {
         package fileprivate(set) var health: NodeHealth?
         /// Nil until it was asked. Zero if it does not tell, as some pruned nodes do not.
         fileprivate var genesis: Hash32?
+        /// Whether the latest probe that it answered has shown another chain id.
+        fileprivate var isRejected: Bool = false
         /// It has asked to be left alone until then.
         package fileprivate(set) var restsUntil: Duration = .zero
 
@@ -25,6 +27,10 @@ package struct NodeChoice: Sendable {
     package private(set) var hasFailed: Bool
     /// The furthest that clients may have seen. Only a rollback lowers it.
     package private(set) var seen: NodeHealth?
+    /// The latest probe of the member that served. Unlike other responses, a probe shows whose chain a height is from.
+    private var confirmed: NodeHealth?
+    /// The member whose response has last raised `seen`.
+    private var lastSource: Int?
     /// Counts `observe`, so that a probe that a response has overtaken does not look like a rollback.
     package private(set) var observations: UInt64 = 0
     /// The furthest node after the failure. The failed one may have served its blocks without any response showing it.
@@ -55,22 +61,24 @@ package struct NodeChoice: Sendable {
         // The network behind the address was reset.
         if index == current, let genesis, members[index].genesis.map({ $0 != genesis }) == true { seen = nil }
         (members[index].health, members[index].genesis) = (health, genesis ?? members[index].genesis)
+        if health != nil { members[index].isRejected = false }
         guard keepsChain, index == current, !hasFailed, let health else { return }
+        confirmed = health
         let isRollback: Bool = observations == before && !members[index].isHosted
         if isRollback || seen.map(health.isAhead) ?? true { seen = health }
     }
 
     /// The member's address leads to another chain now, whose heights its latest responses may have shown.
     package mutating func reject(_ index: Int) {
-        if index == current, let probed = members[index].health, seen?.isAhead(of: probed) == true { seen = probed }
-        members[index].health = nil
+        if index == lastSource, let confirmed, seen?.isAhead(of: confirmed) == true { seen = confirmed }
+        (members[index].health, members[index].isRejected) = (nil, true)
     }
 
     /// A response of this member has shown a block to a client.
     package mutating func observe(_ height: Height, at index: Int) {
         observations += 1
-        guard let known = seen, height > known.height else { return }
-        seen = NodeHealth(era: known.era, height: height)
+        guard !members[index].isRejected, let known = seen, height > known.height else { return }
+        (seen, lastSource) = (NodeHealth(era: known.era, height: height), index)
         // The response was under way during a change of node.
         if index != current { hasFailed = true }
     }
@@ -121,7 +129,7 @@ package struct NodeChoice: Sendable {
         guard let chosen = eligible.min(by: { rank($0.index) < rank($1.index) }),
             !waitsForPreferred || !found.contains(where: { rank($0.index) < rank(chosen.index) })
         else { return false }
-        if keepsChain, chosen.index != current || seen == nil { seen = chosen.health }
+        if keepsChain, chosen.index != current || seen == nil { (seen, confirmed) = (chosen.health, chosen.health) }
         (current, hasFailed, self.target, detector) = (chosen.index, false, nil, StallDetector())
         return true
     }

@@ -136,9 +136,11 @@ class Providers(unittest.TestCase):
         other, is_swapped = {"eth_chainId": "0x999", "eth_blockNumber": "0xffffff"}, threading.Event()
 
         def swapped(_, request, response):
+            if not is_swapped.is_set():
+                return response
             if isinstance(request, list):
                 return [swapped(_, *pair) for pair in zip(request, response)]
-            return response | {"result": other[request["method"]]} if is_swapped.is_set() and request["method"] in other else response
+            return response | {"result": other[request["method"]]} if request["method"] in other else response
 
         front = self.gateway(self.proxy(swapped), self.node)
         is_swapped.set()

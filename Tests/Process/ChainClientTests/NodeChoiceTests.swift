@@ -27,6 +27,30 @@ struct NodeChoiceTests {
         #expect(NodeHealth.best(of: [node(6, era: 1)], toReplace: stopped) == 0, "unless the chain has recovered")
     }
 
+    enum Step { case response, failure, rejection }
+
+    @Test(
+        arguments: [
+            ([.response, .rejection], true), ([.rejection, .response], true),
+            ([.response, .failure, .rejection], true),
+            ([.rejection, .failure, .response], true), ([.response, .failure], false),
+        ] as [([Step], Bool)])
+    func `a height rules out lower nodes unless it came from another chain`(steps: [Step], failsOver: Bool) {
+        var choice = NodeChoice([.init(), .init()], keepsChain: true)
+        for index in 0...1 { choice.record(node(5), of: index, before: 0) }
+        _ = choice.choose(among: [0, 1], at: .zero)
+        for step in steps {
+            switch step {
+            case .response: choice.observe(900, at: 0)
+            case .failure: choice.fail(0)
+            case .rejection: choice.reject(0)
+            }
+        }
+        _ = choice.choose(among: [0, 1], at: .zero)
+        #expect(choice.current == (failsOver ? 1 : 0))
+        #expect(choice.seen?.height == (failsOver ? 5 : 900))
+    }
+
     @Test func `a node has stalled when it has not moved for the stall time`() {
         var detector = StallDetector()
         let time = StallDetector.stallTime
