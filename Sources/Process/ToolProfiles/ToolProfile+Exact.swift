@@ -14,8 +14,6 @@ extension ToolProfile {
     package var hasPlainPinnedAccounts: Bool { isExact }
     /// Whether trace_transaction on a fork also finds the origin's transactions after the pinned block.
     package var tracesLaterOriginTransactions: Bool { isExact }
-    /// Whether every receipt has `blockTimestamp` and `blobGasPrice`. This one applies without the option too.
-    package var hasLongReceipts: Bool { tool == .anvil }
     /// Whether blocks are shown without the fields of later hardforks.
     package var omitsLaterHeaderFields: Bool { isExact }
 }

@@ -32,4 +32,6 @@ extension ToolProfile {
     public var refusesExcessGas: Bool { isExact }
     /// Whether the raw receipts of an unknown block are an error instead of null.
     public var refusesUnknownReceipts: Bool { isExact }
+    /// Whether every receipt has `blockTimestamp` and `blobGasPrice`.
+    package var hasLongReceipts: Bool { tool == .anvil }
 }
