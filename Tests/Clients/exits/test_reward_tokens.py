@@ -178,17 +178,27 @@ class Exits(RewardNetworks):
 
 class Deletion(RewardNetworks):
     def test_a_contract_keeps_the_chain_open_and_burned_tokens_do_not(self):
+        """The grandchild's token survives the refused attempt, and both attempts warn that the deletion destroys it."""
         child, token = self.create("shop", *TOKEN)
+        till, lost = self.create("shop/till", "--reward-token", "1 TILL")
+        till.reach(1)
+        earner = till.eth.get_block(1)["miner"]
         self.withdraw("shop", token, 2)
         self.bridge("send", token, 2, "--to", "child", "--validator", "cn1", "--recipient", self.owner)
         child.wait("the ranger has the deposit", lambda: self.balance(child, token))
         vault, below = self.deploy(child, VAULT), self.functions(child, token)
         for receiver in (vault.address, token, below.bridge().call()):
             self.transact(child, below.transfer(receiver, ONE // 2))
-        self.assertIn(vault.address, self.firetower("reset", "--child", "shop", code=1)[1])
+        refused, reason = self.firetower("reset", "--child", "shop", code=1)
+        self.assertIn(vault.address, reason)
+        child.wait("the ranger has the grandchild's token", lambda: self.balance(child, lost, earner))
         self.assertFalse(self.record(token)["frozen"])
         self.transact(child, vault.functions.pay(token, self.friend, ONE // 2))
-        self.assertIn("except 1 SHOP", self.firetower("reset", "--child", "shop")[0])
+        deleted = self.firetower("reset", "--child", "shop")[0]
+        self.assertIn("except 1 SHOP", deleted)
+        for output in (refused, deleted):
+            self.assertEqual(re.findall(r"warning: .*(TILL|SHOP)", output), ["TILL"])
+            self.assertNotRegex(output, "till: .*tokens were withdrawn")
         self.assertEqual(self.balance(self.parent, token, self.friend), ONE // 2)
 
 

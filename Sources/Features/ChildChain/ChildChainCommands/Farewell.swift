@@ -17,13 +17,16 @@ extension NetworkFolder {
     /// Brings home what people have on this chain and on those below it, as far as their keys are here, and what their
     /// councils have at stake. It stops the nodes of the chains that it closes.
     ///
+    /// - Parameter isParentDeleted: Whether the parent chain is deleted together with this one.
     /// - Throws: Where that cannot be done now.
-    package func goHome(_ report: @Sendable (String) -> Void) async throws {
-        for (name, child) in children { try await child.goHome { report("\(name): \($0)") } }
+    package func goHome(isParentDeleted: Bool = false, _ report: @Sendable (String) -> Void) async throws {
+        for (name, child) in children { try await child.goHome(isParentDeleted: true) { report("\(name): \($0)") } }
         let network = try LocalNetwork(self)
-        guard let farewell = try await Farewell(network) else { return }
+        guard let farewell = try await Farewell(network, isParentDeleted: isParentDeleted) else { return }
         let ancestors = try await farewell.ancestors()
         if try await !farewell.isComplete() { try await farewell.withdrawEverything(report) }
+        // Also if an earlier attempt has closed this chain, and was then refused by its parent.
+        if let warning = try await farewell.lostTokenWarning() { report(warning) }
         try await recordDeletion(of: network.record.chainID, below: ancestors)
     }
 }
@@ -35,6 +38,7 @@ struct Farewell {
     /// One node of the chain: a ranger still answers where the council has lied.
     private let child: ChainClient
     private let node: NodeRecord
+    private let isParentDeleted: Bool
     /// Of the funded accounts, and of all that may have something.
     private let payers, keys: [AccountKey]
 
@@ -44,12 +48,12 @@ struct Farewell {
     private static let loadAccountsMax: UInt32 = 1_000
 
     /// Nil where no parent has anything of the chain.
-    init?(_ network: LocalNetwork) async throws {
+    init?(_ network: LocalNetwork, isParentDeleted: Bool) async throws {
         payers = try network.developmentKeys()
         guard !payers.isEmpty, let parent = try await network.parentClient(),
             try await parent.registration(of: network.record.chainID) != nil
         else { return nil }
-        (self.network, self.parent) = (network, parent)
+        (self.network, self.parent, self.isParentDeleted) = (network, parent, isParentDeleted)
         node = network.record.nodes.last(where: network.isRunning) ?? network.record.nodes[0]
         child = ChainClient([RPCAddress(node.rpc)], chainID: network.record.chainID)
         let wallet = HDWallet(mnemonic: network.record.mnemonic)
@@ -101,6 +105,8 @@ struct Farewell {
                 throw error
             }
         }
+        // The withdrawal then helps only if the parent's deletion is refused.
+        guard !isParentDeleted else { return }
         let rest: UInt256 = try await parent.rewardsAway(on: child.chainID)
         report(
             rest.isZero
@@ -108,6 +114,15 @@ struct Farewell {
                 : "the reward tokens were withdrawn to the parent chain, except "
                     + "\(RewardToken.formatted(rest, symbol: token.symbol)) in a bridge or at an address without an owner"
         )
+    }
+
+    /// A reward token originates on the parent, and ends with it. Below a frozen chain, the forced exit has said so.
+    func lostTokenWarning() async throws -> String? {
+        guard isParentDeleted, let token = try network.genesis().rules.rewardToken, try await !hasFrozenAncestor()
+        else { return nil }
+        return
+            "warning: the reward token \(token.symbol) of chain \(child.chainID) will be lost, because it originates "
+            + "on chain \(parent.chainID), which is also being deleted"
     }
 
     /// A forced exit would pay them to a contract's payee or to nobody, while its users can still take them out now.
