@@ -1,6 +1,7 @@
 package import Coordination
 import EthRPC
 import JSON
+import Node
 import NodeAPI
 package import RPCServer
 import Waiting
@@ -19,7 +20,9 @@ extension RPCMethod {
 }
 
 extension Coordinator {
-    var methods: [RPCMethod] { [.position { await self.report(on: $0) }, waitMethod, changeMethod, explainMethod] }
+    var methods: [RPCMethod] {
+        [.position { await self.report(on: $0) }, waitMethod, changeMethod, flushMethod, explainMethod]
+    }
 
     private func report(on request: PositionRequest) async -> PositionReport {
         var own: PositionReport = await host.report(on: request)
@@ -43,12 +46,27 @@ extension Coordinator {
         }
     }
 
+    private var flushMethod: RPCMethod {
+        .asking(CoordinationAPI.flushState) { _ throws(RPCError) in
+            do { return try await self.host.flushState() } catch { throw .server("cannot write the state: \(error)") }
+        }
+    }
+
     private var changeMethod: RPCMethod {
         .asking(CoordinationAPI.waitForChange) { kind, cursor, timeout in
             let events: EventHub = self.host.board.events
             let signal: ChangeSignal = kind == .block ? events.heads : events.stateChanges
             if let cursor { await signal.wait(beyond: cursor, atMost: timeout ?? NetworkOperation.timeout) }
             return signal.count
+        }
+    }
+}
+
+extension Host {
+    fileprivate func flushState() async throws -> UInt64 {
+        do { return try await ledger.flush() } catch {
+            handle(.storageFailed("\(error)"))
+            throw error
         }
     }
 }

@@ -260,6 +260,14 @@ actor LedgerWorker {
         }
     }
 
+    /// Writes the state for readers in other processes, and returns its height.
+    func flush() throws(StorageError) -> Height {
+        guard !isClosed else { return store.flushedHeight }
+        writeHeld()
+        try store.flush()
+        return store.flushedHeight
+    }
+
     /// Writes what waits in memory.
     func close() throws {
         isClosed = true

@@ -66,7 +66,8 @@ public final class StoreReader: Sendable {
         self.recent = recent
     }
 
-    /// Reads a file that a node may be writing: blocks up to its head, and the state as far as it is in the file.
+    /// Reads a file that a node may be writing. Faults and eras are current. Blocks and state end at the last flush,
+    /// so commands read those through `LocalNetwork.currentDatabase`.
     public convenience init(path: String) throws(StorageError) {
         try self.init(path: path, recent: RecentBlocks(above: 0))
     }

@@ -35,7 +35,7 @@ struct ContributionsCommand: ResultCommand {
             throw TestnetError.operation(
                 "this chain pays no contribution rewards", reason: "it was created without an economy (`up --economy`)")
         }
-        let reader = try StoreReader(path: settings.dataDirectory + "/chain.sqlite")
+        let reader = try await network.currentDatabase(of: record)
         let wanted = epoch
         let account = try reader.read { (view) throws(StorageError) -> Result<EpochAccount, EpochAccount.Gap> in
             let over = view.headHeight / economy.epochLength

@@ -32,8 +32,8 @@ struct EpochAccount: Sendable {
                 Gap(
                     text:
                         "it ends at block \(view.headHeight), and an epoch has "
-                        + "\(economy.epochLength.counted("block")). The database of a running node can be up to "
-                        + "64 blocks behind; that of a stopped node is complete"
+                        + "\(economy.epochLength.counted("block")). If the node is paused or has crashed, its database "
+                        + "can be up to \(ChainStore.pendingBlocksMax) blocks behind until it runs again"
                 ))
         }
         guard let head = try view.head(at: last) else {

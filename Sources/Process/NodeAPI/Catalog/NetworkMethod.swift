@@ -5,6 +5,7 @@ package import JSON
 package enum NetworkMethod: String, CatalogMethod {
     case channel_nodes
     case council_certificate, council_children, council_contracts, council_decision, council_followParent
+    case council_flushState
     case council_genesis, council_health, council_heightRecords, council_history, council_links, council_members
     case council_nodeHealth, council_notices, council_parent, council_position, council_proposer, council_publicKey
     case council_relay, council_roster, council_roundSummary, council_scores, council_sealedBlock, council_status
@@ -38,6 +39,8 @@ package enum NetworkMethod: String, CatalogMethod {
             .council_skipEmptyBlocks, .council_status, .council_storedFaults, .council_subscribe, .council_unsubscribe,
             .council_waitForChange:
             .init(.read)
+        // It delays the next block, so it needs the token.
+        case .council_flushState: .init(.control)
         // The calls that it carries have effects of their own, which the relay and the gateway check.
         case .council_relay: .init(.read, flags: [.notRelayed])
         case .governance_myVotes, .governance_votes, .istanbul_candidates, .istanbul_getDemotedValidators,

@@ -34,6 +34,11 @@ package enum CoordinationAPI {
         .required("kind", JSONFormat<ChainChange>.choice.described(as: Parameter.Kind.text.description)),
         .optional("cursor", .quantityArgument), timeout, result: "quantity", .quantity)
 
+    package static let flushState: MethodDeclaration<Void, UInt64> = .init(
+        NetworkMethod.council_flushState,
+        "Writes the state that this node holds in memory to its database, and returns the height of that state.",
+        result: "quantity", .quantity)
+
     /// A node reads a longer timeout as the longest that it allows.
     static let timeout: TypedParameter<Duration?> = .optional(
         "timeout",
