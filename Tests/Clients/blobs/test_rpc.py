@@ -17,6 +17,7 @@ from support.blob_transactions import BLOB_GAS, Sidecar
 from support.client import DEADLINE, Client, mined, refusal, request, wait_until, word
 from support.constants import CONTRACT, DEV0, GWEI, STRANGER
 from support.gateways import gateway
+from support.network import Network
 from support.paths import temporary_folder
 from support.program import program_path, run
 from support.shared_anvil import SharedNetwork
@@ -31,6 +32,22 @@ DATA = b"".join(bytes(1) + keccak(index)[1:] for index in range(4096))
 
 def beacon(rpc, path, accept="*/*"):
     return requests.get(f"{rpc.url}/eth/v1/beacon/{path}", headers={"accept": accept}, timeout=DEADLINE)
+
+
+def slot_of(rpc, url, receipt):
+    """Computes the slot of a transaction with the requests of op-node and Nitro."""
+    version, genesis, spec = (
+        requests.get(f"{url}/eth/v1/{path}", timeout=DEADLINE).json()["data"] for path in ("node/version", "beacon/genesis", "config/spec"))
+    assert "Firetower" in version["version"]
+    timestamp = int(rpc("eth_getBlockByHash", receipt["blockHash"], False)["timestamp"], 16)
+    return (timestamp - int(genesis["genesis_time"])) // int(spec["SECONDS_PER_SLOT"])
+
+
+def seeds(url, block, *wanted):
+    """Returns the arguments of `Sidecar.of` for the blobs of the response, or else its status."""
+    hashes = Sidecar.of(*wanted).hashes if wanted else []
+    response = requests.get(f"{url}/eth/v1/beacon/blobs/{block}", {"versioned_hashes": hashes}, timeout=DEADLINE)
+    return [int(blob[:66], 16) for blob in response.json()["data"]] if response.ok else response.status_code
 
 
 def send(rpc, sidecar, **fields):
@@ -174,6 +191,24 @@ class LikeAnvil(SharedNetwork):
                     self.assertEqual(session.get(f"{rpc.url}/eth/v1/beacon/genesis", timeout=DEADLINE).json(), {
                         "data": {"genesis_time": str(start), "genesis_validators_root": word(0), "genesis_fork_version": "0x00000000"}})
 
+    def test_slots_need_their_prefix_and_can_have_several_blocks(self):
+        proxy = self.through_gateway()
+        self.rpc("evm_mine", self.rpc.head("timestamp") + 1000)
+        self.rpc("anvil_setBlockTimestampInterval", 0)
+        first = mined(self.rpc, send(self.rpc, Sidecar.of(1)))
+        self.rpc("anvil_mine", 3000, 0)
+        second = mined(self.rpc, send(self.rpc, Sidecar.of(1, 2)))
+        for rpc in (self.rpc, proxy):
+            url = f"{rpc.url}/slots"
+            slot = slot_of(rpc, url, first)
+            self.assertEqual(slot_of(rpc, url, second), slot)
+            self.assertEqual([seeds(url, slot, *wanted) for wanted in ([], [1], [2, 1], [3])], [[1, 1, 2], [1], [1, 2], []])
+            self.assertEqual([seeds(url, block) for block in (0, 2, slot + 1, 2**64 - 1, "head")], [[], 404, 404, 404, [1, 2]])
+            self.assertEqual((seeds(rpc.url, slot, 1), seeds(rpc.url, 2, 1)), ([], [1]))
+            self.assertEqual(requests.get(f"{rpc.url}/eth/v1/config/spec", timeout=DEADLINE).status_code, 404)
+        proxy("gateway_setFaults", "lag blocks=1")
+        self.assertEqual((seeds(url, slot, 1), seeds(url, slot, 2), seeds(url, "head")), ([1], 404, []))
+
     def test_the_gateway_serves_blobs_late_or_not_at_all(self):
         rpc, sidecar = self.through_gateway(), Sidecar.of(14)
         receipt = mined(rpc, send(rpc, sidecar))
@@ -209,8 +244,29 @@ class LikeAnvil(SharedNetwork):
         for call in queries(receipt, None)[1:]:
             self.assertIn("blob not stored", refusal(fork, *call))
         self.assertEqual([beacon(fork, path).status_code for path in ("genesis", "blobs/0", "blobs/1", "blobs/2")], [200, 200, 410, 404])
-        mined(fork, send(fork, sidecar))
+        receipt, slots = mined(fork, send(fork, sidecar)), f"{fork.url}/slots"
+        self.assertEqual(seeds(slots, slot_of(fork, slots, receipt), 16), [16])
         self.assertTrue(beacon(fork, "blobs/2").json()["data"] == sidecar.blobs)
+
+
+class Slots(unittest.TestCase):
+    def test_only_the_prefix_tells_a_slot_from_a_block_number(self):
+        network = self.enterContext(Network(council=1, rangers=0))
+        node = Client(network.nodes["cn1"].url)
+        proxy = Client(self.enterContext(gateway(program_path(), "--upstream", node.url)).url)
+        start = node("anvil_getGenesisTime")
+        # Block 1000 will have other blobs than slot 1000.
+        node("evm_setNextBlockTimestamp", start + 1000)
+        receipt = mined(node, send(node, Sidecar.of(1, 2)))
+        node("anvil_mine", 999 - node.head("number"))
+        node("evm_setNextBlockTimestamp", start + 5000)
+        self.assertEqual(mined(node, send(node, Sidecar.of(2, 3)))["blockNumber"], hex(1000))
+        for rpc in (node, proxy):
+            self.assertEqual([seeds(rpc.url, 1000, *wanted) for wanted in ([], [3], [1], [1, 3])], [[2, 3], [3], [], [3]])
+            self.assertEqual([seeds(rpc.url, 5000, *wanted) for wanted in ([], [3])], [404, 404])
+            url = f"{rpc.url}/slots"
+            self.assertEqual(slot_of(rpc, url, receipt), 1000)
+            self.assertEqual((seeds(url, 1000), seeds(url, 5000, 3)), ([1, 2], [3]))
 
 
 class Council(unittest.TestCase):

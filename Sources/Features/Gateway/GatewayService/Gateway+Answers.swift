@@ -103,6 +103,7 @@ extension Gateway {
 
     /// The newest block behind a result. Nil if the call has named it by tag or number, so that it was rewritten.
     private func height(of result: JSONValue, of call: GatewayCall) async throws(RPCError) -> Height? {
+        if let height = call.beacon?.height(of: result) { return height }
         switch call.traits.anchor {
         case .result: return result.height
         case .searchPage: return result["txs"]?.height

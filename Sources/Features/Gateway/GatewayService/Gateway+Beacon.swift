@@ -13,6 +13,8 @@ extension Gateway {
         let (method, parameters): (String, [String]) =
             switch beacon.subject {
             case .genesis: ("beacon_genesis", [])
+            case .spec: ("beacon_spec", [])
+            case .version: ("beacon_version", [])
             case .blobs(let block, let hashes): ("beacon_blobs", [block] + hashes.map(\.hex))
             }
         let json: JSONValue = ["id": 1, "method": .string(method), "params": .array(parameters.map { .string($0) })]

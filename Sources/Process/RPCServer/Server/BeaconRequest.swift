@@ -3,18 +3,23 @@ import NIOCore
 package import NIOHTTP1
 package import Primitives
 
-/// A request for the part of the beacon API that anvil has. Nodes and the gateway share its parser and its encodings.
+/// A request for the part of the beacon API that rollups use. Nodes and the gateway share its parser and its encodings.
 package struct BeaconRequest: Sendable {
     package enum Subject: Sendable {
-        case genesis
+        case genesis, spec, version
         /// The block is written as a JSON-RPC parameter. An empty list of hashes selects all blobs.
         case blobs(block: String, versionedHashes: [Hash32])
     }
 
     package let subject: Subject
+    /// Whether the path has `slotsPrefix`, under which a number is a slot and not a block number.
+    package let usesSlots: Bool
     private let prefersSSZ: Bool
 
-    static let root: String = "/eth/v1/beacon/"
+    private static let root: String = "/eth/v1/"
+    private static let namespaces: [String] = ["beacon/", "config/", "node/"].map { root + $0 }
+    private static let heightField: StaticString = "block_number"
+    package static let slotsPrefix: String = "/slots"
     package static let sszType: String = "application/octet-stream"
     private static let tags: [String: String] = [
         "head": "latest", "genesis": "earliest", "justified": "safe", "latest": "latest", "earliest": "earliest",
@@ -23,17 +28,25 @@ package struct BeaconRequest: Sendable {
 
     package init(_ head: HTTPRequestHead) throws(BeaconError) {
         let path: String = RequestTarget(head.uri).path
-        let parts: [Substring] = path[(path.firstRange(of: Self.root)?.upperBound ?? path.endIndex)...].split(
-            separator: "/")
-        let advice: String = "Use `GET \(Self.root)blobs/{block_id}`"
-        switch (parts.first, parts.count) {
-        case ("genesis", 1): subject = .genesis
-        case ("blobs", 2):
-            subject = try .blobs(block: Self.block(String(parts[1])), versionedHashes: Self.hashes(in: head.uri))
-        case ("blob_sidecars", 2): throw BeaconError(410, "This endpoint is deprecated. \(advice) instead.")
-        default: throw BeaconError(404, "Unknown endpoint. \(advice) or `GET \(Self.root)genesis`.")
+        let start: String.Index = Self.start(in: path) ?? path.endIndex
+        let parts: [Substring] = path[start...].dropFirst(Self.root.count).split(separator: "/")
+        let advice: String = "Use `GET \(Self.root)beacon/blobs/{block_id}`"
+        switch (parts.prefix(2).joined(separator: "/"), parts.count) {
+        case ("beacon/genesis", 2): subject = .genesis
+        case ("config/spec", 2): subject = .spec
+        case ("node/version", 2): subject = .version
+        case ("beacon/blobs", 3):
+            subject = try .blobs(block: Self.block(String(parts[2])), versionedHashes: Self.hashes(in: head.uri))
+        case ("beacon/blob_sidecars", 3): throw BeaconError(410, "This endpoint is deprecated. \(advice) instead.")
+        default: throw BeaconError(404, "Unknown endpoint. \(advice) or `GET \(Self.root)beacon/genesis`.")
         }
+        usesSlots = path[..<start].hasSuffix(Self.slotsPrefix)
         prefersSSZ = Self.weight(of: Self.sszType, in: head) > Self.weight(of: "application/json", in: head)
+    }
+
+    /// Where the beacon API's part of a path begins. Nil for any other path.
+    static func start(in path: String) -> String.Index? {
+        namespaces.compactMap { path.firstRange(of: $0)?.lowerBound }.first
     }
 
     private static func block(_ text: String) throws(BeaconError) -> String {
@@ -70,18 +83,41 @@ package struct BeaconRequest: Sendable {
     ///
     /// - Parameter replacement: A block to ask for instead.
     package func target(block replacement: String?) -> String {
-        guard case .blobs(let own, let hashes) = subject else { return Self.root + "genesis" }
-        let block: String = replacement ?? own
-        // The beacon API has decimal numbers.
-        let name: String = (try? quantityArgument(.string(block))).map { String($0) } ?? block
-        let query: String = hashes.isEmpty ? "" : "?versioned_hashes=" + hashes.map(\.hex).joined(separator: ",")
-        return "\(Self.root)blobs/\(name)\(query)"
+        // The replacement is a block number, and must not be read as a slot.
+        let isReplaced: Bool = if case .blobs(let own, _) = subject { replacement ?? own != own } else { false }
+        let root: String = (usesSlots && !isReplaced ? Self.slotsPrefix : "") + Self.root
+        switch subject {
+        case .genesis: return root + "beacon/genesis"
+        case .spec: return root + "config/spec"
+        case .version: return root + "node/version"
+        case .blobs(let own, let hashes):
+            let block: String = replacement ?? own
+            // The beacon API has decimal numbers.
+            let name: String = Self.number(block).map { String($0) } ?? block
+            let query: String = hashes.isEmpty ? "" : "?versioned_hashes=" + hashes.map(\.hex).joined(separator: ",")
+            return "\(root)beacon/blobs/\(name)\(query)"
+        }
+    }
+
+    /// Nil for a tag or a hash.
+    private static func number(_ block: String) -> UInt64? { try? quantityArgument(.string(block)) }
+
+    /// The requested number, if it means a slot.
+    package var slot: UInt64? {
+        guard case .blobs(let block, _) = subject, usesSlots else { return nil }
+        return Self.number(block)
+    }
+
+    /// The newest block behind a response. Nil unless the request has a `slot`.
+    package func height(of response: JSONValue) -> Height? {
+        slot.map { response["\(Self.heightField)"]?.string.flatMap { Height($0) } ?? $0 }
     }
 
     /// Whether the response is an SSZ list of blobs. They have a fixed size, so that is their concatenation.
     package var wantsSSZ: Bool { if case .blobs = subject { prefersSSZ } else { false } }
 
-    package func answer(blobs: [Bytes]) -> HTTPAnswer {
+    /// - Parameter height: The last block that was read for a slot. The gateway's `lag` needs it.
+    package func answer(blobs: [Bytes], height: Height? = nil) -> HTTPAnswer {
         if wantsSSZ {
             var body: ByteBuffer = .init()
             for blob in blobs { body.writeBytes(blob) }
@@ -94,6 +130,10 @@ package struct BeaconRequest: Sendable {
                 writer.name(flag)
                 writer.bool(false)
             }
+            if let height {
+                writer.name(Self.heightField)
+                writer.string(String(height))
+            }
             writer.name("data")
             writer.array(blobs) { writer, blob in writer.hex(blob) }
         }
@@ -102,11 +142,14 @@ package struct BeaconRequest: Sendable {
 
     /// There is no beacon chain, so the other fields are zero.
     package func answer(genesisTime: UInt64) -> HTTPAnswer {
-        let data: JSONValue = [
+        answer(data: [
             "genesis_time": .string(String(genesisTime)), "genesis_validators_root": .string(Hash32.zero.hex),
             "genesis_fork_version": "0x00000000",
-        ]
-        return .json(.ok, ByteBuffer(bytes: (["data": data] as JSONValue).json()))
+        ])
+    }
+
+    package func answer(data: JSONValue) -> HTTPAnswer {
+        .json(.ok, ByteBuffer(bytes: (["data": data] as JSONValue).json()))
     }
 }
 

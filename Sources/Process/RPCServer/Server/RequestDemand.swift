@@ -22,7 +22,7 @@ extension HTTPService {
         }
         if isHandshake { return webSocketRefusal(head).map(Demand.answered) ?? .webSocket }
         if head.method == .OPTIONS, target.path == "*" { return .answered(options(.page)) }
-        if !isREST, head.method != .POST, target.path.contains(BeaconRequest.root) {
+        if !isREST, head.method != .POST, BeaconRequest.start(in: target.path) != nil {
             if handler != nil, head.method == .GET || head.method == .HEAD { return .call }
             return demand(head, for: .beacon(head), bodyLength: bodyLength)
         }

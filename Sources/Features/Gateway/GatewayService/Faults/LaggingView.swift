@@ -28,6 +28,8 @@ struct LaggingView {
 
     /// The parameters that name blocks. Nil is the default, the latest block.
     private static func blocks(of call: GatewayCall) -> [JSONValue?] {
+        // Only the response tells which block a slot has.
+        guard call.beacon?.slot == nil else { return [] }
         switch call.traits.anchor {
         case .parameter(let index, let field?): return [call[index]?[field]]
         case .parameter(let index, nil): return [call[index]]
