@@ -83,6 +83,15 @@ extension TestnetManifest {
         if !isChosen(\.accounts) { self.accounts = usual.accounts }
     }
 
+    /// Takes the tool's gas limit, unless contracts verify the chain's fault proofs, which are sized for the default.
+    /// All other settings must be final.
+    package mutating func takeToolGasLimit() {
+        guard let limit = emulation.profile.blockGasLimit, !isChosen(\.gasLimit), self.economy == nil,
+            self.parent == nil, self.shards == nil
+        else { return }
+        self.gasLimit = limit
+    }
+
     /// Raises the gas of calls to a block's, as the tools have it.
     package mutating func allowCallsOfBlockSize() {
         guard emulation.tool != nil, self.gasLimit > self.limits[.callGasMax] ?? NodeLimit.callGasMax.usual else {

@@ -4,6 +4,8 @@ public import Primitives
 extension ToolProfile {
     /// The initial bounds of the base fee, in peb: 25 and 750 gkei on Kaia's networks (KIP-71).
     public var baseFeeBounds: ClosedRange<UInt256>? { tool == .kaia ? 25_000_000_000...750_000_000_000 : nil }
+    /// The default gas limit of a block. Kaia's blocks have none, and its pool takes transactions up to this.
+    public var blockGasLimit: UInt64? { tool == .kaia ? 500_000_000 : nil }
     /// Whether no tip is suggested while the base fee is at its minimum.
     public var waivesTipAtMinimumFee: Bool { tool == .kaia }
     /// Whether a replacement needs only a higher fee cap, and no minimum increase.

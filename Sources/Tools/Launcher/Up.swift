@@ -55,6 +55,7 @@ public struct Up: Sendable {
             merged.apply(options)
             // The option only enables an economy. Its rules come from the manifest, if that has any.
             if let rules = manifest?.economy { merged.economy = rules }
+            merged.takeToolGasLimit()
             if let blockTime = self.blockTime, let idle = merged.idlePeriod, idle < blockTime {
                 merged.idlePeriod = nil
             }

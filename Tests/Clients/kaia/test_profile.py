@@ -144,6 +144,11 @@ class LikeKaia(Case):
             for family in ("eth", "klay"):
                 self.assertGreaterEqual(int(self.rpc(f"{family}_estimateGas", {"from": DEV0} | fields), 16), least)
 
+    def test_a_transaction_may_have_kaias_gas_limit(self):
+        receipt = mined(self.rpc, TRANSFER | {"typeInt": 8, "gas": hex(500_000_000)})
+        self.assertEqual((receipt["status"], receipt["gas"]), ("0x1", hex(500_000_000)))
+        self.assertIsNotNone(self.rpc.error_code("kaia_sendTransaction", TRANSFER | {"typeInt": 8, "gas": hex(500_000_001)}))
+
     def test_a_fork_keeps_the_minimum_and_takes_integers(self):
         fork = start(self.enterContext, like="kaia", fork=self.rpc.url).rpc
         self.check_integers(fork)
@@ -171,6 +176,7 @@ class WithFeatures(Case):
             output = network.run("up", "--child", "shop", "--like", "kaia", "--validators", "1", "--rangers", "1")
         child = Client(re.search(r"http://[\d.:]+", output)[0])
         self.assertEqual(mined(child, TRANSFER | {"value": "0x0"})["effectiveGasPrice"], "0x0")
+        self.assertEqual((network.rpc.head("gasLimit"), child.head("gasLimit")), (500_000_000, 60_000_000))
 
     def test_the_router_of_shards_has_kaias_names(self):
         network = start(self.enterContext, like="kaia", shards=2, blockTime="500ms")

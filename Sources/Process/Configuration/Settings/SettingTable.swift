@@ -70,7 +70,7 @@ public final class SettingTable: Sendable {
         "Block gas limit",
         option: .init(
             "gas-limit", value: "number", group: .genesis,
-            help: "The gas limit of a block (default: 60000000, or 30000000 like anvil)."),
+            help: "The gas limit of a block (default: 60000000; 30000000 like anvil, 500000000 like kaia)."),
         fixed: { ($0.gasLimit == $1.genesis.gasLimit, "a gas limit of \($1.genesis.gasLimit.grouped)") })
 
     public let baseFeePerGas: NetworkSetting<UInt256?> = .init(
