@@ -487,7 +487,7 @@ let featureCommands: [Target] = [
     shell(
         "DropInCommands",
         uses: [
-            "Platform", "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Chain", "Validation", "ChainAccess",
+            "Platform", "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Chain", "ChainAccess",
             "RPCServer", "NodeAPI", "ToolProfiles", "StateFiles", "Configuration", "ChainClient", "NodeHost",
             "DropInService", "Launcher", "Commands", .arguments,
         ]),

@@ -13,6 +13,8 @@ public struct ForkSettings: Hashable, Sendable {
     public var blockNumber: Int64?
     /// The fork starts after this transaction. It applies only to the first start, so no file has it.
     package var transactionHash: Hash32?
+    /// That transaction, once `up` has replayed it. The same command line can then resume the network.
+    package var replayedTransaction: Hash32?
     public var isOffline: Bool = false
     /// Whether a start takes the pinned block from the cache, if it is there, without asking the origin.
     public var prefersCache: Bool = false
@@ -73,6 +75,7 @@ public struct ForkSettings: Hashable, Sendable {
         fields.defaulted("retries", \.retries, .integer(in: 0...retriesMax))
         fields.defaulted("retryBackoff", \.retryBackoff, milliseconds)
         fields.defaulted("keepsHardfork", \.keepsHardfork, .bool)
+        fields.optional("replayedTransaction", \.replayedTransaction, .hash)
     }
 
     package init(file: String) throws(ConfigurationError) {

@@ -76,7 +76,10 @@ public struct Up: Sendable {
     public func run(
         _ wishes: Wishes, report: @Sendable @escaping (String) -> Void
     ) async throws(TestnetError) -> (network: LocalNetwork, outcome: Outcome) {
-        let (network, outcome) = try await startUnderLock(wishes, report)
+        let (network, outcome, prefix) = try await startUnderLock(wishes, report)
+        if let prefix, let hash = wishes.merged.fork?.transactionHash {
+            try await network.replay(prefix, upTo: hash, report)
+        }
         guard case .started(let resumed, let height, let elapsed) = outcome, try network.isShard() else {
             return (network, outcome)
         }
@@ -138,7 +141,7 @@ public struct Up: Sendable {
     /// For a shard, it returns as soon as the nodes respond.
     private func startUnderLock(
         _ wishes: Wishes, _ report: @Sendable @escaping (String) -> Void
-    ) async throws(TestnetError) -> (network: LocalNetwork, outcome: Outcome) {
+    ) async throws(TestnetError) -> (network: LocalNetwork, outcome: Outcome, prefix: BlockPrefix?) {
         var wishes = wishes
         if wishes.basePort == 0 {
             wishes.basePort =
@@ -165,14 +168,14 @@ public struct Up: Sendable {
         let isThere = try folder.holdsNetwork()
         if isThere { try await takeOver(wishes, report) }
         if isThere, let fork = wishes.merged.fork { try await LocalNetwork(folder).requireOrigin(at: fork) }
-        let network =
-            try isThere ? LocalNetwork(folder).changed(to: wishes, report) : await pinAndCreate(wishes, report)
+        let (network, prefix): (LocalNetwork, BlockPrefix?) =
+            try isThere ? (LocalNetwork(folder).changed(to: wishes, report), nil) : await pinAndCreate(wishes, report)
         try network.requireOwnProcesses(to: "start the nodes")
         let stopped = network.record.nodes.filter { network.process($0).state == .stopped }
         // A launcher that was killed leaves this file, and nodes that run but may not be ready.
         let marker: String = "\(folder.directory(of: network.record.nodes[0].name))/starting"
         let starting: [NodeRecord] = System.exists(marker) ? network.record.nodes : stopped
-        if starting.isEmpty { return (network, .alreadyRunning) }
+        if starting.isEmpty { return (network, .alreadyRunning, nil) }
         let isWhole = stopped.count == network.record.nodes.count
         if isThere {
             let claims = try PortClaim.all(of: stopped, in: folder)
@@ -189,15 +192,10 @@ public struct Up: Sendable {
             let outcome = try await Plight.telling(of: network, report) { () throws(TestnetError) in
                 try await start(starting, of: network, resumed: isThere, report)
             }
-            return (network, outcome)
+            return (network, outcome, prefix)
         } catch {
             if case .silentCouncil = error { throw error }
-            // Leave nothing half alive behind, also when this task was cancelled; the folder and its logs stay.
-            let failure = await Task.detached { () -> TestnetError? in
-                do throws(TestnetError) { _ = try await network.stopAll(stopped) } catch { return error }
-                return nil
-            }.value
-            if let failure { report("could not stop all nodes that this command started: \(failure)") }
+            await network.stopAfterFailure(stopped, report)
             guard case .interrupted = error else { throw error }
             throw .interrupted(running: network.runningNodes.map(\.name), directory: folder.path)
         }
@@ -224,12 +222,14 @@ public struct Up: Sendable {
         if let warning = Ports(base: manifest.basePort).warning(nodes: nodes) { report(warning) }
     }
 
-    private func pinAndCreate(_ wishes: Wishes, _ report: (String) -> Void) async throws(TestnetError) -> LocalNetwork {
+    private func pinAndCreate(_ wishes: Wishes, _ report: (String) -> Void) async throws(TestnetError) -> (
+        LocalNetwork, BlockPrefix?
+    ) {
         // A fork that was pinned before may have its cache in this directory, and a state file its archive.
         if wishes.merged.pinned == nil, wishes.merged.continuation.start.stateFile == nil { try folder.removeRemains() }
         let manifest: TestnetManifest = try await OriginPinning.pin(wishes.merged, in: folder)
         for line in manifest.pinned.map({ $0.notes + $0.warnings.map { "Warning: \($0)" } }) ?? [] { report(line) }
-        return try create(manifest, report)
+        return (try create(manifest, report), manifest.pinned?.prefix)
     }
 
     private func create(_ manifest: TestnetManifest, _ report: (String) -> Void) throws(TestnetError) -> LocalNetwork {
@@ -283,5 +283,16 @@ public struct Up: Sendable {
             throw Task.isCancelled ? .interrupted(running: [], directory: network.folder.path) : error
         }
         return .started(resumed: resumed, height: height, startToBlock: elapsed)
+    }
+}
+
+extension LocalNetwork {
+    /// Stops the nodes of a failed start, also when this task was cancelled. The folder and its logs stay.
+    func stopAfterFailure(_ nodes: [NodeRecord], _ report: (String) -> Void) async {
+        let failure = await Task.detached { () -> TestnetError? in
+            do throws(TestnetError) { _ = try await stopAll(nodes) } catch { return error }
+            return nil
+        }.value
+        if let failure { report("could not stop all nodes that this command started: \(failure)") }
     }
 }

@@ -102,7 +102,7 @@ struct AnvilCommand: AsyncParsableCommand {
             : try await openingPort { [manifest] in
                 try await temporary.start(manifest, executable: executable, report: report)
             }
-        try await manifest.pinned?.prefix?.replay(on: network)
+        try await manifest.pinned?.prefix?.replay(on: network, warn: warn)
         try await plan.apply(to: network)
         let initial: ChainProgress =
             plan.hasSetup ? try await .init(of: network.record.nodes[0], in: network) : try .init(atGenesisOf: network)

@@ -109,10 +109,6 @@ struct AnvilOptions: ParsableArguments {
     @OptionGroup(title: "Fork") var fork: ForkOptions
     @Option(help: ArgumentHelp("The timeout of a request to the origin (default: 45000).", valueName: "milliseconds"))
     var timeout: UInt64?
-    @Option(
-        help: ArgumentHelp("Fork after this transaction, by executing its block again up to it.", valueName: "hash"),
-        transform: { try Hash32(hex: $0) })
-    var forkTransactionHash: Hash32?
 
     /// The addresses to listen on.
     var hosts: [String] {
@@ -152,11 +148,7 @@ struct AnvilOptions: ParsableArguments {
                 mnemonicSeedUnsafe != nil && (mnemonicRandom != nil || settings[given: \.mnemonic] != nil),
                 "--mnemonic-seed-unsafe conflicts with --mnemonic and --mnemonic-random"
             ),
-            (forkTransactionHash != nil && fork.arguments.isEmpty, "--fork-transaction-hash needs --fork-url"),
-            (
-                forkTransactionHash != nil && fork.settings(over: nil)?.blockNumber != nil,
-                "--fork-transaction-hash conflicts with a fork's block number"
-            ),
+            (fork.hasOnlyTransaction, "--fork-transaction-hash needs --fork-url"),
             (blockTime != nil && noMining, "--no-mining conflicts with --block-time"),
             (
                 genesisFile != nil && state.state ?? state.loadState ?? state.dumpState != nil,
@@ -229,7 +221,6 @@ struct AnvilOptions: ParsableArguments {
             throw ValidationError(
                 "multiple fork URLs cannot be validated with --fork-chain-id under --exact: omit one of these options")
         }
-        manifest.fork?.transactionHash = forkTransactionHash
         if let timeout { manifest.fork?.timeout = .milliseconds(timeout) }
         manifest.apply(try genesis.values())
         if let mnemonicRandom { manifest.mnemonic = Mnemonic(randomWords: mnemonicRandom).text }

@@ -72,11 +72,13 @@ extension TestnetManifest {
         }
         pinned.environment = block.environment(as: emulation.profile)
         manifest.continuation.originBlobs = block.nextBlobs
+        try target?.remember(in: fetcher.cache)
         if let found = try target?.prefix(after: block.pin, for: &manifest) {
             pinned.prefix = found.prefix
             pinned.warnings += found.warnings
         }
         (settings.blockNumber, settings.keepsHardfork) = (Int64(block.pin.number), isChosen(\.hardfork))
+        settings.replayedTransaction = nil
         (manifest.fork, manifest.pinned) = (settings, pinned)
         return manifest
     }
@@ -90,6 +92,7 @@ extension TestnetManifest {
         if let (_, feature) = refused.first(where: \.0) {
             return "a fork cannot have \(feature): contracts would have to verify witnesses of the origin's state"
         }
+        if self.fork?.transactionHash != nil, !isForDevelopment { return "--fork-transaction-hash needs cheat codes" }
         if self.hosts != nil { return "the nodes of a fork share a cache, so they must run on one machine" }
         guard let fork = self.fork, fork.url == nil else { return nil }
         return fork.isOffline && fork.cacheFile != nil ? nil : "a fork needs --fork-url, or --offline with --fork-cache"

@@ -12,13 +12,15 @@ struct TransactionPin {
     private let hash: Hash32
     private let block: JSONValue
     private let receipt: JSONValue
+    private let isFetched: Bool
+
+    private static func cacheKey(_ hash: Hash32) -> String { "transaction \(hash.hex)" }
 
     /// Asks the origin, or the cache if the fork is offline.
     init(_ hash: Hash32, _ settings: ForkSettings, network: String) async throws(OriginUnavailable) {
-        let (index, key): (OriginCache, String) = (
-            try OriginCache.Place(settings, network: network).openIndex(), "transaction \(hash.hex)"
-        )
-        self.hash = hash
+        let place: OriginCache.Place = .init(settings, network: network)
+        let (index, key): (OriginCache, String) = (try place.openIndex(), Self.cacheKey(hash))
+        (self.hash, isFetched) = (hash, !settings.isOffline)
         if let client = try OriginClient(settings) {
             receipt = try await client.requiredResult(of: EthAPI.receipt(hash).raw)
             guard let blockHash = receipt["blockHash"]?.word?.hash else {
@@ -27,7 +29,11 @@ struct TransactionPin {
             block = try await client.requiredResult(of: EthAPI.blockByHash(blockHash, true).raw)
             if !block.isNull { try index.add([(key, JSONValue.array([block, receipt]).encoded)], replaces: true) }
         } else {
-            guard let cached = try index.value(key).flatMap(JSONValue.init(encoded:))?.array, cached.count == 2 else {
+            var record: Bytes? = try index.value(key)
+            if record == nil, let last = try PinIndex(place, url: settings.url).find(nil) {
+                record = try place.open(chainID: last.chainID, block: last.block).value(key)
+            }
+            guard let cached = record.flatMap(JSONValue.init(encoded:))?.array, cached.count == 2 else {
                 throw OriginUnavailable(
                     "the fork is offline, and its cache lacks transaction \(hash): run it online once")
             }
@@ -37,6 +43,12 @@ struct TransactionPin {
             let parentHash = block["parentHash"]?.word?.hash
         else { throw OriginUnavailable("the origin has returned no valid block for transaction \(hash)") }
         parent = Origin.Pin(number: number - 1, hash: parentHash)
+    }
+
+    /// Adds it to the values of the pinned block, because `fork export` copies only those.
+    func remember(in cache: OriginCache) throws(OriginUnavailable) {
+        guard isFetched else { return }
+        try cache.add([(Self.cacheKey(hash), JSONValue.array([block, receipt]).encoded)], replaces: true)
     }
 
     /// The block up to and including the transaction, and a warning for each one that cannot be replayed as it is.

@@ -59,7 +59,8 @@ struct ChaosRun: Sendable {
                 "cannot start a network", reason: String(decoding: try SettingsFile.read(log), as: UTF8.self))
         }
         if pinOptions[0] == nil, let number = try LocalNetwork(network.folder).genesis().origin?.pin.number {
-            _ = pinOptions.value(for: 0) { ["--fork-block-number=\(number)"] }
+            let isPinned: Bool = upOptions.contains { $0.hasPrefix("--fork-transaction-hash") }
+            _ = pinOptions.value(for: 0) { isPinned ? [] : ["--fork-block-number=\(number)"] }
             tellUser("forked block \(number)")
         }
         let served: EntryPoint? = try entry.chosen(in: LocalNetwork(network.folder))

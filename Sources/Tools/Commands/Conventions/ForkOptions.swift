@@ -19,6 +19,11 @@ package struct ForkOptions: ParsableArguments {
             "The block to fork. A negative number counts back (default: the latest).", valueName: "number"))
     var blockNumber: Int64?
     @Option(
+        name: .customLong("fork-transaction-hash"),
+        help: ArgumentHelp("Fork after this transaction, by executing its block again up to it.", valueName: "hash"),
+        transform: { try Hash32(hex: $0) })
+    var transactionHash: Hash32?
+    @Option(
         name: .customLong("fork-header"),
         help: ArgumentHelp("A header for the origin, such as 'Authorization: Bearer TOKEN'.", valueName: "header"))
     var headers: [String] = []
@@ -66,6 +71,9 @@ package struct ForkOptions: ParsableArguments {
 
     private var urls: [String] { origins.flatMap(\.urls) }
 
+    /// Whether a transaction is named, but nothing about its origin.
+    package var hasOnlyTransaction: Bool { transactionHash != nil && arguments.count == 1 }
+
     package func validate() throws {
         try checkOption(chainID, TestnetManifest.chainIDs, "fork-chain-id")
         try checkOption(retries, 0...ForkSettings.retriesMax, "retries")
@@ -78,6 +86,9 @@ package struct ForkOptions: ParsableArguments {
         guard Set(origins.compactMap(\.blockNumber)).count <= 1 else {
             throw ValidationError("--fork-url: the URLs name different blocks")
         }
+        guard transactionHash == nil || settings(over: nil)?.blockNumber == nil else {
+            throw ValidationError("--fork-transaction-hash conflicts with a fork's block number")
+        }
         guard !cachesLocally || cacheFile == nil else {
             throw ValidationError("--no-storage-caching conflicts with --fork-cache")
         }
@@ -87,7 +98,7 @@ package struct ForkOptions: ParsableArguments {
     package var arguments: [String] {
         let values: [(String, String?)] =
             [
-                ("fork-block-number", blockNumber.map(String.init)),
+                ("fork-block-number", blockNumber.map(String.init)), ("fork-transaction-hash", transactionHash?.hex),
                 ("fork-chain-id", chainID.map(String.init)), ("fork-cache", cacheFile),
                 ("retries", retries.map(String.init)), ("fork-retry-backoff", retryBackoff.map(String.init)),
             ] + origins.map { ("fork-url", $0.text) } + headers.map { ("fork-header", $0) }
@@ -108,6 +119,7 @@ package struct ForkOptions: ParsableArguments {
             settings.fallbackURLs = Array(urls.dropFirst())
         }
         settings.blockNumber = blockNumber ?? origins.compactMap(\.blockNumber).first ?? settings.blockNumber
+        if let transactionHash { (settings.transactionHash, settings.blockNumber) = (transactionHash, nil) }
         settings.headers += headers
         (settings.cacheFile, settings.retries) = (cacheFile ?? settings.cacheFile, retries ?? settings.retries)
         settings.retryBackoff = retryBackoff.map { .milliseconds($0) } ?? settings.retryBackoff

@@ -43,7 +43,7 @@ struct HelpLayout {
                 "gas-limit gas-price block-base-fee-per-gas disable-min-priority-fee disable-block-gas-limit "
                     + "enable-tx-gas-limit code-size-limit disable-code-size-limit disable-pool-balance-checks"
             ),
-            ("FORK", "fork-transaction-hash timeout"),
+            ("FORK", "timeout"),
         ],
         "inject": [
             ("COMMON OPTIONS", "list wait require node level status cancel"),

@@ -71,10 +71,12 @@ extension NetworkFolder {
 extension LocalNetwork {
     /// Throws unless a new URL for a fork that exists has its pinned block.
     func requireOrigin(at wanted: ForkSettings) async throws(TestnetError) {
+        if let hash = wanted.transactionHash { try requireReplayed(hash) }
         guard let pin = try genesis().origin?.pin, wanted.url != nil, !wanted.isOffline else { return }
         var manifest: TestnetManifest = TestnetManifest()
         manifest.fork = wanted
         manifest.fork?.blockNumber = Int64(pin.number)
+        manifest.fork?.transactionHash = nil
         manifest.fork?.prefersCache = true
         let found: Origin.Pin? = try await OriginPinning.pin(
             manifest, reading: record.accounts.map(\.address), in: folder
@@ -100,6 +102,7 @@ extension LocalNetwork {
             // Running nodes have their cache open.
             (settings.cacheFile, settings.cacheDirectory) = (settings.cacheFile ?? old.cacheFile, old.cacheDirectory)
             (settings.blockNumber, settings.keepsHardfork) = (Int64(origin.pin.number), old.keepsHardfork)
+            settings.replayedTransaction = old.replayedTransaction
             try settings.write(to: folder.originPath)
         }
     }

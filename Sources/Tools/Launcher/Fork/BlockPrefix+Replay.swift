@@ -1,20 +1,18 @@
-import Chain
-import ChainAccess
-import ChainClient
-import Commands
-import Configuration
-import JSON
-import Launcher
-import NodeAPI
-import Primitives
-import Validation
+internal import Chain
+internal import ChainAccess
+internal import ChainClient
+package import Configuration
+internal import JSON
+internal import NodeAPI
+internal import Primitives
+internal import Validation
 
 extension BlockPrefix {
     /// A full block of mainnet reads thousands of values, one after the other.
     private static let fetchTimeout: Duration = .seconds(600)
 
     /// Mines it as the first block of a new fork, and warns if its last transaction ends differently than on the origin.
-    func replay(on network: LocalNetwork) async throws {
+    package func replay(on network: LocalNetwork, warn: (String) -> Void) async throws(TestnetError) {
         guard let last = transactions.last?.hash else { return }
         let receipt: ChainReceipt?
         do {
@@ -65,5 +63,32 @@ extension BlockPrefix {
                 "block \(pinned + 1) differs",
                 reason: "it has \(sealed?.count ?? 0) of \(transactions.count.counted("transaction"))")
         }
+    }
+}
+
+extension LocalNetwork {
+    /// Replays the block of a new fork up to `hash`, and records that. If that fails, it stops the nodes.
+    func replay(_ prefix: BlockPrefix, upTo hash: Hash32, _ report: (String) -> Void) async throws(TestnetError) {
+        do throws(TestnetError) {
+            try await prefix.replay(on: self) { report("Warning: \($0)") }
+            try configured { () throws(ConfigurationError) in
+                var settings: ForkSettings = try .init(file: folder.originPath)
+                settings.replayedTransaction = hash
+                try settings.write(to: folder.originPath)
+            }
+        } catch {
+            await stopAfterFailure(record.nodes, report)
+            throw Task.isCancelled ? .interrupted(running: runningNodes.map(\.name), directory: folder.path) : error
+        }
+        report("replayed \(prefix.transactions.count.counted("transaction")), up to \(hash)")
+    }
+
+    /// Throws unless this fork was started after the transaction.
+    func requireReplayed(_ hash: Hash32) throws(TestnetError) {
+        let replayed: Hash32? = try configured { () throws(ConfigurationError) in
+            try System.exists(folder.originPath) ? ForkSettings(file: folder.originPath).replayedTransaction : nil
+        }
+        guard replayed != hash else { return }
+        throw .otherShape(directory: folder.path, difference: "a chain that does not start after transaction \(hash)")
     }
 }
