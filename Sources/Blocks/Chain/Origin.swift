@@ -17,14 +17,17 @@ public struct Origin: Hashable, Sendable {
     public let timestamp: UInt64
     /// The account whose signature shows in a fault proof that a value is the origin's.
     public let signer: Address
+    /// Whether it is read as Kaia, so that accounts have the origin's account keys. It is false for older forks of Kaia.
+    public let isKaia: Bool
 
     public static let featureName: String = "fork"
     /// Leaves room for later blocks below the heights that snapshot ids can name.
     public static let numberMax: Height = 1 << 39
 
-    public init(chainID: UInt64, pin: Pin, stateRoot: Hash32, timestamp: UInt64, signer: Address) {
+    public init(chainID: UInt64, pin: Pin, stateRoot: Hash32, timestamp: UInt64, signer: Address, isKaia: Bool = false)
+    {
         (self.chainID, self.pin, self.stateRoot) = (chainID, pin, stateRoot)
-        (self.timestamp, self.signer) = (timestamp, signer)
+        (self.timestamp, self.signer, self.isKaia) = (timestamp, signer, isKaia)
     }
 
     /// Its entry in `ChainRules.features`.
@@ -36,6 +39,7 @@ public struct Origin: Hashable, Sendable {
         parameters["stateRoot"] = UInt256(stateRoot)
         parameters["timestamp"] = UInt256(timestamp)
         parameters["signer"] = UInt256(signer)
+        if isKaia { parameters["kaia"] = 1 }
         return FeatureEntry(name: Self.featureName, parameters: parameters.bytes)
     }
 
@@ -48,7 +52,7 @@ public struct Origin: Hashable, Sendable {
         else { return nil }
         self.init(
             chainID: chainID, pin: Pin(number: number, hash: hash.hash), stateRoot: stateRoot.hash,
-            timestamp: timestamp, signer: Address(Bytes(signer.hash.bytes.suffix(20))))
+            timestamp: timestamp, signer: Address(Bytes(signer.hash.bytes.suffix(20))), isKaia: named["kaia"] != nil)
         guard self.entry == entry else { return nil }
     }
 }

@@ -22,6 +22,8 @@ public struct ForkSettings: Hashable, Sendable {
     public var readsByNumber: Bool = false
     /// Whether an origin that calls itself anvil is not asked for its hardfork and its instance.
     public var skipsNodeInfo: Bool = false
+    /// Whether a new fork reads a Kaia origin only through Ethereum's methods, and so without its account keys.
+    public var readsAsEthereum: Bool = false
     /// A file to use instead of the shared cache.
     public var cacheFile: String?
     /// Nil for the default. Empty for a cache in the network's directory.
@@ -69,6 +71,7 @@ public struct ForkSettings: Hashable, Sendable {
         fields.defaulted("prefersCache", \.prefersCache, .bool)
         fields.defaulted("stateByNumber", \.readsByNumber, .bool)
         fields.defaulted("noNodeInfo", \.skipsNodeInfo, .bool)
+        fields.sparse("asEthereum", \.readsAsEthereum, .bool)
         fields.optional("cache", \.cacheFile, .string)
         fields.optional("cacheDirectory", \.cacheDirectory, .string)
         fields.defaulted("timeout", \.timeout, milliseconds)

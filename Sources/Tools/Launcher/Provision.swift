@@ -263,7 +263,8 @@ public struct Provision: Sendable {
         rules.codeBytesMax = manifest.codeBytesMax ?? rules.codeBytesMax
         // Frameworks give each transaction the gas of a whole block. An economy's proofs are sized for the default.
         let liftsGasCap: Bool =
-            (manifest.emulation.tool != nil || manifest.hardfork != .osaka) && !manifest.limitsTransactionGas
+            (manifest.emulation.tool != nil || manifest.hardfork != .osaka || rules.origin?.isKaia == true)
+            && !manifest.limitsTransactionGas
         if liftsGasCap, manifest.economy == nil, manifest.parent == nil {
             rules.transactionGasMax = max(
                 rules.transactionGasMax, min(manifest.gasLimit, TestnetManifest.transactionGasMax))

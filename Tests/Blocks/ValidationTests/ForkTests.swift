@@ -11,6 +11,7 @@ private struct ListedOrigin: OriginSource {
     let signer: AccountKey
     let accounts: [GenesisAccount]
     var unavailable: Set<Address> = []
+    var keys: [Address: KlaytnKey] = [:]
 
     func value(of key: OriginKey) throws(OriginUnavailable) -> OriginValue {
         switch key {
@@ -23,6 +24,9 @@ private struct ListedOrigin: OriginSource {
             let found = accounts.first { $0.address == address }?.storage.first { $0.slot == slot }
             return OriginValue(word: found?.value ?? 0)
         case .blockHash(let number): return OriginValue(word: UInt256(number))
+        case .keyWord(let address, let index):
+            guard let key = keys[address] else { throw OriginUnavailable("no key") }
+            return OriginValue(word: StoredKey(key)[Int(index)])
         }
     }
 
@@ -133,6 +137,31 @@ struct `The overlay of a fork` {
                 if case .invalid = failure { Issue.record("a block was accused from a false witness") }
             }
         }
+    }
+
+    @Test(arguments: [false, true])
+    func `refuses a key that the origin has replaced, only if its genesis says Kaia`(isKaia: Bool) throws {
+        let keys = try [3, 4, 5].map { try AccountKey(keccak256([$0])) }
+        // The origin does not answer for the third account.
+        let source = ListedOrigin(
+            signer: try AccountKey(keccak256([2])),
+            accounts: keys.map { GenesisAccount(address: $0.address, balance: SampleChain.klay) },
+            keys: [keys[0].address: .legacy, keys[1].address: .fail])
+        let origin = Origin(
+            chainID: 8_217, pin: Self.pin, stateRoot: .zero, timestamp: 0, signer: source.signer.address, isKaia: isKaia
+        )
+        let chain = try SampleChain(
+            changingRules: { ($0.features, $0.hasKlaytnTransactions) = ([origin.entry], true) },
+            spec: { genesis in
+                var spec = ChainSpec(genesis, natives: .none) { _, _ in [] }
+                spec.fork = spec.fork.map { ForkedState($0, reading: source) }
+                return spec
+            })
+        let own = try chain.call(.zero, [], from: 0, nonce: 0)
+        let sent = [own] + keys.map { SentTransaction(.signed(own.transaction.content, by: $0), from: $0.address) }
+        let block = try chain.build(sent).block
+        #expect(block.transactions == sent.prefix(isKaia ? 2 : 4).map(\.transaction))
+        try verify(block, from: witness(of: block, on: chain), on: chain)
     }
 
     @Test

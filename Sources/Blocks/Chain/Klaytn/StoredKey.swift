@@ -59,7 +59,8 @@ public struct StoredKey: Hashable, Sendable {
         words[index] = word
     }
 
-    private subscript(index: Int) -> UInt256 { index < words.count ? words[index] : 0 }
+    /// The word in the slot with this index.
+    public subscript(index: Int) -> UInt256 { index < words.count ? words[index] : 0 }
 
     private static func length(in first: UInt256) -> Int {
         min(Int(first.hash[0]) << 8 | Int(first.hash[1]), KlaytnKey.encodedBytesMax)

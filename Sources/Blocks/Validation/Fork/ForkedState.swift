@@ -24,16 +24,21 @@ public final class ForkedState: Sendable {
     /// The contracts of the genesis, which replace the origin's accounts with all their storage.
     private let replaced: Set<Address>
     private let deletesStorage: Bool
+    /// The accounts of the genesis, which do not get the origin's account keys: anybody can replace the key of a
+    /// development account on a public chain. Nil if no account gets them.
+    private let withOwnKeys: Set<Address>?
 
     /// Nil unless the chain is a fork.
     init?(_ genesis: Genesis) {
         guard let origin = genesis.origin else { return nil }
         (self.origin, source, deletesStorage) = (origin, nil, genesis.rules.hardfork < .cancun)
         replaced = Set(genesis.accounts.filter { !$0.code.isEmpty || !$0.storage.isEmpty }.map(\.address))
+        withOwnKeys = origin.isKaia && genesis.rules.hasKlaytnTransactions ? Set(genesis.accounts.map(\.address)) : nil
     }
 
     public init(_ fork: ForkedState, reading source: any OriginSource) {
         (origin, self.source, replaced, deletesStorage) = (fork.origin, source, fork.replaced, fork.deletesStorage)
+        withOwnKeys = fork.withOwnKeys
     }
 
     /// What a reader that is no witness answers to `OverlayReader.originRecord`.
@@ -82,7 +87,10 @@ public final class ForkedState: Sendable {
     private func originWord<Overlay: OverlayReader>(_ address: Address, _ slot: UInt256, _ overlay: Overlay)
         throws(Overlay.Failure) -> UInt256
     {
-        try inheritsStorage(address, overlay) ? value(.slot(address, slot), overlay).word : 0
+        if let withOwnKeys, address == SystemAddress.accountKeys, let owner = StoredKey.owner(of: slot) {
+            return try withOwnKeys.contains(owner) ? 0 : value(.keyWord(owner, index: slot.hash[31]), overlay).word
+        }
+        return try inheritsStorage(address, overlay) ? value(.slot(address, slot), overlay).word : 0
     }
 
     private func inheritsStorage<Overlay: OverlayReader>(_ address: Address, _ overlay: Overlay)

@@ -8,12 +8,15 @@ public enum OriginKey: Hashable, Sendable, CustomStringConvertible {
     case account(Address)
     case slot(Address, UInt256)
     case blockHash(Height)
+    /// One word of an account's `StoredKey`.
+    case keyWord(Address, index: UInt8)
 
     public var description: String {
         switch self {
         case .account(let address): "account \(address.hex)"
         case .slot(let address, let slot): "slot \(slot.quantity) of \(address.hex)"
         case .blockHash(let number): "the hash of block \(number)"
+        case .keyWord(let address, _): "the account key of \(address.hex)"
         }
     }
 
@@ -23,6 +26,7 @@ public enum OriginKey: Hashable, Sendable, CustomStringConvertible {
         case .account(let address): [0] + address.bytes + Hash32.zero.bytes
         case .slot(let address, let slot): [1] + address.bytes + slot.hash.bytes
         case .blockHash(let number): [2] + Address.zero.bytes + UInt256(number).hash.bytes
+        case .keyWord(let address, let index): [3] + address.bytes + UInt256(UInt64(index)).hash.bytes
         }
     }
 

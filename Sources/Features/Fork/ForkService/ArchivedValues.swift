@@ -17,6 +17,9 @@ struct ArchivedValues: Sendable {
             case .account(let address): return try archive.account(address).map { OriginValue($0) }
             case .slot(let address, let slot):
                 return try archive.storage(of: address)[slot].map { OriginValue(word: $0) }
+            case .keyWord(let address, let index):
+                let slot: UInt256 = StoredKey.slot(of: address, Int(index))
+                return try archive.storage(of: SystemAddress.accountKeys)[slot].map { OriginValue(word: $0) }
             case .blockHash: return nil
             }
         } catch { throw OriginUnavailable(error.inRPCTerms.message) }

@@ -36,6 +36,9 @@ extension TestnetManifest {
         if emulation.profile.refusesOtherBytecode, let problem = PinnedBlock.bytecodeProblem(of: block.chainID) {
             throw OriginUnavailable(problem)
         }
+        let isKaia: Bool =
+            settings.readsAsEthereum || !self.klaytnTransactions
+            ? false : try await block.isReadAsKaia(by: fetcher, isReachable: warning == nil)
         let deployer: Address? = try? DeploymentProxy().genesisAccounts.first { !$0.code.isEmpty }?.address
         // Every block and most calls come from the first two.
         let others: [Address] =
@@ -49,7 +52,7 @@ extension TestnetManifest {
         var pinned: PinnedFork = PinnedFork(
             Origin(
                 chainID: block.chainID, pin: block.pin, stateRoot: block.fields["stateRoot"]?.word?.hash ?? .zero,
-                timestamp: block.timestamp, signer: signer.address), key: signer.secret)
+                timestamp: block.timestamp, signer: signer.address, isKaia: isKaia), key: signer.secret)
         for address in accounts { pinned.nonces[address] = try account(address)?.nonce }
         var manifest: TestnetManifest = self
         manifest.continueOrigin(
@@ -60,20 +63,15 @@ extension TestnetManifest {
                 "forked block \(block.pin.number) (\(block.pin.hash.hex)) of chain \(block.chainID), "
                     + "under Ethereum's rules of \(manifest.hardfork)"
             ]
-            + block.differences(hasOptimismContract: try account(PinnedBlock.optimismContract)?.hasCode == true)
-        pinned.warnings = (warning.map { [$0] } ?? []) + block.ruleWarnings
-        if manifest.chainID == block.chainID {
-            pinned.warnings.append(
-                "the fork has the origin's chain id, \(block.chainID), so what is signed for it is also valid there")
-        }
-        if let asked = self.timestamp, asked < block.timestamp {
-            pinned.warnings.append(
-                "the timestamp \(asked) is before the pinned block, so the clock starts at \(block.timestamp)")
-        }
+            + block.differences(
+                hasOptimismContract: try account(PinnedBlock.optimismContract)?.hasCode == true, isKaia: isKaia)
+        pinned.warnings =
+            (warning.map { [$0] } ?? []) + warnings(about: block, chainID: manifest.chainID, isKaia: isKaia)
         pinned.environment = block.environment(as: emulation.profile)
         manifest.continuation.originBlobs = block.nextBlobs
         try target?.remember(in: fetcher.cache)
-        if let found = try target?.prefix(after: block.pin, for: &manifest) {
+        if isKaia { try await target?.fetchKlaytnTransactions(by: fetcher) }
+        if let found = try target?.prefix(after: pinned.origin, for: &manifest) {
             pinned.prefix = found.prefix
             pinned.warnings += found.warnings
         }
@@ -81,6 +79,25 @@ extension TestnetManifest {
         settings.replayedTransaction = nil
         (manifest.fork, manifest.pinned) = (settings, pinned)
         return manifest
+    }
+
+    /// - Parameter chainID: That of the fork.
+    private func warnings(about block: PinnedBlock, chainID: UInt64, isKaia: Bool) -> [String] {
+        var warnings: [String] = block.ruleWarnings
+        if block.namesKaia, !isKaia {
+            warnings.append(
+                "this fork lacks Kaia's account keys, so a key that was replaced on the origin still signs"
+                    + (self.fork?.isOffline == true ? ". To cache the keys, run it online once" : ""))
+        }
+        if chainID == block.chainID {
+            warnings.append(
+                "the fork has the origin's chain id, \(block.chainID), so what is signed for it is also valid there")
+        }
+        if let asked = self.timestamp, asked < block.timestamp {
+            warnings.append(
+                "the timestamp \(asked) is before the pinned block, so the clock starts at \(block.timestamp)")
+        }
+        return warnings
     }
 
     private var forkProblem: String? {

@@ -67,7 +67,9 @@ final class NodeOrigin: OriginConnection, Sendable {
         let clients: CurrentClient = CurrentClient(network: network)
         (pinned, self.log, self.clients, self.loaded) = (origin, log, clients, loaded)
         fetcher = OriginFetcher(origin.pin, cache: try .open(of: origin, network: network), client: clients.client)
-        pinnedRandao = try PinnedBlock.read(from: fetcher.cache).flatMap { randao(of: $0.fields) }
+        pinnedRandao = try PinnedBlock.read(from: fetcher.cache).flatMap {
+            randao(of: $0.fields, isKaia: origin.isKaia)
+        }
     }
 
     var name: String { (try? clients.client())?.address.description ?? "offline" }

@@ -50,7 +50,17 @@ final class OriginClient: Sendable {
     func ask(_ calls: [RawRequest], otherErrorsAreFinal isFinal: Bool = false, retries: Int? = nil) async -> [Outcome] {
         var policy: RetryPolicy = .init(retries: retries ?? settings.retries, backoff: settings.retryBackoff)
         if !isFinal { policy.causes.insert(.other) }
-        return await client.ask(calls, retrying: policy)
+        var outcomes: [Outcome] = await client.ask(calls, retrying: policy)
+        // Klaytn's nodes and Kaia's both have klay_, but a provider may allow only kaia_.
+        let refused: [Int] = calls.indices.filter { calls[$0].method.hasPrefix("klay_") && outcomes[$0].isUnsupported }
+        guard !refused.isEmpty else { return outcomes }
+        let renamed: [RawRequest] = refused.map {
+            RawRequest("kaia" + calls[$0].method.dropFirst("klay".count), parameters: calls[$0].parameters)
+        }
+        for (index, outcome) in zip(refused, await client.ask(renamed, retrying: policy)) where !outcome.isUnsupported {
+            outcomes[index] = outcome
+        }
+        return outcomes
     }
 
     /// Prepares to repeat a call whose answer was out of date, at the next URL. False if the retries are used up.
@@ -82,5 +92,11 @@ final class OriginClient: Sendable {
         // With several URLs, the error names each.
         let origin: String = client.hasSeveral ? "the origin" : "the origin \(address)"
         return OriginUnavailable("cannot fetch \(subject) from \(origin): \(error)\(advice)")
+    }
+}
+
+extension OriginClient.Outcome {
+    fileprivate var isUnsupported: Bool {
+        if case .failure(let error) = self { error.cause == .unsupported } else { false }
     }
 }

@@ -40,10 +40,15 @@ final class OriginFetcher: Sendable {
 
     /// Nil unless all of it is cached.
     func cached(_ key: OriginKey) throws(OriginUnavailable) -> OriginValue? {
+        if case .keyWord(let address, let index) = key {
+            guard let encoding = try cache.value(OriginField.accountKey(address).name) else { return nil }
+            guard let found = try? KlaytnKey(encoding: encoding) else { throw damage }
+            return OriginValue(word: StoredKey(found)[Int(index)])
+        }
         var words: [UInt256] = []
         for field in Self.fields(of: key) {
             guard let bytes = try cache.value(field.name) else { return nil }
-            guard bytes.count == 32 else { throw OriginUnavailable("the cache \(cache.path) is damaged: delete it") }
+            guard bytes.count == 32 else { throw damage }
             words.append(UInt256(bigEndian: bytes))
         }
         guard case .account = key else { return OriginValue(word: words[0]) }
@@ -52,9 +57,11 @@ final class OriginFetcher: Sendable {
 
     func cachedCode(_ hash: Hash32) throws(OriginUnavailable) -> Bytes? {
         guard let code = try cache.value(Self.name(ofCode: hash)) else { return nil }
-        guard keccak256(code) == hash else { throw OriginUnavailable("the cache \(cache.path) is damaged: delete it") }
+        guard keccak256(code) == hash else { throw damage }
         return code
     }
+
+    private var damage: OriginUnavailable { OriginUnavailable("the cache \(cache.path) is damaged: delete it") }
 
     private static func name(ofCode hash: Hash32) -> String { "bytecode \(hash.hex)" }
 
@@ -63,6 +70,8 @@ final class OriginFetcher: Sendable {
         case .account(let address): [.balance(address), .nonce(address), .code(address)]
         case .slot(let address, let slot): [.slot(address, slot)]
         case .blockHash(let number): [.blockHash(number)]
+        // The account shows whether null is a valid answer.
+        case .keyWord(let address, _): fields(of: .account(address)) + [.accountKey(address)]
         }
     }
 
@@ -119,7 +128,10 @@ final class OriginFetcher: Sendable {
                 takesHashes.withLock { $0 = true }
             }
         }
-        if let (field, error) = failures.first { throw client.failure(field.text, error) }
+        guard let (field, error) = failures.first else { return }
+        let failure: OriginUnavailable = client.failure(field.text, error)
+        guard case .accountKey = field, error.cause == .unsupported else { throw failure }
+        throw OriginUnavailable("\(failure). \(PinnedBlock.kaiaAdvice)")
     }
 
     /// Caches the values that come, and returns the errors of the others.
@@ -131,7 +143,12 @@ final class OriginFetcher: Sendable {
             byHash && fields.allSatisfy(\.isState)
             ? await client.ask(requests) : try await askByNumber(requests, client)
         var (records, failures): ([SharedRecords.Record], [(field: OriginField, error: ProviderError)]) = ([], [])
+        var keyless: [Address] = []
         for (field, outcome) in zip(fields, outcomes) {
+            if case .accountKey(let address) = field, case .success(.null) = outcome {
+                keyless.append(address)
+                continue
+            }
             switch outcome.map({ ($0, field.value(in: $0)) }) {
             case .failure(let error): failures.append((field, error))
             case .success((let result, nil)):
@@ -146,7 +163,24 @@ final class OriginFetcher: Sendable {
             }
         }
         try cache.add(records)
+        for address in keyless {
+            let field: OriginField = .accountKey(address)
+            if let key = try impliedKey(of: address) {
+                try cache.add([(field.name, key.encoding)])
+            } else {
+                failures.append((field, ProviderError(.temporary, "the result is null, but the account exists")))
+            }
+        }
         return failures
+    }
+
+    /// The key of an account for which the origin names none. Nil unless the account does not exist or is a contract,
+    /// because any other may have replaced its key.
+    private func impliedKey(of address: Address) throws(OriginUnavailable) -> KlaytnKey? {
+        guard let account = try cached(.account(address))?.account else { return nil }
+        if account.isEmpty { return .legacy }
+        guard let code = try cachedCode(account.codeHash), !isDelegation(code) else { return nil }
+        return .fail
     }
 
     /// A number means another block after a reorganization. So the answers count only if the origin still has the pin.

@@ -1,4 +1,5 @@
 import Chain
+import EthRPC
 import JSON
 import NodeAPI
 import Primitives
@@ -7,6 +8,7 @@ import Validation
 /// What one request asks of the pinned state.
 enum OriginField: Hashable, Sendable {
     case balance(Address), nonce(Address), code(Address), slot(Address, UInt256), blockHash(Height)
+    case accountKey(Address)
 
     /// Its key in the cache. It is part of the cache's format.
     var name: String {
@@ -16,6 +18,7 @@ enum OriginField: Hashable, Sendable {
         case .code(let address): "code \(address.hex)"
         case .slot(let address, let slot): "slot \(address.hex) \(slot.quantity)"
         case .blockHash(let number): "hash \(number)"
+        case .accountKey(let address): "key \(address.hex)"
         }
     }
 
@@ -25,6 +28,7 @@ enum OriginField: Hashable, Sendable {
         case .balance(let address), .nonce(let address), .code(let address): "\(OriginKey.account(address))"
         case .slot(let address, let slot): "\(OriginKey.slot(address, slot))"
         case .blockHash(let number): "\(OriginKey.blockHash(number))"
+        case .accountKey(let address): "\(OriginKey.keyWord(address, index: 0))"
         }
     }
 
@@ -40,10 +44,11 @@ enum OriginField: Hashable, Sendable {
         case .slot(let address, let slot):
             RawRequest(EthAPI.storage.name, .string(address.hex), .string(slot.hash.hex), block)
         case .blockHash(let number): EthAPI.block(.height(number)).raw
+        case .accountKey(let address): RawRequest(KaiaMethod.klay_getAccountKey.rawValue, .string(address.hex), block)
         }
     }
 
-    /// The code, or 32 bytes. Nil if the result is not of this field's kind, as null is not.
+    /// The code, the encoded key, or 32 bytes. Nil if the result is not of this field's kind, as null is not.
     func value(in result: JSONValue) -> Bytes? {
         switch self {
         case .balance: result.word?.hash.bytes
@@ -52,7 +57,15 @@ enum OriginField: Hashable, Sendable {
         // Some clients answer so for a slot that was never written.
         case .slot: result == .string("0x") ? Hash32.zero.bytes : result.word?.hash.bytes
         case .blockHash(let number): result["number"]?.word == UInt256(number) ? result["hash"]?.word?.hash.bytes : nil
+        case .accountKey: Self.validKey(in: result)?.encoding
         }
+    }
+
+    private static func validKey(in result: JSONValue) -> KlaytnKey? {
+        guard result.object != nil, let key = try? accountKeyArgument(result), (try? key.check()) != nil else {
+            return nil
+        }
+        return key
     }
 }
 

@@ -16,7 +16,6 @@ extension PinnedBlock {
         1: [9_069_000, 12_244_000, 12_965_000, 15_537_394], 11_155_111: [0, 0, 0, 1_450_409],
     ]
     static let slotSeconds: UInt64 = 12
-    private static let kaiaChains: Set<UInt64> = [8_217, 1_001]
     private static let arbitrumChains: Set<UInt64> = [42_161, 42_170, 421_614]
     /// OP Mainnet, Base, Unichain, World Chain, Zora, Mode and Ink, and the test networks of OP, Base and RISE.
     private static let optimismChains: Set<UInt64> = [
@@ -48,7 +47,7 @@ extension PinnedBlock {
     }
 
     /// Sentences about what differs from the origin.
-    func differences(hasOptimismContract: Bool) -> [String] {
+    func differences(hasOptimismContract: Bool, isKaia: Bool) -> [String] {
         let client: String = clientVersion.lowercased()
         let found: [(Bool, String)] = [
             (
@@ -61,9 +60,8 @@ extension PinnedBlock {
                     + "height, and ArbSys.arbBlockNumber available."
             ),
             (
-                Self.kaiaChains.contains(chainID) || client.hasPrefix("klaytn") || client.hasPrefix("kaia"),
-                "Kaia: Council and Rewards hide AddressBook (0x400) and Registry (0x401), account keys are not "
-                    + "fetched, and gas is Ethereum's."
+                isKaia || namesKaia,
+                "Kaia: Council and Rewards hide AddressBook (0x400) and Registry (0x401), and gas is Ethereum's."
             ),
             (
                 client.hasPrefix("besu") || client.contains("quorum"),
@@ -71,7 +69,7 @@ extension PinnedBlock {
             ),
             (
                 client.contains("firetower"),
-                "Firetower: the origin's council, votes and account keys are not carried over."
+                "Firetower: the origin's council\(isKaia ? " and votes" : ", votes and account keys") are not carried over."
             ),
             (
                 fields["parentBeaconBlockRoot"]?.word.map { !$0.isZero && !client.contains("firetower") } ?? false,

@@ -1,6 +1,7 @@
 import Chain
 import Configuration
 import EthJSON
+import EthRPC
 import JSON
 import NodeAPI
 import Primitives
@@ -13,6 +14,8 @@ struct TransactionPin {
     private let block: JSONValue
     private let receipt: JSONValue
     private let isFetched: Bool
+    /// The transactions that do not follow from the block's JSON, by their position.
+    private var decoded: [Int: Transaction] = [:]
 
     private static func cacheKey(_ hash: Hash32) -> String { "transaction \(hash.hex)" }
 
@@ -51,27 +54,42 @@ struct TransactionPin {
         try cache.add([(Self.cacheKey(hash), JSONValue.array([block, receipt]).encoded)], replaces: true)
     }
 
+    /// The block's transactions up to and including this one. Nil if the block lacks it.
+    private var replayed: [JSONValue]? {
+        let all: [JSONValue] = block["transactions"]?.array ?? []
+        return all.firstIndex { $0["hash"]?.word?.hash == hash }.map { Array(all[...$0]) }
+    }
+
+    /// Kaia's `eth_` methods show its own types as legacy transactions, so only their encodings have all fields.
+    mutating func fetchKlaytnTransactions(by fetcher: OriginFetcher) async throws(OriginUnavailable) {
+        for (index, json) in (replayed ?? []).enumerated() where (try? Transaction(json: json)) == nil {
+            // `prefix` reports a transaction without a hash.
+            if let hash = json["hash"]?.word?.hash { decoded[index] = try await fetcher.kaiaTransaction(hash) }
+        }
+    }
+
     /// The block up to and including the transaction, and a warning for each one that cannot be replayed as it is.
     ///
     /// - Parameter manifest: That of the fork, with the pinned block's values. It gets the block's excess blob gas, and
     ///   the blob transactions that need no sidecar.
-    func prefix(after pin: Origin.Pin, for manifest: inout TestnetManifest) throws(OriginUnavailable) -> (
+    func prefix(after origin: Origin, for manifest: inout TestnetManifest) throws(OriginUnavailable) -> (
         prefix: BlockPrefix, warnings: [String]
     ) {
-        guard pin == parent, let all = block["transactions"]?.array,
-            let last = all.firstIndex(where: { $0["hash"]?.word?.hash == hash })
+        guard origin.pin == parent, let all = replayed
         else { throw OriginUnavailable("the origin has reorganized the block of transaction \(hash): try again") }
         var (prefix, warnings): (BlockPrefix, [String]) = (.init(), [])
         if let excess = block["excessBlobGas"]?.word?.asUInt64 { manifest.continuation.originBlobs?.excess = excess }
         let blobs: BlobRules? = manifest.continuation.originBlobs == nil ? nil : manifest.blobRules
-        for (index, json) in all[...last].enumerated() {
+        for (index, json) in all.enumerated() {
             let name: String = "transaction \(json["hash"]?.word?.hash.hex ?? String(index))"
-            if index < last, let type = json["type"]?.word, type > UInt256(UInt64(Transaction.Kind.setCode.rawValue)) {
+            if index < all.count - 1, decoded[index] == nil, let type = json["type"]?.word,
+                type > UInt256(UInt64(Transaction.Kind.setCode.rawValue))
+            {
                 warnings.append("\(name) is not replayed, because Ethereum has no type \(type.quantity)")
                 continue
             }
             let transaction: Transaction
-            do { transaction = try Transaction(json: json) } catch {
+            do { transaction = try decoded[index] ?? Transaction(json: json) } catch {
                 throw OriginUnavailable("cannot replay \(name): \(error)")
             }
             var content: Transaction.Content = transaction.content
@@ -85,18 +103,20 @@ struct TransactionPin {
                 continue
             }
             guard let sender = json["from"]?.word else { throw OriginUnavailable("\(name) has no sender") }
-            let copy: Transaction = .claimed(content, from: Address(truncating: sender))
+            let copy: Transaction =
+                try transaction.klaytn?.fields.claimed(onChain: manifest.chainID, name)
+                ?? .claimed(content, from: Address(truncating: sender))
             prefix.transactions.append(copy)
             warnings.append(
                 "\(name) is replayed as \(copy.hash), "
                     + (transaction.kind != content.kind ? "without its blobs" : "with the fork's chain id"))
         }
-        prefix.changes = headerChanges(for: manifest)
+        prefix.changes = headerChanges(for: manifest, isKaia: origin.isKaia)
         (prefix.succeeded, prefix.gasUsed) = (receipt["status"]?.word != 0, receipt["gasUsed"]?.word?.asUInt64 ?? 0)
         return (prefix, warnings)
     }
 
-    private func headerChanges(for manifest: TestnetManifest) -> [Override.Change] {
+    private func headerChanges(for manifest: TestnetManifest, isKaia: Bool) -> [Override.Change] {
         let gasLimit: Gas? = manifest.isChosen(\.gasLimit) ? nil : block["gasLimit"]?.word?.asUInt64
         // Before the merge, the opcode of PREVRANDAO returned this.
         let changes: [Override.Change?] = [
@@ -107,9 +127,46 @@ struct TransactionPin {
             gasLimit.flatMap { TestnetManifest.gasLimits.contains($0) ? .gasLimit($0) : nil },
             block["miner"]?.word.map { .coinbase(Address(truncating: $0)) },
             block["parentBeaconBlockRoot"]?.word.map { .beaconRoot($0.hash) },
-            randao(of: block).map { .prevRandao($0) },
+            randao(of: block, isKaia: isKaia).map { .prevRandao($0) },
         ]
         return changes.compactMap(\.self)
+    }
+}
+
+extension OriginFetcher {
+    /// Only an encoding that has this hash is cached.
+    fileprivate func kaiaTransaction(_ hash: Hash32) async throws(OriginUnavailable) -> Transaction {
+        func decode(_ envelope: Bytes) throws(OriginUnavailable) -> Transaction {
+            let transaction: Transaction
+            do { transaction = try .init(envelope: envelope.withoutKaiaPrefix) } catch {
+                throw OriginUnavailable("cannot replay transaction \(hash): \(error)")
+            }
+            guard transaction.hash == hash else {
+                throw OriginUnavailable("the origin has returned transaction \(transaction.hash) instead of \(hash)")
+            }
+            return transaction
+        }
+        let name: String = "envelope \(hash.hex)"
+        if let known = try cache.value(name) { return try decode(known) }
+        guard let client = try client() else { throw offline("the encoding of transaction \(hash)") }
+        let method: String = EthMethod.eth_getRawTransactionByHash.inNamespace("klay").name
+        let result: JSONValue = try await client.requiredResult(of: RawRequest(method, .string(hash.hex)))
+        guard let envelope = result.string.flatMap(Bytes.init(hexText:)), !envelope.isEmpty else {
+            throw OriginUnavailable("the origin \(client.address) has returned no encoding of transaction \(hash)")
+        }
+        let transaction: Transaction = try decode(envelope)
+        try cache.add([(name, envelope)])
+        return transaction
+    }
+}
+
+extension KlaytnTransaction {
+    /// A copy for another chain id, which impersonates the sender and the fee payer.
+    fileprivate func claimed(onChain chainID: UInt64, _ name: String) throws(OriginUnavailable) -> Transaction {
+        var copy: KlaytnTransaction = self
+        (copy.chainID, copy.signatures) = (chainID, [.claim(of: from)])
+        copy.feePayerSignatures = feePayer.map { [.claim(of: $0)] } ?? []
+        do { return try Transaction(copy) } catch { throw OriginUnavailable("cannot replay \(name): \(error)") }
     }
 }
 
@@ -123,7 +180,9 @@ extension BlobRules {
 }
 
 /// The result of the opcode DIFFICULTY or PREVRANDAO in a block of the origin (EIP-4399).
-func randao(of block: JSONValue) -> Hash32? {
+func randao(of block: JSONValue, isKaia: Bool) -> Hash32? {
+    // Kaia's difficulty is always 1. From Kore until its blocks had a mix hash, the opcode returned the parent's hash.
+    if isKaia { return ["mixHash", "parentHash"].compactMap { block[$0]?.word }.first { !$0.isZero }?.hash }
     let difficulty: UInt256 = block["difficulty"]?.word ?? 0
     return (difficulty.isZero ? block["mixHash"]?.word : difficulty)?.hash
 }

@@ -259,7 +259,7 @@ public final class SettingTable: Sendable {
         "fork", .optional(ForkSettings.format), default: nil, traits: [.fixed],
         """
         A [fork](../guides/fork.md): a URL, or an object with `url`, `blockNumber`, `headers`, `offline`, `cache`, \
-        `fallbackUrls`, `noNodeInfo`, `stateByNumber`, `timeout`, `retries` and `retryBackoff`
+        `fallbackUrls`, `noNodeInfo`, `stateByNumber`, `asEthereum`, `timeout`, `retries` and `retryBackoff`
         """)
 
     public let logLevel: NodeSetting<LogLevel> = .init(

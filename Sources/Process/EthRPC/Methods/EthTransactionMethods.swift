@@ -181,7 +181,9 @@ extension RPCContext {
             let offered: CheckedSubmission = try checkedSubmission(arguments.data(0))
             let sent: SentTransaction = offered.sent
             if case .own(let chain) = profile.rules, chain.rules.isForDevelopment { try arguments.access.check(sent) }
-            if origin != nil { try readOrigin(for: sent.transaction.content, from: sent.sender) }
+            if origin != nil {
+                try readOrigin(for: sent.transaction.content, from: sent.sender, feePayer: sent.transaction.feePayer)
+            }
             return .success(offered)
         } catch {
             return .failure(error)

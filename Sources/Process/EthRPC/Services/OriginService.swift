@@ -21,12 +21,18 @@ package protocol OriginService: ChainHistory {
 // What a block will read is fetched before it is asked for. So the caller waits and gets the error, not the council.
 extension RPCContext {
     /// Runs a transaction on the head, only to fill the cache of a fork.
-    func readOrigin(for content: Transaction.Content, from sender: Address) throws(RPCError) {
+    func readOrigin(for content: Transaction.Content, from sender: Address, feePayer: Address? = nil) throws(RPCError) {
         guard let origin else { return }
         let likely: [Address] = [sender] + (content.to.map { [$0] } ?? []) + content.addressArguments
         // One request instead of several in a row. The run below reports the error if it needs one of them.
         try? origin.fetch(likely.map(OriginKey.account))
         let head: EthereumHeader = try head().header
+        if origin.pinned.isKaia, profile.hasKlaytnTransactions {
+            // A call checks no keys, but the pool reads those of all parties.
+            for case let party? in [sender, feePayer, content.kind.isKlaytn ? content.to : nil] {
+                _ = try key(of: party, at: head.number)
+            }
+        }
         let request: CallRequest = CallRequest(
             from: sender, to: content.to, value: content.value, data: content.data, accessList: content.accessList,
             blobVersionedHashes: content.blobVersionedHashes, authorizations: content.authorizations)

@@ -58,6 +58,13 @@ extension TestnetManifest {
             .init(slot: Predeploys.historySlot(of: $0.number), value: UInt256($0.hash))
         }
         added += accounts.values
+        if genesis.origin?.isKaia == true,
+            let index = added.firstIndex(where: { $0.address == SystemAddress.accountKeys })
+        {
+            // The keys of all other accounts lie over the origin's, so the nodes read them from the archive too.
+            let own: Set<Address> = Set(added.map(\.address))
+            added[index].storage.removeAll { StoredKey.owner(of: $0.slot).map(own.contains) == false }
+        }
         do {
             let loaded: Genesis = try .init(
                 rules: genesis.rules, council: genesis.council, timestampMilliseconds: genesis.timestampMilliseconds,

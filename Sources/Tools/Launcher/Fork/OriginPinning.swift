@@ -78,6 +78,8 @@ extension LocalNetwork {
         manifest.fork?.blockNumber = Int64(pin.number)
         manifest.fork?.transactionHash = nil
         manifest.fork?.prefersCache = true
+        // The genesis has already decided how the origin is read.
+        manifest.fork?.readsAsEthereum = true
         let found: Origin.Pin? = try await OriginPinning.pin(
             manifest, reading: record.accounts.map(\.address), in: folder
         ).pinned?.origin.pin
@@ -89,6 +91,9 @@ extension LocalNetwork {
     /// Takes another URL, cache or offline mode for a fork that exists. Its nodes notice a URL without a restart.
     func adopt(_ wanted: ForkSettings, _ genesis: Genesis) throws(TestnetError) {
         guard let origin = genesis.origin else { throw .otherShape(directory: folder.path, difference: "no origin") }
+        if wanted.readsAsEthereum, origin.isKaia {
+            throw .otherShape(directory: folder.path, difference: "a fork that has Kaia's account keys")
+        }
         if let number = wanted.blockNumber, number >= 0, number != origin.pin.number {
             throw .otherShape(directory: folder.path, difference: "a fork of block \(origin.pin.number)")
         }
@@ -103,6 +108,7 @@ extension LocalNetwork {
             (settings.cacheFile, settings.cacheDirectory) = (settings.cacheFile ?? old.cacheFile, old.cacheDirectory)
             (settings.blockNumber, settings.keepsHardfork) = (Int64(origin.pin.number), old.keepsHardfork)
             settings.replayedTransaction = old.replayedTransaction
+            if old.readsAsEthereum { settings.readsAsEthereum = true }
             try settings.write(to: folder.originPath)
         }
     }
