@@ -50,13 +50,15 @@ extension ChainHistory {
             return try block(named: subject)["uncles"]?.array?.isEmpty == true ? JSONValue.null : Optional.none
         case "eth_getTransactionByBlockNumberAndIndex", "eth_getTransactionByBlockHashAndIndex":
             return try transaction(at: given.last, of: subject)
-        case "eth_getBlockReceipts":
+        case "eth_getBlockReceipts", "klay_getBlockReceipts":
+            let method: String = request.method.prefix { $0 != "_" } + "_getTransactionReceipt"
             return .array(
                 try transactions(of: subject, areWhole: false).map { hash throws(RPCError) in
                     guard let named = hash.word?.hash else {
                         throw .server("an earlier block has an invalid transaction hash")
                     }
-                    let receipt: JSONValue = try result(of: EthAPI.receipt(named).raw, about: .transaction(named))
+                    let receipt: JSONValue = try result(
+                        of: RawRequest(method, .string(named.hex)), about: .transaction(named))
                     guard !receipt.isNull else { throw .server("the receipt of transaction \(named) is not available") }
                     return receipt
                 })

@@ -23,7 +23,7 @@ private enum Subject {
     /// The transaction in argument 0.
     case transaction
     /// The transaction whose sender transaction hash is argument 0.
-    case senderHash
+    case senderHash(method: String)
     /// The logs of a block that the filter names by hash. Ranges are split where logs are collected.
     case logs
     /// The fees of the blocks up to argument 1.
@@ -32,18 +32,30 @@ private enum Subject {
     case ownFormat
 
     /// Nil if the method's own body answers for all blocks.
-    init?(_ method: MethodIdentity) {
-        guard let subject = method.traits.subject, !method.traits.has(.notForwarded) else { return nil }
+    ///
+    /// - Parameter isNative: Whether the method is Kaia's own, and the origin has it too.
+    init?(_ method: MethodIdentity, isNative: Bool) {
+        guard let subject = method.traits.subject else { return nil }
+        if method.traits.has(.notForwarded) {
+            // The pinned block already has the fork's council and parameters.
+            switch (isNative, subject) {
+            case (true, .block(0)): self = .state(0)
+            case (true, .state(let index, nil)): self = .state(index)
+            default: return nil
+            }
+            return
+        }
         switch (method.originalName, subject) {
         // Klaytn's accounts have a form of their own.
-        case (EthMethod.eth_getAccount.rawValue, _): self = method.name == method.originalName ? .account : .proof(1)
+        case (EthMethod.eth_getAccount.rawValue, _):
+            self = method.name == method.originalName ? .account : isNative ? .state(1) : .proof(1)
         case (EthMethod.eth_getProof.rawValue, .state(let index, _)): self = .proof(index)
         case (EthMethod.eth_feeHistory.rawValue, _): self = .fees
         case (DebugMethod.debug_traceCall.rawValue, _): self = .tracedCall
         case (KaiaMethod.klay_getTransactionBySenderTxHash.rawValue, _),
             (KaiaMethod.klay_getTransactionReceiptBySenderTxHash.rawValue, _):
-            self = .senderHash
-        case (_, .block(0)), (_, .blockHash): self = method.traits.has(.ownFormat) ? .ownFormat : .block
+            self = .senderHash(method: method.originalName)
+        case (_, .block(0)), (_, .blockHash): self = method.traits.has(.ownFormat) && !isNative ? .ownFormat : .block
         case (_, .state(let index, nil)): self = .state(index)
         case (_, .transaction): self = .transaction
         case (_, .range): self = .logs
@@ -52,16 +64,27 @@ private enum Subject {
     }
 }
 
+extension MethodIdentity {
+    /// Whether it has one of Kaia's names, and no `eth_` method gives the same result.
+    fileprivate var hasKaiaForm: Bool {
+        guard name.hasPrefix("klay_") || name.hasPrefix("kaia_") else { return false }
+        return originalName.hasPrefix("klay_") || originalName == EthMethod.eth_getAccount.rawValue
+            || traits.has(.encoded) || [.block, .blockReceipts, .transaction, .receipt].contains(traits.content)
+    }
+}
+
 /// The table, with rows that pass questions about earlier blocks on to `history`.
 func passingOnHistory(_ table: [RPCMethod], _ context: RPCContext, _ history: any ChainHistory) -> [RPCMethod] {
     table.map { method in
-        guard let subject = Subject(method.identity) else { return method }
-        // Klaytn's and Erigon's names get the origin's answer in Ethereum's form.
+        let isNative: Bool = context.origin?.pinned.isKaia == true && method.identity.hasKaiaForm
+        guard let subject = Subject(method.identity, isNative: isNative) else { return method }
+        // Other aliases get the origin's answer in Ethereum's form.
         var name: String = method.identity.originalName
         if case .senderHash = subject {
             // Few origins have these methods. Without a fee payer, both hashes of a transaction are the same.
             name = method.identity.traits.content == .receipt ? EthAPI.receipt.name : EthAPI.transaction.name
         }
+        if isNative { name = "klay" + name.drop { $0 != "_" } }
         let route: HistoryRoute = .init(method: name, subject: subject, context: context, history: history)
         switch (method.body, subject) {
         case (.reading(let own), .transaction), (.reading(let own), .senderHash):
@@ -126,10 +149,22 @@ private struct HistoryRoute: Sendable {
         case .transaction: break
         default: return try blockResult(arguments)
         }
-        guard let hash = try? arguments.hash(0), try await context.envelope(of: hash) == nil,
-            try isOfHistory(hash, as: context.tool(arguments))
-        else { return nil }
+        guard let hash = try? arguments.hash(0), try await context.envelope(of: hash) == nil else { return nil }
+        guard try isOfHistory(hash, as: context.tool(arguments)) else { return try feeDelegated(senderHash: hash) }
         return try ask([.string(hash.hex)] + arguments.values.dropFirst(), about: .transaction(hash))
+    }
+
+    /// Only the origin's own index leads from a sender transaction hash to a transaction with a fee payer.
+    private func feeDelegated(senderHash hash: Hash32) throws(RPCError) -> JSONValue? {
+        guard case .senderHash(let lookup) = subject else { return nil }
+        let found: JSONValue
+        do { found = try history.result(of: RawRequest(lookup, .string(hash.hex)), about: .transaction(hash)) } catch {
+            // Chains without fee payers refuse the method in many ways.
+            guard context.origin?.pinned.isKaia == true, !error.isUnknownMethod else { return nil }
+            throw error
+        }
+        guard let height = found["blockNumber"]?.word?.asUInt64, height > 0, height <= pin.number else { return nil }
+        return found
     }
 
     /// Whether the origin answers for this transaction.
@@ -179,6 +214,10 @@ private struct HistoryRoute: Sendable {
         let named: HistorySubject = if case .hash(let hash) = reference { .blockHash(hash) } else { .height(height) }
         func block(isWhole: Bool) throws(RPCError) -> JSONValue { try history.block(named: named, isWhole: isWhole) }
         if method.hasPrefix("eth_getBlockBy") { return try block(isWhole: arguments.flag(1) ?? false) }
+        if method.hasPrefix("klay_getBlockBy") {
+            let name: String = if case .hash(let hash) = reference { hash.hex } else { height.quantity }
+            return try ask([.string(name), .bool(arguments.flag(1) ?? false)], about: named)
+        }
         // These follow from the block, and many providers lack them.
         if method.hasPrefix("eth_getHeaderBy") {
             let fields: [JSONObject.Member]? = try block(isWhole: false).object?.members

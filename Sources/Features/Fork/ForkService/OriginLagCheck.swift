@@ -53,6 +53,9 @@ struct OriginLagCheck {
         switch request.method {
         case EthAPI.logs.name: return true
         case EthAPI.transaction.name: return result["blockNumber"]?.word == nil
+        // Kaia shows a pending transaction in block 0.
+        case "klay_getTransactionByHash", KaiaMethod.klay_getTransactionBySenderTxHash.rawValue:
+            return result["blockNumber"]?.word?.isZero ?? true
         case EthAPI.feeHistory.name:
             guard let first = result["oldestBlock"]?.word, let count = result["gasUsedRatio"]?.array?.count,
                 let last = request.parameters.dropFirst().first?.word
