@@ -113,6 +113,14 @@ class KaiaOrigin(WithCache):
         self.kaia.hidden, self.kaia.replaced = "klay", {"clientVersion": MISSING}
         self.assertEqual(self.fork()("klay_getAccountKey", ALICE, "latest")["keyType"], klaytn.ROLES)
 
+    def test_a_provider_without_kaias_methods_is_forked_with_a_warning(self):
+        self.kaia.replaced["getAccountKey"] = MISSING
+        network = self.folder / "plain"
+        self.addCleanup(run, "down", "--dir", network)
+        done = run("up", "--dir", network, "--base-port", 0, *SMALL, "--fork-url", f"{self.proxy.url}@3")
+        self.assertIn("account keys", done.stdout + done.stderr)
+        self.assertTrue(send(self.fork(), transfer(2, OLD)))
+
     def test_a_fork_and_a_cache_without_keys_keep_their_rules(self):
         options = (*SMALL, "--chain-id", CHAIN, "--fork-url", f"{self.proxy.url}@3")
         network, _ = self.up(*options, "--gas-limit", 30_000_000, "--like", "anvil", "--fork-as-ethereum")

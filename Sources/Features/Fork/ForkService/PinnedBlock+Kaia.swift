@@ -29,13 +29,12 @@ extension PinnedBlock {
     /// - Parameter isReachable: False if the origin has just failed, so that the cache will get no keys.
     func isReadAsKaia(by fetcher: OriginFetcher, isReachable: Bool) async throws(OriginUnavailable) -> Bool {
         if try fetcher.cache.value(Self.kaiaRecord) != nil { return true }
-        guard let client = try fetcher.client(), try await isKaia(at: client) else { return false }
-        if isReachable { try fetcher.cache.add([(Self.kaiaRecord, [1])]) }
+        guard isReachable, let client = try fetcher.client(), try await isKaia(at: client) else { return false }
+        try fetcher.cache.add([(Self.kaiaRecord, [1])])
         return true
     }
 
     private func isKaia(at client: OriginClient) async throws(OriginUnavailable) -> Bool {
-        if namesKaia, !isDevelopmentNode { return true }
         // A service chain may hide its software. Other chains with this difficulty have their seals in extraData.
         let hasKaiaHeader: Bool = fields["difficulty"]?.word == 1 && fields["extraData"]?.string == "0x"
         guard namesKaia || (hasKaiaHeader && !isDevelopmentNode) else { return false }
@@ -43,9 +42,11 @@ extension PinnedBlock {
         guard case .failure(let error) = await client.ask([request], otherErrorsAreFinal: isDevelopmentNode)[0] else {
             return true
         }
-        guard error.isAnswer, error.cause == .unsupported || isDevelopmentNode else {
+        // A provider that serves only eth_ can still be forked, with a warning.
+        guard error.cause == .unsupported || (error.isAnswer && isDevelopmentNode) else {
             throw OriginUnavailable(
-                "cannot tell whether the origin is Kaia: \(client.failure(request.method, error)). \(Self.kaiaAdvice)")
+                "cannot tell whether the origin has Kaia's account keys: \(client.failure(request.method, error)). \(Self.kaiaAdvice)"
+            )
         }
         return false
     }
