@@ -2,7 +2,7 @@ public import Primitives
 
 /// A cheat code that a block applies before its transactions, on a chain with `ChainRules.hasOverrides`.
 ///
-/// It has no signature, because anybody may use the cheat codes of a development chain.
+/// It has no signature, because the rules let any proposer apply one. Nodes decide from whom they accept it.
 public struct Override: Hashable, Sendable {
     public enum Change: Hashable, Sendable {
         case balance(Address, UInt256)

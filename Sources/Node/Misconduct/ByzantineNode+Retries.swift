@@ -11,7 +11,7 @@ private struct InjectionRetry: RLPEncodable {
     /// The encoded message is shorter.
     static let frameBytesMax: Int = 64
 
-    var message: Message { .accessList(block: MessageTag.injectionRetry, list: rlp) }
+    var message: Message { .accessList(block: MessageTag.injectionRetry.block, list: rlp) }
 
     func encode(into encoder: inout RLPEncoder) {
         encoder.list { list in
@@ -64,7 +64,7 @@ extension ByzantineNode {
                 try? Message(decoding: frame)
             default: nil
             }
-        guard case .accessList(MessageTag.injectionRetry, let bytes) = message,
+        guard case .accessList(MessageTag.injectionRetry.block, let bytes) = message,
             let retry = try? InjectionRetry(rlp: bytes)
         else { return false }
         return take(retry)

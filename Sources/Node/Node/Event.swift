@@ -18,6 +18,8 @@ public enum Event: Sendable {
     /// The host is up: begin.
     case started
     case peerUp(PeerNumber, key: NodePublicKey, isInbound: Bool)
+    /// The peer is in this node's roster. It needs no proof of the token, which earlier releases do not send.
+    case peerListed(PeerNumber)
     case peerDown(PeerNumber)
     case connectFailed(endpoint: String)
     /// We connected to this endpoint and found a peer there, which may call itself by another name.

@@ -42,6 +42,8 @@ public indirect enum Message: Sendable, Hashable {
     case evidence(EvidenceMessage)
     /// Only on chains with blobs.
     case sidecars(SidecarMessage)
+    /// Follows the greeting of a node that has an `rpcToken`: see `TokenKey`.
+    case tokenProof(Hash32)
 
     public static let transactionsMax = 4_096
     public static let blocksMax = 64
@@ -91,9 +93,12 @@ public enum MessageError: Error, Equatable, Sendable, CustomStringConvertible {
 }
 
 extension Message {
-    /// Whether all that is said behind it belongs to the era that it tells of: alone it must not get lost.
-    public var beginsEra: Bool {
-        if case .decisions = self { true } else { false }
+    /// Whether it changes how later messages on its connection are treated, so that no injected fault may lose it.
+    public var isVital: Bool {
+        switch self {
+        case .decisions, .tokenProof: true
+        default: false
+        }
     }
 
     private var kind: UInt64 {
@@ -111,7 +116,7 @@ extension Message {
         case .peers: 10
         case .votes: 11
         case .getAccessList: 12
-        case .accessList, .evidence, .announced, .getCertificate, .sidecars: 13
+        case .accessList, .evidence, .announced, .getCertificate, .sidecars, .tokenProof: 13
         case .decisions: 14
         case .getDecisions: 15
         case .overrides: 16
@@ -156,17 +161,20 @@ extension Message {
             list.append(list: decisions)
             list.append(areAll)
         case .evidence(let message):
-            list.append(MessageTag.evidence)
+            list.append(MessageTag.evidence.block)
             list.append(message.rlp)
         case .sidecars(let message):
-            list.append(MessageTag.sidecars)
+            list.append(MessageTag.sidecars.block)
             list.append(message.rlp)
         case .announced(let announcement):
-            list.append(MessageTag.announcement)
+            list.append(MessageTag.announcement.block)
             list.append(announcement.rlp)
         case .getCertificate(let height):
-            list.append(MessageTag.certificateRequest)
+            list.append(MessageTag.certificateRequest.block)
             list.append(height)
+        case .tokenProof(let proof):
+            list.append(MessageTag.tokenProof.block)
+            list.append(proof)
         case .getDecisions: break
         case .overrides(let batch): list.append(batch)
         case .overridesReceived(let serial, let height):
@@ -236,10 +244,12 @@ extension Message {
 
     private static func accessListOrTagged(from list: inout RLPDecoder) throws(RLPError) -> Message {
         switch try list.hash() {
-        case MessageTag.evidence: try .evidence(EvidenceMessage(rlp: list.bytes(max: FaultBundle.encodedBytesMax)))
-        case MessageTag.announcement: try .announced(BlockAnnouncement(rlp: list.bytes(max: accessListBytesMax)))
-        case MessageTag.certificateRequest: try .getCertificate(list.uint64())
-        case MessageTag.sidecars: try .sidecars(SidecarMessage(rlp: list.bytes(max: accessListBytesMax)))
+        case MessageTag.evidence.block:
+            try .evidence(EvidenceMessage(rlp: list.bytes(max: FaultBundle.encodedBytesMax)))
+        case MessageTag.announcement.block: try .announced(BlockAnnouncement(rlp: list.bytes(max: accessListBytesMax)))
+        case MessageTag.certificateRequest.block: try .getCertificate(list.uint64())
+        case MessageTag.sidecars.block: try .sidecars(SidecarMessage(rlp: list.bytes(max: accessListBytesMax)))
+        case MessageTag.tokenProof.block: try .tokenProof(list.hash())
         case let block: try .accessList(block: block, list: list.bytes(max: accessListBytesMax))
         }
     }

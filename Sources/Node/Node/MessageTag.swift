@@ -2,13 +2,22 @@ package import Primitives
 
 /// The messages that travel as access lists of blocks that cannot exist. Earlier releases ignore those, and would
 /// disconnect a peer for a new kind of message.
-package enum MessageTag {
-    static let evidence: Hash32 = .zero
-    package static let positionRequest: Hash32 = .init(0, 0, 0, 1)
-    package static let positionResponse: Hash32 = .init(0, 0, 0, 2)
-    static let announcement: Hash32 = .init(0, 0, 0, 3)
-    static let certificateRequest: Hash32 = .init(0, 0, 0, 4)
-    package static let injectionRetry: Hash32 = .init(0, 0, 0, 5)
-    package static let snapshotHold: Hash32 = .init(0, 0, 0, 6)
-    static let sidecars: Hash32 = .init(0, 0, 0, 7)
+package enum MessageTag: UInt64, CaseIterable, Sendable {
+    case evidence = 0
+    case positionRequest = 1
+    case positionResponse = 2
+    case announcement = 3
+    case certificateRequest = 4
+    case injectionRetry = 5
+    case snapshotHold = 6
+    case sidecars = 7
+    case tokenProof = 8
+
+    /// What the message has in place of a block's hash.
+    package var block: Hash32 { Hash32(0, 0, 0, rawValue) }
+
+    init?(block: Hash32) {
+        guard let tag = Self(rawValue: block.word3), tag.block == block else { return nil }
+        self = tag
+    }
 }

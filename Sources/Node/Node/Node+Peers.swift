@@ -19,6 +19,7 @@ extension Node {
         peer.since = now
         table.add(peer)
         for message in greeting(isFirst: true) { send(message, to: [number]) }
+        sendTokenProof(to: peer)
         askForPeers([number])
         // Whoever comes late still has to hear what was said in this round.
         if isCouncil, !isRanger { for message in consensus.said { send(wire(message), to: [number]) } }
@@ -77,11 +78,13 @@ extension Node {
 
     private mutating func route(_ message: Message, from peer: Peer) {
         let number = peer.number
+        guard permits(message, from: number) else { return noteRefusal(of: peer) }
         if peer.isCouncil, let height = message.announcement?.height {
             ranger.participation.addAnnouncement(of: height, by: peer.address)
         }
         switch message {
         case .hello(let hello): greet(hello, from: peer)
+        case .tokenProof(let proof): receive(tokenProof: proof, from: peer)
         case .transactions(let envelopes): receive(transactions: envelopes, from: number)
         case .proposal(let proposal): fromCouncil(.proposal(proposal), peer)
         case .vote(let vote): fromCouncil(.vote(vote), peer)

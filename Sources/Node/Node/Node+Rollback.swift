@@ -30,7 +30,7 @@ extension Node {
     /// Whether this message means something here, whatever era its sender is in.
     func isHeard(_ message: Message, from peer: Peer) -> Bool {
         switch message {
-        case .hello, .decisions, .getDecisions, .getPeers, .peers, .sidecars: true
+        case .hello, .tokenProof, .decisions, .getDecisions, .getPeers, .peers, .sidecars: true
         default: !runState.isRollingBack && isOfOurEra(peer)
         }
     }
@@ -200,7 +200,7 @@ extension Event {
         switch self {
         case .peerUp, .peerDown, .connectFailed, .reached, .received, .heard, .keyClash, .clockSet, .storageFailed,
             .rolledBack, .admitted, .verified, .examined, .proved, .survey, .dropped, .coalescing, .sidecar,
-            .timer(.maintenance):
+            .peerListed, .timer(.maintenance):
             true
         case .started, .validated, .built, .durable, .signed, .timer, .decided, .found, .overridden, .replay,
             .foundBehind, .rootClockOffset:

@@ -99,6 +99,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         switch event {
         case .started: start()
         case .peerUp(let number, let key, let isInbound): peerUp(number, key: key, isInbound: isInbound)
+        case .peerListed(let number): authorize(number)
         case .peerDown(let number): peerDown(number)
         case .connectFailed(let endpoint): notReached(endpoint)
         case .reached(let endpoint, let number): reached(endpoint, number)

@@ -34,6 +34,8 @@ public struct NodeSettings: Sendable {
     public let rulesChange: RulesChange?
     /// Whose signature is enough for this node to go on from a block of the past. A quorum of the council always is.
     public let deciders: [NodePublicKey]
+    /// Nil if the node has no `rpcToken`, and so accepts cheat codes from all peers.
+    package var tokenKey: TokenKey?
 
     public static let idlePeriodDefault = Duration.seconds(1)
 

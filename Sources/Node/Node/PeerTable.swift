@@ -31,6 +31,10 @@ public struct Peer: Sendable {
     var readsAnnouncements: Bool = false
     /// How many blocks it has announced since this node trusts the chain no more.
     var untrustedBlocks = 0
+    /// Whether it is in the roster, or has proven that it has the token.
+    var isAuthorized: Bool = false
+    /// Whether the log already says that its cheat codes are ignored.
+    var wasRefused: Bool = false
     var name: String { hello?.name ?? address.short }
 }
 

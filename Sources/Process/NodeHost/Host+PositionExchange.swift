@@ -49,7 +49,7 @@ extension Host {
         positionExchange.lastID += 1
         let id: Int64 = positionExchange.lastID
         positionExchange.asked[id] = (peer.number, nil)
-        send(PositionMessage(id: id, request: request), as: MessageTag.positionRequest, to: peer.number)
+        send(PositionMessage(id: id, request: request), as: MessageTag.positionRequest.block, to: peer.number)
         _ = await changes.wait(atMost: PositionExchange.timeout) { positionExchange.asked[id]?.report != nil }
         return positionExchange.asked.removeValue(forKey: id)?.report
     }
@@ -57,13 +57,13 @@ extension Host {
     /// Returns false if `message` is neither a position request nor a response.
     func exchangePosition(_ message: Message, with peer: PeerNumber) -> Bool {
         guard case .accessList(let tag, let bytes) = message,
-            tag == MessageTag.positionRequest || tag == MessageTag.positionResponse
+            tag == MessageTag.positionRequest.block || tag == MessageTag.positionResponse.block
         else { return false }
         guard bytes.count <= PositionExchange.bytesMax, positionExchange.isOpen, !hasStopped else { return true }
         do {
             let received: PositionMessage = try .init(json: JSONParser.parse(bytes))
             let id: Int64 = received.id
-            if tag == MessageTag.positionRequest {
+            if tag == MessageTag.positionRequest.block {
                 guard let request = received.request else { throw JSONMismatch("the request is missing") }
                 if positionExchange.held.count == PositionExchange.heldRequestsMax {
                     positionExchange.held.removeFirst()
@@ -93,7 +93,7 @@ extension Host {
             }
             let response: PositionMessage = .init(id: entry.id, report: currentReport(on: entry.request))
             let respond: @Sendable (isolated Host) -> Void = { [peer = entry.peer] in
-                $0.send(response, as: MessageTag.positionResponse, to: peer)
+                $0.send(response, as: MessageTag.positionResponse.block, to: peer)
             }
             if board.head < node.tail.height { onceStored(respond) } else { respond(self) }
         }

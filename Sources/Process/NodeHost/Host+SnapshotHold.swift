@@ -23,7 +23,7 @@ extension Host {
     func announceSnapshotHold(to peer: PeerNumber? = nil) {
         guard let hold = crew.reader.history.snapshot else { return }
         let peers: [PeerNumber] = peer.map { [$0] } ?? node.peers.filter { $0.hello != nil }.map(\.number)
-        send(Message.accessList(block: MessageTag.snapshotHold, list: hold.rlp).encoded, to: peers)
+        send(Message.accessList(block: MessageTag.snapshotHold.block, list: hold.rlp).encoded, to: peers)
     }
 
     func receiveSnapshotHold(_ encoded: Bytes) {

@@ -19,7 +19,11 @@ extension Host {
         // The node penalizes the sender of a frame that is no message.
         guard let message = try? Message(decoding: frame) else { return handle(.received(frame, from: number)) }
         if case .decisions(_, areAll: false) = message { lastRecoveryMessage = (frame, message) }
-        if case .accessList(MessageTag.snapshotHold, let encoded) = message { return receiveSnapshotHold(encoded) }
+        // The host and `ByzantineNode` take some tagged messages before the node can check them.
+        if case .accessList = message, !node.permits(message, from: number) { return }
+        if case .accessList(MessageTag.snapshotHold.block, let encoded) = message {
+            return receiveSnapshotHold(encoded)
+        }
         if !exchangePosition(message, with: number) { handle(.heard(message, from: number)) }
         if case .hello = message { announceSnapshotHold(to: number) }
     }

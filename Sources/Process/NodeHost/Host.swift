@@ -198,7 +198,7 @@ actor Host {
     private func perform(_ action: Action) {
         switch action {
         case .send(let message, let numbers):
-            send(message.encoded, to: numbers, isVital: message.beginsEra) { node.mayBatch(message, to: $0.value) }
+            send(message.encoded, to: numbers, isVital: message.isVital) { node.mayBatch(message, to: $0.value) }
         case .sendOnceStored(let message, let number): onceStored { $0.send(message.encoded, to: [number]) }
         case .keepOverrides(let overrides): keep(overrides)
         case .connect(let endpoint): connect(endpoint)
@@ -368,8 +368,15 @@ actor Host {
     private func admit(_ envelopes: [Bytes], from number: PeerNumber) {
         let (era, serial): (Hash32, Int) = (node.eras.identity.genesis, admissionsEnded + admissionsOpen)
         admissionsOpen += 1
+        let isTrusted: Bool = node.trusts(number)
         crew.read { reader in
-            let event: Event = .admitted(reader.entries(for: envelopes), from: .peer(number))
+            var entries: [OfferedTransaction?] = reader.entries(for: envelopes)
+            // Nil in their place could mark the others as copies.
+            if !isTrusted { entries.removeAll { $0?.sent.privilege != nil } }
+            if entries.count < envelopes.count {
+                self.log.debug("ignored transactions from connection \(number) that require the rpcToken")
+            }
+            let event: Event = .admitted(entries, from: .peer(number))
             self.loop.execute { self.assumeIsolated { $0.endAdmission(serial, with: event, of: era) } }
         }
     }

@@ -7,14 +7,17 @@ import Primitives
 /// Hands what happens on the network to the host, on whose loop it happens.
 final class HostNetwork: NetworkEvents {
     private let host: Host
+    /// Its roster lists the peers that need no proof of the token. Nil if the node has no token or no roster.
+    private let members: (any LaunchedNetwork)?
 
-    init(host: Host) {
-        self.host = host
+    init(host: Host, members: (any LaunchedNetwork)?) {
+        (self.host, self.members) = (host, members)
     }
 
     func peerConnected(_ peer: PeerID, key: NodePublicKey, remote: Endpoint, isInbound: Bool) {
         host.assumeIsolated { host in
             host.handle(.peerUp(peer.value, key: key, isInbound: isInbound))
+            if members?.roster.map(\.address).contains(key.address) == true { host.handle(.peerListed(peer.value)) }
             if !isInbound { host.handle(.reached(endpoint: remote.description, peer.value)) }
         }
     }

@@ -101,7 +101,7 @@ package struct RunningNode: Sendable {
             .pending(in: chain.eras.identity.genesis, above: disk.store.head.height)
         let replay: ReplayQueue = try ReplayFile(in: settings.dataDirectory).read(
             era: chain.eras.identity.genesis, on: disk.store.view)
-        var process = assemble(settings, chain, key, disk, board, readers, origin, log)
+        var process = assemble(settings, chain, key, disk, board, readers, origin, neighbours, log)
         // The host holds these back until it has started.
         if !replay.isEmpty { await process.host.handle(.replay(replay)) }
         if let pending = disk.overrides?.pending, !pending.isEmpty { await process.host.handle(.overridden(pending)) }
@@ -121,7 +121,8 @@ package struct RunningNode: Sendable {
     /// Puts the parts together. None of them does anything yet, but all have their threads: `stop` ends those.
     private static func assemble(
         _ settings: NodeConfiguration, _ chain: ChainSpec, _ key: NodeKey, _ disk: NodeDisk, _ board: Board,
-        _ readers: StoreReaderPool, _ origin: (any OriginConnection)?, _ log: Logger
+        _ readers: StoreReaderPool, _ origin: (any OriginConnection)?, _ neighbours: (any LaunchedNetwork)?,
+        _ log: Logger
     ) -> RunningNode {
         // One loop decides and talks, one executes and stores, one syncs votes, one keeps the journal
         // (architecture.md D10).
@@ -150,7 +151,7 @@ package struct RunningNode: Sendable {
             overrideJournal: overrideJournal(of: disk, on: journalLoop, log), crew: crew, patience: disk.patience,
             board: board, gate: WorkGate(settings), replayFile: ReplayFile(in: settings.dataDirectory),
             injections: InjectionJournal(in: settings.dataDirectory), sidecarStore: disk.sidecars, log: log)
-        let events = HostNetwork(host: host)
+        let events = HostNetwork(host: host, members: settings.rpcToken == nil ? nil : neighbours)
         var configuration = NetworkConfiguration(
             key: key, genesisHash: chain.genesis.hash, listen: settings.listen)
         // The network asks on the loop that is the host's.
@@ -233,6 +234,7 @@ package struct RunningNode: Sendable {
             pool: settings.poolLimits(isFork: chain.fork != nil), rulesChange: settings.rulesChange,
             deciders: settings.deciders + (settings.decider.map { [$0.publicKey] } ?? []))
         if chain.rules.isForDevelopment { nodeSettings.initialMining = settings.initialMining }
+        nodeSettings.tokenKey = settings.rpcToken.map { TokenKey(token: $0, genesis: chain.genesis.hash) }
         nodeSettings.blobRetention = settings.blobRetention
         nodeSettings.sharesTimestamps = settings.emulation.profile.sharesTimestamps
         if chain.rules.hasOverrides { nodeSettings.initialClockOffset = settings.emulation.clockOffset }

@@ -122,7 +122,7 @@ extension World {
             || (disturbance != nil && generator.chance(disturbance?[index, recipient].lossPercent ?? 0))
             || (plot != nil && !isFirst && isSuppressed(to: recipient, from: index))
         guard !isLost else {
-            if isFirst || parcel.message.beginsEra { disconnect(number) }
+            if isFirst || parcel.message.isVital { disconnect(number) }
             return
         }
         let parcel = garbled(parcel, from: index)

@@ -25,12 +25,13 @@ def poll_command(what, condition):
 
 
 class Client:
-    def __init__(self, url):
+    def __init__(self, url, token=None):
         self.url = url
+        self.authorization = {"authorization": f"Bearer {token}"} if token else {}
 
     def answer(self, method, *parameters):
         body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}).encode()
-        request = urllib.request.Request(self.url, body, {"content-type": "application/json"})
+        request = urllib.request.Request(self.url, body, {"content-type": "application/json"} | self.authorization)
         with urllib.request.urlopen(request, timeout=DEADLINE) as response:
             return json.load(response)
 

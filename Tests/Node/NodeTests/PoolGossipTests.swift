@@ -15,6 +15,7 @@ import Validation
     let key: AccountKey
     var allowsUnprotected = false
     var rules = PoolTests.rules
+    var tokenKey: TokenKey?
 
     init() throws {
         council = try Council(
@@ -30,10 +31,11 @@ import Validation
             rules: rules, council: council, timestampMilliseconds: 1_000, accounts: [])
         var pool = PoolLimits()
         pool.allowsUnprotected = allowsUnprotected
-        let settings = NodeSettings(
+        var settings = NodeSettings(
             name: "cn1", chain: genesis.spec, publicKey: key ?? council.members[0].publicKey, listen: "a:1",
             bootstrap: [],
             blockTime: .seconds(1), wallClockStart: 2_000, pool: pool)
+        settings.tokenKey = tokenKey
         let tail = ChainHead(genesis.block(), certificate: nil)
         return Node(
             settings: settings, scheme: NodeLimitTests.AnySignature(), memory: NodeMemory(tail: tail))

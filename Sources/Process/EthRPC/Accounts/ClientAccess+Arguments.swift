@@ -7,21 +7,8 @@ package import RPCServer
 
 // The arguments with which an open method would control the network after all.
 extension ClientAccess {
-    /// A development chain accepts unsigned transactions, and cheat codes from the `Operators`, whose keys are public.
     func check(_ sent: SentTransaction) throws(RPCError) {
-        guard self != .full else { return }
-        let transaction: Transaction = sent.transaction
-        try checkSigned(transaction)
-        let accounts: [Address?] =
-            [sent.sender, transaction.klaytn?.fields.feePayer]
-            + transaction.authorizations.map { $0.recoverAuthority() }
-        guard accounts.compactMap(\.self).contains(where: Operators.addresses.contains) else { return }
-        try requireFull(for: "using an account that sends cheat codes")
-    }
-
-    private func checkSigned(_ transaction: Transaction) throws(RPCError) {
-        guard transaction.claimedSender != nil || transaction.klaytn?.fields.hasClaim == true else { return }
-        try requireFull(for: "an impersonated transaction")
+        if self != .full, let privilege = sent.privilege { try requireFull(for: privilege.rawValue) }
     }
 
     /// Without a token, a hardened node cannot tell its clients from the nodes that coordinate a rollback.
@@ -48,7 +35,7 @@ extension ClientAccess {
     private func check(envelope: Bytes) throws(RPCError) {
         let transaction: Transaction = try .init(sent: envelope)
         let sender: Address
-        try checkSigned(transaction)
+        if transaction.impersonates { try requireFull(for: TransactionPrivilege.impersonation.rawValue) }
         do throws(TransactionError) { sender = try transaction.recoverSender() } catch { throw error.inRPCTerms }
         try check(SentTransaction(transaction, from: sender))
     }

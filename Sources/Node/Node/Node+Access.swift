@@ -1,0 +1,64 @@
+import Chain
+import Crypto
+package import Primitives
+
+// With an `rpcToken`, only trusted peers may control the network (docs/guides/access.md).
+extension Node {
+    /// Empty if this node has no token.
+    package var tokenFingerprint: Bytes { settings.tokenKey?.fingerprint ?? [] }
+
+    /// A validator needs no proof, because it can put cheat codes into its own blocks anyway.
+    package func trusts(_ number: PeerNumber) -> Bool {
+        settings.tokenKey == nil || table[number].map { $0.isAuthorized || $0.isCouncil } == true
+    }
+
+    package func permits(_ message: Message, from number: PeerNumber) -> Bool { trusts(number) || isOpen(message) }
+
+    /// Whether any peer may send this. The switches have no default, so that each new message must be classified.
+    private func isOpen(_ message: Message) -> Bool {
+        switch message {
+        // Requests to read.
+        case .getCertificate, .getBlocks, .getPeers, .getAccessList, .getDecisions, .evidence(.request),
+            .sidecars(.request):
+            true
+        // What the sender says about itself.
+        case .hello, .tokenProof, .peers, .announced, .overridesReceived, .evidence(.offer), .sidecars(.absent): true
+        // Signatures or hashes authenticate the content. A rollback needs those of a decider or a quorum.
+        case .sealed, .blocks, .votes, .fault, .decisions, .evidence(.proof), .sidecars(.response): true
+        // Their handlers accept them only from validators, with or without a token.
+        case .proposal, .vote, .roundChange, .evidence(.attestation), .evidence(.unannouncedOverride): true
+        // The host removes those with a `TransactionPrivilege` when it has recovered their signers.
+        case .transactions: true
+        // Every node repeats the pending overrides until its peers confirm them. Known ids have no effect.
+        case .overrides(let batch):
+            batch.overrides.allSatisfy { overrides.isPending($0.id) || overrides.height(of: $0.id) != nil }
+        case .accessList(let block, _):
+            switch MessageTag(block: block) {
+            // A real access list must match its block. Over a link, a position request pauses nothing.
+            case nil, .positionRequest, .positionResponse: true
+            case .injectionRetry, .snapshotHold: false
+            // The decoder turns these into the cases above.
+            case .evidence, .announcement, .certificateRequest, .sidecars, .tokenProof: false
+            }
+        }
+    }
+
+    mutating func sendTokenProof(to peer: Peer) {
+        guard let key = settings.tokenKey else { return }
+        send(.tokenProof(key.proof(from: address, to: peer.address)), to: [peer.number])
+    }
+
+    /// A wrong proof is not penalized, because nodes get a new token one after the other.
+    mutating func receive(tokenProof proof: Hash32, from peer: Peer) {
+        if settings.tokenKey?.accepts(proof, from: peer.address, to: address) == true { authorize(peer.number) }
+    }
+
+    mutating func authorize(_ number: PeerNumber) { table.update(number) { $0.isAuthorized = true } }
+
+    /// The peer stays connected, because it is usually an honest ranger whose own client has used a cheat code.
+    mutating func noteRefusal(of peer: Peer) {
+        guard !peer.wasRefused else { return }
+        table.update(peer.number) { $0.wasRefused = true }
+        note(.remark("ignoring the cheat codes of \(peer.name) (\(peer.address)), which has not proven the rpcToken"))
+    }
+}
