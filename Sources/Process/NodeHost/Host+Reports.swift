@@ -60,6 +60,7 @@ extension Host {
             archivedVotes: node.ranger.archive.count, archivedHeights: node.ranger.archive.heightCount,
             keyClashes: node.keyClashes)
         report.headAgeMilliseconds = node.millisecondsSinceHead
+        report.tokenFingerprint = node.tokenFingerprint
         report.wallClockMilliseconds = wallClockMilliseconds
         report.disturbances = linkDisturbances + byzantine.disturbances(skew: clockSkew)
         if let silence = node.votingSilence {

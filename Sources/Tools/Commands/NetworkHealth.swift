@@ -35,7 +35,7 @@ struct NetworkHealth {
             isRosterCopy: network.supervisor.kind != .launcher)
         let responding = statuses.filter { $0.state == .running && $0.trouble == nil }.map(\.node)
         let asked = responding.map { node in Task { await Self.ownChecks(of: node, in: network) } }
-        var checks: [HealthCheck] = compared.checks
+        var checks: [HealthCheck] = compared.checks + NetworkChecks.token(statuses, in: network)
         for answer in asked { checks += await answer.value }
         for hook in Feature.installed.compactMap(\.healthChecks) where !responding.isEmpty {
             checks += await hook(network)

@@ -7,7 +7,7 @@ import unittest
 from support.access import TOKEN, own_key, privileged_transactions, restart_with, transfer
 from support.client import Client, mined, wait_until
 from support.constants import FRIEND, KLAY
-from support.network import Network
+from support.network import Network, verdict
 from support.ports import free_port
 
 YEAR = 365 * 86_400
@@ -78,3 +78,21 @@ class PeerAccess(unittest.TestCase):
         restart_with(self.network, "rn1", remove=["rpcToken"])
         self.network.clients[1]("anvil_setBalance", FRIEND, "0x1")
         self.assertEqual(self.validator("eth_getBalance", FRIEND, "latest"), "0x1")
+
+    def test_status_names_the_nodes_without_the_current_token(self):
+        network = self.network
+
+        def health_by_url():
+            return verdict(network.json("status", "--rpc-url", network.url)[0]["health"])
+
+        self.assertEqual(network.health(), ("healthy", set()))
+        restart_with(network, "rn1", remove=["rpcToken"])
+        for health in (network.health(), health_by_url()):
+            self.assertEqual(health, ("degraded", {"token.missing rn1"}))
+        restart_with(network, "rn1", rpcToken=TOKEN * 2)
+        path = network.folder / "cn1/config.json"
+        path.write_text(path.read_text("utf-8").replace(TOKEN, TOKEN * 2), "utf-8")
+        self.assertEqual(network.health(), ("degraded", {"token.differs cn1"}))
+        self.assertEqual(health_by_url(), ("degraded", {f"token.differs chain {int(self.validator('eth_chainId'), 16)}"}))
+        network.run("restart", "cn1")
+        self.assertEqual(network.health(), ("healthy", set()))

@@ -18,6 +18,7 @@ public struct WatchReport: Sendable {
     package var clock: ClockReport = .init()
     package var unavailableBlobs: [UnavailableBlobs] = []
     package var disturbances: [ActiveDisturbance] = []
+    package var tokenFingerprint: Bytes?
     /// For the node's own health check; it is not in the document.
     package var isFetchingBlobs: Bool = false
     /// The node's Unix time, including an injected skew. It is for the metrics, and is not in the document.
@@ -48,6 +49,9 @@ public struct WatchReport: Sendable {
             "The sealed blocks with blobs that no peer has delivered, oldest first.")
         fields.defaulted(
             "disturbances", \.disturbances, .array(disturbanceFormat), "What is injected into this node and its links.")
+        fields.optional(
+            "tokenFingerprint", \.tokenFingerprint, .data,
+            "The same for all nodes of a chain that have the same rpcToken, and empty for a node without one.")
     }
 
     private static let disturbanceFormat: JSONFormat<ActiveDisturbance> = .object("Disturbance", blank: .init(.fault)) {

@@ -1,0 +1,50 @@
+internal import Crypto
+package import Health
+internal import NodeAPI
+internal import Primitives
+
+extension NetworkChecks {
+    /// Whether the nodes that respond run with the current `rpcToken`. Empty if no token is known to be set.
+    ///
+    /// The directory has the current token. Without it, the nodes can only be compared with each other.
+    package static func token(_ statuses: [NodeStatus], in network: any NetworkView) -> [HealthCheck] {
+        let current: Bytes? = network.local?.folder.top.rpcToken.map {
+            TokenKey(token: $0, genesis: network.record.genesisHash).fingerprint
+        }
+        let inUse: Set<Bytes> = Set(statuses.compactMap { $0.watch?.tokenFingerprint }).subtracting([[]])
+        guard current != nil || !inUse.isEmpty else { return [] }
+        var findings: [HealthFinding] = statuses.compactMap { finding(of: $0, expecting: current) }
+        if current == nil, inUse.count > 1 {
+            findings.append(
+                HealthFinding(
+                    .tokenDiffers, .warning, subject: HealthFinding.subject(chain: network.record.chainID),
+                    "the nodes run with \(inUse.count) different values of rpcToken",
+                    advice: "Restart them with their current configuration."))
+        }
+        return [HealthCheck("token", findings)]
+    }
+
+    private static func finding(of status: NodeStatus, expecting current: Bytes?) -> HealthFinding? {
+        guard let watch = status.watch else { return nil }
+        let (name, advice): (String, String) = (status.node.name, "Restart it with the token in its configuration.")
+        guard let fingerprint = watch.tokenFingerprint else {
+            return HealthFinding(
+                .tokenUnchecked, .notice, subject: name,
+                "the node runs an older version, which accepts cheat codes from any peer and does not report its rpcToken",
+                advice: "Upgrade it.")
+        }
+        if fingerprint.isEmpty {
+            return HealthFinding(
+                .tokenMissing, .warning, subject: name, "the node runs without the network's rpcToken", advice: advice)
+        }
+        guard let current, fingerprint != current else { return nil }
+        return HealthFinding(
+            .tokenDiffers, .warning, subject: name, "the node does not run with the current rpcToken", advice: advice)
+    }
+}
+
+extension HealthFinding.Code {
+    fileprivate static let tokenMissing: Self = .init("token.missing")
+    fileprivate static let tokenDiffers: Self = .init("token.differs")
+    fileprivate static let tokenUnchecked: Self = .init("token.unchecked")
+}
