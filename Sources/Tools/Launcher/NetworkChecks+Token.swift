@@ -17,7 +17,7 @@ extension NetworkChecks {
         if current == nil, inUse.count > 1 {
             findings.append(
                 HealthFinding(
-                    .tokenDiffers, .warning, subject: HealthFinding.subject(chain: network.record.chainID),
+                    .tokenDiffers, .notice, subject: HealthFinding.subject(chain: network.record.chainID),
                     "the nodes run with \(inUse.count) different values of rpcToken",
                     advice: "Restart them with their current configuration."))
         }
@@ -35,11 +35,11 @@ extension NetworkChecks {
         }
         if fingerprint.isEmpty {
             return HealthFinding(
-                .tokenMissing, .warning, subject: name, "the node runs without the network's rpcToken", advice: advice)
+                .tokenMissing, .notice, subject: name, "the node runs without the network's rpcToken", advice: advice)
         }
         guard let current, fingerprint != current else { return nil }
         return HealthFinding(
-            .tokenDiffers, .warning, subject: name, "the node does not run with the current rpcToken", advice: advice)
+            .tokenDiffers, .notice, subject: name, "the node does not run with the current rpcToken", advice: advice)
     }
 }
 

@@ -7,7 +7,7 @@ import unittest
 from support.access import TOKEN, own_key, privileged_transactions, restart_with, transfer
 from support.client import Client, mined, wait_until
 from support.constants import FRIEND, KLAY
-from support.network import Network, verdict
+from support.network import Network
 from support.ports import free_port
 
 YEAR = 365 * 86_400
@@ -82,17 +82,17 @@ class PeerAccess(unittest.TestCase):
     def test_status_names_the_nodes_without_the_current_token(self):
         network = self.network
 
-        def health_by_url():
-            return verdict(network.json("status", "--rpc-url", network.url)[0]["health"])
+        def findings(*options):
+            health = network.json("status", "--check", *options)[0]["health"]
+            return {f"{one['code']} {one['subject']}" for one in health["findings"] if one["code"].startswith("token.")}
 
-        self.assertEqual(network.health(), ("healthy", set()))
+        self.assertEqual(findings(), set())
         restart_with(network, "rn1", remove=["rpcToken"])
-        for health in (network.health(), health_by_url()):
-            self.assertEqual(health, ("degraded", {"token.missing rn1"}))
+        self.assertEqual([findings(), findings("--rpc-url", network.url)], [{"token.missing rn1"}] * 2)
         restart_with(network, "rn1", rpcToken=TOKEN * 2)
         path = network.folder / "cn1/config.json"
         path.write_text(path.read_text("utf-8").replace(TOKEN, TOKEN * 2), "utf-8")
-        self.assertEqual(network.health(), ("degraded", {"token.differs cn1"}))
-        self.assertEqual(health_by_url(), ("degraded", {f"token.differs chain {int(self.validator('eth_chainId'), 16)}"}))
+        self.assertEqual(findings(), {"token.differs cn1"})
+        self.assertEqual(findings("--rpc-url", network.url), {f"token.differs chain {int(self.validator('eth_chainId'), 16)}"})
         network.run("restart", "cn1")
-        self.assertEqual(network.health(), ("healthy", set()))
+        self.assertEqual(findings(), set())
