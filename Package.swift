@@ -224,7 +224,7 @@ let process: [Target] = [
     shell(
         "Follower",
         uses: [
-            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
+            "Primitives", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
             "FaultProofs", "Storage", "NodeAPI", "EthJSON", "Providers", "ChainClient",
         ]),
     // Asks all nodes about injections and heights.

@@ -150,6 +150,8 @@ public enum BundleRejection: Error, CustomStringConvertible {
     case unsealed
     /// The block leads to what its header says.
     case right
+    /// A Klaytn or Kaia header breaks none of the rules that need no state.
+    case validHeader
     case incomplete(String)
     /// It was made with another genesis than the one that was given.
     case otherNetwork(chainID: UInt64, genesis: Hash32)
@@ -161,6 +163,7 @@ public enum BundleRejection: Error, CustomStringConvertible {
         case .malformed(let error): "the bundle is malformed: \(error)"
         case .unsealed: "the block is not sealed by a quorum of validators in the format that the genesis configures"
         case .right: "the block is valid: re-executing it gives the results in its header"
+        case .validHeader: "the header breaks no rule that can be checked without executing the block"
         case .incomplete(let gap): "the bundle lacks part of the state: \(gap)"
         case .otherNetwork(let chainID, let genesis):
             "the bundle is about another network: chain id \(chainID), genesis \(genesis)"

@@ -2,6 +2,7 @@ import Chain
 import EthereumChain
 import FaultProofs
 import NodeAPI
+import Primitives
 import Seals
 import Validation
 
@@ -20,6 +21,16 @@ struct BlockFlaw: Error {
     var isEnforced = true
     /// What the block leads to, where it could run at all.
     var consequences: BlockConsequences?
+    /// The first transaction that is affected, if that is known without asking a node.
+    var transaction: Hash32?
+    /// The likely cause, if the check itself knows that the flaw may be the auditor's mistake.
+    var doubt: String?
+
+    func doubted(_ cause: String?) -> BlockFlaw {
+        var flaw: BlockFlaw = self
+        flaw.doubt = cause ?? doubt
+        return flaw
+    }
 
     /// It does not follow the block before it.
     static var detached: BlockFlaw {

@@ -12,7 +12,7 @@ extension BlockSource {
         _ heights: Range<Height>, of network: EthereumNetwork
     ) async throws(RemoteFailure) -> [PreparedBlock] {
         let answers = try await node.leadingResults(
-            of: heights.map { RemoteCall("eth_getBlockByNumber", .quantity($0), .bool(true)) })
+            of: heights.map { node.blockCall($0, full: true) })
         var blocks: [PreparedBlock] = []
         for (height, answer) in zip(heights, answers) {
             do throws(RemoteFailure) {

@@ -16,7 +16,7 @@ final class BlockSource: Sendable {
 
     let node: RemoteNode
     let clock: any UpstreamClock
-    private let network: FollowedNetwork
+    let network: FollowedNetwork
     private let manner = Mutex(Manner())
 
     /// Blocks that are fetched together. The client splits them further if the node has a limit.
@@ -31,7 +31,7 @@ final class BlockSource: Sendable {
     var batch: Int { manner.withLock(\.batch) }
 
     func head() async throws(RemoteFailure) -> Height {
-        let answer = try await node.ask(RemoteCall("eth_blockNumber"))
+        let answer = try await node.ask(RemoteCall("\(node.namespace)_blockNumber"))
         guard let height = answer.string.flatMap({ try? UInt256(hex: $0) })?.asUInt64 else {
             throw RemoteFailure(.malformed, "expected a block number, found \(answer.kind)")
         }
@@ -42,7 +42,7 @@ final class BlockSource: Sendable {
     func link(ofBlockAt height: Height) async throws(RemoteFailure) -> (parent: Hash32, timestamp: UInt64?)? {
         let answer: JSONValue
         do throws(RemoteFailure) {
-            answer = try await node.ask(RemoteCall("eth_getBlockByNumber", .quantity(height), .bool(false)))
+            answer = try await node.ask(node.blockCall(height, full: false))
         } catch {
             // Some nodes answer with an error where others have null.
             guard error.kind == .absent else { throw error }
@@ -80,6 +80,7 @@ final class BlockSource: Sendable {
         let network: EthereumNetwork
         switch self.network {
         case .council: return try await sealed(heights)
+        case .kaia: return try await node.kaiaBlocks(heights).map(PreparedBlock.init)
         case .ethereum(let found): network = found
         }
         guard manner.withLock(\.isRaw) else { return try await written(heights, of: network) }
@@ -180,7 +181,7 @@ final class BlockSource: Sendable {
         return try PreparedBlock(block, in: network, named: named)
     }
 
-    private static func check(_ found: Height, isFor height: Height) throws(RemoteFailure) {
+    static func check(_ found: Height, isFor height: Height) throws(RemoteFailure) {
         guard found == height else {
             throw RemoteFailure(.malformed, "it returned block \(found) instead of block \(height)")
         }

@@ -37,6 +37,9 @@ protocol ChainAudit {
     /// The same for a next block that cannot be decoded.
     var doubtAboutEncoding: String? { get }
 
+    /// What the audit has had to take on trust since its start, in sentences.
+    var trusted: [String] { get }
+
     var store: ForeignStore { get }
     /// What is needed to go on from the last block.
     var note: Bytes { get }
@@ -45,6 +48,8 @@ protocol ChainAudit {
 }
 
 extension ChainAudit {
+    var trusted: [String] { [] }
+
     /// Leaves the state as it is after the last right block.
     mutating func stop() throws(StorageError) {
         try flush()

@@ -26,9 +26,11 @@ extension Discrepancy {
 
     /// A block that only this node tells.
     init(_ flaw: BlockFlaw, of block: PreparedBlock, toldBy node: String) {
+        // A detached block may well be sealed, on another history.
+        let defect: String = flaw.kind == .history ? "contradicts its own history" : "its network did not seal"
         self.init(
             .answer, at: block.height, block.block.hash, rule: flaw.rule,
-            "\(node) returned a block \(block.height) that its network did not seal: \(flaw.reason).",
+            "\(node) returned a block \(block.height) that \(defect): \(flaw.reason).",
             expected: flaw.expected, found: flaw.found, node: node)
     }
 

@@ -63,6 +63,8 @@ public struct FollowEnd: Sendable {
     /// Those that there are after the last block that was executed.
     public let accounts: UInt64
     public let tally: AuditTally
+    /// What the audit has had to take on trust since its start, in sentences.
+    public let trusted: [String]
     /// What nodes did not tell, in sentences: then nothing was compared with it.
     public let untold: [String]
     /// Nodes of which not one block could be compared, with the reason.

@@ -9,11 +9,16 @@ public enum FollowedNetwork: Sendable {
     case ethereum(EthereumNetwork)
     /// One of this project's own, whose seals stand beside its blocks.
     case council(ChainSpec)
+    case kaia(KaiaNetwork)
+
+    /// Whether an audit executes the blocks.
+    public var isExecuted: Bool { if case .kaia = self { false } else { true } }
 
     public var chainID: UInt64 {
         switch self {
         case .ethereum(let network): network.rules.chainID
         case .council(let chain): chain.rules.chainID
+        case .kaia(let network): network.genesis.chainID
         }
     }
 
@@ -21,12 +26,17 @@ public enum FollowedNetwork: Sendable {
         switch self {
         case .ethereum(let network): network.genesis.hash
         case .council(let chain): chain.genesis.hash
+        case .kaia(let network): network.start.parent.hash
         }
     }
 
-    /// The height that the first audited block follows: 0, or the last block of a state file.
+    /// The height that the first audited block follows: 0, the last block of a state file, or a trusted block.
     public var start: Height {
-        if case .council(let chain) = self { chain.genesis.height } else { 0 }
+        switch self {
+        case .ethereum: 0
+        case .council(let chain): chain.genesis.height
+        case .kaia(let network): network.start.parent.number
+        }
     }
 
     /// The chain at `path`; made where there is no file.
@@ -40,6 +50,7 @@ public enum FollowedNetwork: Sendable {
         switch self {
         case .ethereum(let network): try EthereumAudit(network, store)
         case .council(let chain): try CouncilAudit(chain, store)
+        case .kaia(let network): try KaiaAudit(network, store)
         }
     }
 
@@ -47,6 +58,7 @@ public enum FollowedNetwork: Sendable {
         switch self {
         case .ethereum(let network): network.accounts
         case .council(let chain): chain.genesis.accounts
+        case .kaia: []
         }
     }
 
@@ -54,6 +66,7 @@ public enum FollowedNetwork: Sendable {
         get throws(StorageError) {
             switch self {
             case .council(let chain): return ForeignBlock(chain.genesis.block(), sealedBy: nil)
+            case .kaia(let network): return ForeignBlock(network.start.parent, council: .list(of: []))
             case .ethereum(let network):
                 do throws(RemoteFailure) {
                     return try PreparedBlock(network.genesis, in: network, named: nil).stored

@@ -77,6 +77,10 @@ extension Follower {
     ) async -> Answer {
         let node: RemoteNode = source.node.retrying(within: patience)
         do throws(RemoteFailure) {
+            if case .kaia = source.network {
+                guard !isOrigin else { return .success(.same) }
+                return .success(try await compareKaiaBlock(block.block.hash, at: block.block.header.number, with: node))
+            }
             if !isOrigin, try await node.hash(at: block.block.header.number) != block.block.hash {
                 return .success(.untold("it has a different block"))
             }

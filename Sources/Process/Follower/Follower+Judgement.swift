@@ -14,6 +14,7 @@ extension Follower {
             guard try await !compareHistory(with: source), try await !resumeAfterRecovery(source) else { return }
             return report(Discrepancy(flaw, of: block, toldBy: source.node.name))
         }
+        if let kaia = block.kaia, let audit = audit as? KaiaAudit { return try await judge(block, kaia, audit, source) }
         // Seals are made for one genesis, and `anvil_loadState` gives the same blocks another.
         if case .council = network, flaw.kind == .seals, try await compareGenesis(with: source) { return }
         let sealers = audit.quorum(of: block)
@@ -40,6 +41,11 @@ extension Follower {
         if !guilty.isEmpty { finding.bundle = try bundle(block, against: flaw) }
         report(finding)
         if flaw.kind != .seals, flaw.isEnforced { try stop(at: block) }
+        try await concede(block, source)
+    }
+
+    /// Continues after a block whose flaw has been reported.
+    func concede(_ block: PreparedBlock, _ source: BlockSource) async throws(Setback) {
         do throws(AuditFailure) {
             _ = try audit.follow(block, conceding: true)
         } catch {
@@ -60,7 +66,7 @@ extension Follower {
         }
     }
 
-    private func bundle(_ block: PreparedBlock, against flaw: BlockFlaw) throws(Setback) -> Bytes? {
+    func bundle(_ block: PreparedBlock, against flaw: BlockFlaw) throws(Setback) -> Bytes? {
         do throws(StorageError) {
             return try audit.bundle(block, against: flaw)
         } catch {
@@ -68,7 +74,7 @@ extension Follower {
         }
     }
 
-    private func stop(at block: PreparedBlock) throws(Setback) {
+    func stop(at block: PreparedBlock) throws(Setback) {
         if !audit.isStopped { invalid = (block.height, block.block.hash) }
         do throws(StorageError) {
             try audit.stop()
@@ -145,18 +151,23 @@ extension Follower {
             }
         }
         guard let (ours, _) = try await difference(from: source, at: high) else { return false }
-        report(Discrepancy(historyAt: high, checked: ours, toldNow: theirs, by: source.node.name))
+        let finding: Discrepancy = .init(historyAt: high, checked: ours, toldNow: theirs, by: source.node.name)
+        report(try await addingConflict(to: finding, source))
         return true
     }
 
     /// - Returns: Whether the node has another genesis.
     private func compareGenesis(with source: BlockSource) async throws(Setback) -> Bool {
         guard let (ours, theirs) = try await difference(from: source, at: 0) else { return false }
+        let (node, height): (String, Height) = (source.node.name, audit is KaiaAudit ? network.start : 0)
         // Until a block has been verified, nothing shows that the genesis is the right one.
         if audit.next == network.start + 1 {
-            doubt = Doubt(otherGenesis: theirs, at: source.node.name, expected: ours)
+            doubt =
+                audit is KaiaAudit
+                ? Doubt(otherStart: theirs, at: height, of: node, expected: ours)
+                : Doubt(otherGenesis: theirs, at: node, expected: ours)
         } else {
-            report(Discrepancy(historyAt: 0, checked: ours, toldNow: theirs, by: source.node.name))
+            report(Discrepancy(historyAt: height, checked: ours, toldNow: theirs, by: node))
         }
         return true
     }
@@ -165,9 +176,10 @@ extension Follower {
     private func difference(
         from source: BlockSource, at height: Height
     ) async throws(Setback) -> (ours: Hash32, theirs: Hash32)? {
-        if case .council = network, height <= network.start {
+        if height <= network.start {
             let theirs: Hash32 = try await asking(source) { source throws(RemoteFailure) in
-                try await source.node.councilGenesis()
+                if case .council = network { return try await source.node.councilGenesis() }
+                return try await source.node.hash(at: network.start)
             }
             return theirs == network.genesisHash ? nil : (network.genesisHash, theirs)
         }

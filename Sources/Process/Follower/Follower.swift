@@ -78,6 +78,8 @@ public actor Follower {
 
     var source: BlockSource { sources[current] }
 
+    func turnToNextNode() { current = (current + 1) % sources.count }
+
     // MARK: The loop
 
     /// Where so much does not agree, more of it tells nothing new: following ends.
@@ -113,6 +115,10 @@ public actor Follower {
                 }
                 let interrupted = audit.next
                 try await settle(error)
+                // A Kaia block also comes here when it only needed a node's answers, and it may be the last one.
+                if case .block = error, audit is KaiaAudit {
+                    do throws(Setback) { try await compareHistories() } catch { try await settle(error) }
+                }
                 // A block with a finding was passed, and the next ones are there already.
                 isCaughtUp = audit.next == interrupted
             }
@@ -124,7 +130,7 @@ public actor Follower {
             }
             guard options.clock.now - silence >= options.patience else { continue }
             (silence, tried, unreliable) = (options.clock.now, tried + 1, [])
-            current = (current + 1) % sources.count
+            turnToNextNode()
             if options.last != nil, tried == sources.count {
                 doubt = doubt ?? doubtsAboutNext.first
                 break
@@ -133,7 +139,7 @@ public actor Follower {
         try flush()
         return FollowEnd(
             height: audit.next - 1, isComplete: isComplete, executed: store.height, firstState: audit.firstState,
-            accounts: try store.accountCount(), tally: audit.tally,
+            accounts: try store.accountCount(), tally: audit.tally, trusted: audit.trusted,
             untold: untoldAnswers, silent: silentNodes, findings: findings, doubt: doubt)
     }
 
@@ -272,12 +278,12 @@ public actor Follower {
             unverifiable[ObjectIdentifier(source)] = Doubt(
                 at: audit.next, "an audit cannot check it", cause: failure.reason)
             // One node may be lying. An audit without an end keeps waiting, because a rollback may replace the block.
-            if options.last != nil, doubtsAboutNext.count == sources.count { doubt = doubtsAboutNext.first }
+            // Klaytn and Kaia have no rollbacks.
+            let ends: Bool = options.last != nil || audit is KaiaAudit
+            if ends, doubtsAboutNext.count == sources.count { doubt = doubtsAboutNext.first }
         }
         // Another may answer at once.
-        if [.silent, .unverifiable].contains(failure.kind), source === self.source {
-            current = (current + 1) % sources.count
-        }
+        if [.silent, .unverifiable].contains(failure.kind), source === self.source { turnToNextNode() }
         if let delay = failure.pause { await options.clock.wait(min(delay, options.patience)) }
     }
 

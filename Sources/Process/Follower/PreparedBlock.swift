@@ -14,6 +14,8 @@ struct PreparedBlock: Sendable {
     let certified: CertifiedBlock?
     /// By which such a block came about; nil in the era of the genesis.
     var decision: Decision?
+    /// Set for a block of Klaytn or Kaia. `block` then has only its height, its hash and its parent's hash.
+    private(set) var kaia: KaiaBlock?
     /// In the order of the transactions; nil for a signature that is none, which its execution names.
     let senders: [Address?]
 
@@ -64,6 +66,15 @@ struct PreparedBlock: Sendable {
         }
         (block, self.certified, sealed) = (EthereumBlock(own), certified, nil)
         senders = own.transactions.map { try? $0.recoverSender() }
+    }
+
+    init(_ kaia: KaiaBlock) {
+        let header: EthereumHeader = .init(
+            parentHash: kaia.header.parentHash, stateRoot: .zero, number: kaia.header.number, gasLimit: 0, timestamp: 0,
+            baseFeePerGas: nil)
+        block = EthereumBlock(header: header, transactions: [], ommers: [], withdrawals: nil, hash: kaia.header.hash)
+        (sealed, certified, senders) = (nil, nil, [])
+        self.kaia = kaia
     }
 
     var height: Height { block.header.number }

@@ -8,6 +8,8 @@ import Providers
 package struct RemoteNode: Sendable {
     private let client: UpstreamClient
     private var retries: RetryPolicy
+    /// The prefix of the methods that return blocks.
+    var namespace: String = "eth"
 
     private static let backoff: Duration = .milliseconds(50)
     /// One step takes several requests, so it must outlast a rate limit. After this long, another node may be faster.
@@ -62,9 +64,13 @@ package struct RemoteNode: Sendable {
         }
     }
 
+    func blockCall(_ height: Height, full: Bool) -> RemoteCall {
+        RemoteCall("\(namespace)_getBlockByNumber", .quantity(height), .bool(full))
+    }
+
     /// The hash that the node has for the block at `height`.
     func hash(at height: Height) async throws(RemoteFailure) -> Hash32 {
-        let answer: JSONValue = try await ask(RemoteCall("eth_getBlockByNumber", .quantity(height), .bool(false)))
+        let answer: JSONValue = try await ask(blockCall(height, full: false))
         guard !answer.isNull else { throw BlockSource.absent(height) }
         guard let hash = answer["hash"]?.string.flatMap({ try? Hash32(hex: $0) }) else {
             throw RemoteFailure(.malformed, "block \(height) has no hash")

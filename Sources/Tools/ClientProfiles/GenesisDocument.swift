@@ -34,7 +34,7 @@ public struct GenesisDocument: Sendable {
     public func network(
         as requested: ClientProfile?, servedBy nodes: [RemoteIdentity] = []
     ) throws(ImportProblem) -> (network: EthereumNetwork, source: ProfileSource) {
-        if let config = document.section("config") { try refuseKlaytn(config, nodes) }
+        if let evidence = kaiaEvidence(servedBy: nodes) { throw .klaytn(evidence: evidence) }
         do { return try chooseNetwork(as: requested, servedBy: nodes) } catch { throw source.problem(error) }
     }
 
@@ -132,15 +132,19 @@ public struct GenesisDocument: Sendable {
         }
     }
 
-    private func refuseKlaytn(_ config: JSONReader, _ nodes: [RemoteIdentity]) throws(ImportProblem) {
+    /// What shows that the network is Klaytn's or Kaia's; nil if it is not.
+    package func kaiaEvidence(servedBy nodes: [RemoteIdentity]) -> String? {
+        guard !namesCouncil, let config = document.section("config") else { return nil }
         for node in nodes {
             let client = node.clientVersion?.prefix { $0 != "/" }.lowercased()
-            if let client, ["klaytn", "kaia"].contains(client) {
-                throw .klaytn(evidence: "\(node.name) runs \(client)")
-            }
+            if let client, ["klaytn", "kaia"].contains(client) { return "\(node.name) runs \(client)" }
         }
-        if let key = ["unitPrice", "deriveShaImpl"].first(where: config.has) {
-            throw .klaytn(evidence: "the genesis has the key \(config.path(of: key))")
+        return ["unitPrice", "deriveShaImpl"].first(where: config.has).map {
+            "the genesis has the key \(config.path(of: $0))"
         }
+    }
+
+    package func kaiaGenesis() throws(ImportProblem) -> KaiaGenesis {
+        do { return try KaiaGenesis(GenesisFields(document)) } catch { throw source.problem(error) }
     }
 }

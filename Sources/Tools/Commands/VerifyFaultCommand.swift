@@ -44,6 +44,7 @@ struct VerifyFaultCommand: ResultCommand {
 
     func result() async throws -> JSONValue {
         let input = try Self.reading { try Self.content(of: file) }
+        if KaiaBundle.isBundle(input) { return try verifyKaiaHeaders(input) }
         if BlockBundle.isBundle(input) { return try verifyBlock(input) }
         let known = try Self.reading { try genesis.map { try GenesisFile(file: $0).genesis } }
         let expectedHash = try Self.reading { try genesisHash.map { try Hash32(hex: $0) } }

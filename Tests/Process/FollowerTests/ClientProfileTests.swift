@@ -66,7 +66,7 @@ struct ClientProfileTests {
     }
 
     @Test(arguments: [("'unitPrice': 0, 'istanbul': {}", nil), ("'istanbul': {}", "Kaia/v1.0.3/linux-amd64/go1.22")])
-    func `Klaytn and Kaia are named as unsupported`(config: String, node: String?) {
+    func `Klaytn and Kaia are not read as Ethereum networks`(config: String, node: String?) {
         let problem = #expect(throws: ImportProblem.self) { try network(config, servedBy: node) }
         #expect({ if case .klaytn = problem { true } else { false } }())
     }

@@ -35,8 +35,8 @@ public enum ImportProblem: Error, CustomStringConvertible {
         case .strangeState(let root): "no block of the chain has the state root \(root)"
         case .unknownFork(let name): "the genesis activates the fork \(name), which Firetower does not support"
         case .klaytn(let evidence):
-            "Klaytn and Kaia networks are not supported, because their headers, accounts and gas differ from "
-                + "Ethereum's (\(evidence))"
+            "Klaytn and Kaia blocks cannot be executed, because their headers, accounts and gas differ from "
+                + "Ethereum's (\(evidence)); `follow` audits them without --client and --state"
         }
     }
 }

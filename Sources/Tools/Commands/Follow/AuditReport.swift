@@ -17,11 +17,13 @@ struct AuditReport {
     let earlierCount: Int
 
     private var start: UInt64 { subject.network.start }
+    private var isExecuted: Bool { subject.network.isExecuted }
 
     /// Whether everything that was asked for was checked.
     private var isWhole: Bool {
         guard end.doubt == nil, start == 0 || last ?? .max > start else { return false }
-        return last == nil || (end.isComplete && end.firstState != nil && end.silent.isEmpty && !isMissingAnswers)
+        let lacksState: Bool = isExecuted && end.firstState == nil
+        return last == nil || (end.isComplete && !lacksState && end.silent.isEmpty && !isMissingAnswers)
     }
 
     /// Why the audit is not whole; nil if it is.
@@ -35,9 +37,11 @@ struct AuditReport {
     var lines: [String] {
         let tally = end.tally
         let blocks = end.height == start ? "no blocks" : "blocks \(start + 1) to \(end.height)"
+        let accounts: String = isExecuted ? ", \(end.accounts.counted("account"))" : ""
+        let origin: String = isExecuted || start == 0 ? "genesis" : "block \(start)"
         var lines = [
-            "checked   \(blocks), \(tally.transactions.counted("transaction")), \(end.accounts.counted("account"))",
-            "network   chain \(subject.network.chainID), genesis \(subject.network.genesisHash)",
+            "checked   \(blocks), \(tally.transactions.counted("transaction"))\(accounts)",
+            "network   chain \(subject.network.chainID), \(origin) \(subject.network.genesisHash)",
         ]
         if let profile = subject.profile { lines.append("client    \(profile)") }
         if let executed { lines.append("executed  \(executed)") }
@@ -45,9 +49,12 @@ struct AuditReport {
             lines.append("private   \(tally.privateTransactions.counted("transaction")), visible only to the parties")
         }
         if !tally.validators.isEmpty {
-            lines += ["", "\(tally.lostRounds.counted("round")) ended without a block", ""] + validators
+            // Kaia does not sign rounds or enforce turns.
+            if isExecuted { lines += ["", "\(tally.lostRounds.counted("round")) ended without a block"] }
+            lines += [""] + validators
         }
-        lines += Self.list(subject.trusted + end.untold, "taken on trust:")
+        lines += Self.list(subject.unchecked, "not checked:")
+        lines += Self.list(subject.trusted + end.trusted + end.untold, "taken on trust:")
         lines += Self.list(subject.caveats, "caveats:")
         if last != nil { lines += Self.list(end.silent, "never compared:") }
         return lines + [""] + conclusion
@@ -69,11 +76,12 @@ struct AuditReport {
         if let doubt = end.doubt { return lines + [doubt.description] }
         guard findings.isEmpty else { return lines }
         guard end.height > start else { return lines + ["nothing was checked"] }
-        return lines + [isWhole && last != nil ? "everything agrees" : "what was checked agrees"]
+        return lines + [isWhole && isExecuted && last != nil ? "everything agrees" : "what was checked agrees"]
     }
 
     /// Which blocks were executed, where it is not all of them.
     private var executed: String? {
+        guard isExecuted else { return "none, so a wrong state root would not be found" }
         guard let first = end.firstState else { return "none: the state from --state matches no block so far" }
         guard first > start || end.executed < end.height else { return nil }
         let range = end.executed > first ? "blocks \(first + 1) to \(end.executed)" : "none"
@@ -83,7 +91,8 @@ struct AuditReport {
     private var validators: [String] {
         var table = Table("VALIDATOR", "PROPOSED", "SEALED", "OF", "MISSED TURNS")
         for (validator, work) in end.tally.validators.sorted(by: { $0.key < $1.key }) {
-            table.add(cells: ["\(validator)"] + [work.proposed, work.sealed, work.due, work.missed].map(\.grouped))
+            let missed: String = isExecuted ? work.missed.grouped : "-"
+            table.add(cells: ["\(validator)"] + [work.proposed, work.sealed, work.due].map(\.grouped) + [missed])
         }
         return table.lines
     }

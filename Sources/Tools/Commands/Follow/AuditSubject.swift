@@ -14,7 +14,43 @@ struct AuditSubject {
 
     /// - Throws: A `Doubt` if the nodes do not belong to the network of this genesis.
     init(genesis file: String, as requested: ClientProfile?, servedBy nodes: [RemoteIdentity]) throws {
-        let document = try GenesisDocument(file: file)
+        try self.init(GenesisDocument(file: file), file: file, as: requested, servedBy: nodes)
+    }
+
+    /// Asks the nodes about themselves, and switches them to Kaia's methods if the network needs those.
+    init(
+        genesis file: String, as requested: ClientProfile?, after start: TrustedBlock?,
+        asking nodes: inout [RemoteNode],
+        patience: Duration
+    ) async throws {
+        var identities: [RemoteIdentity] = []
+        for node in nodes { identities.append(await RemoteIdentity(of: node)) }
+        let document: GenesisDocument = try .init(file: file)
+        guard let evidence = document.kaiaEvidence(servedBy: identities) else {
+            guard start == nil else {
+                throw ImportProblem.malformed(file: file, reason: "--from applies only to Klaytn and Kaia; see --state")
+            }
+            try self.init(document, file: file, as: requested, servedBy: identities)
+            return
+        }
+        guard requested == nil else { throw ImportProblem.klaytn(evidence: evidence) }
+        for index in nodes.indices {
+            nodes[index] = await nodes[index].speakingKaia()
+            if identities[index].chainID == nil { identities[index].chainID = await nodes[index].kaiaChainID() }
+            // `KaiaNetwork` compares the starting block, which need not be block 0.
+            identities[index].genesisHash = nil
+        }
+        let kaia: KaiaNetwork = try await .init(
+            document.kaiaGenesis(), after: start?.height ?? 0, hash: start?.hash, from: nodes, patience: patience)
+        self.init(network: .kaia(kaia), profile: "Klaytn or Kaia (\(evidence))")
+        try network.confirm(with: identities)
+    }
+
+    private init(network: FollowedNetwork, profile: String) { (self.network, self.profile) = (network, profile) }
+
+    private init(
+        _ document: GenesisDocument, file: String, as requested: ClientProfile?, servedBy nodes: [RemoteIdentity]
+    ) throws {
         if document.namesCouncil {
             guard requested == nil else {
                 throw ImportProblem.malformed(file: file, reason: "--client does not apply to a Firetower network")
@@ -40,7 +76,7 @@ struct AuditSubject {
     /// - Parameter file: All accounts after that block, as for `node import --state`.
     mutating func start(fromStateIn file: String) throws(ImportProblem) {
         guard case .ethereum(var ethereum) = network else {
-            throw .malformed(file: file, reason: "--state does not apply to a Firetower network")
+            throw .malformed(file: file, reason: "--state does not apply to a Firetower, Klaytn or Kaia network")
         }
         ethereum.accounts = try StateDump.accounts(in: file)
         network = .ethereum(ethereum)
@@ -48,12 +84,25 @@ struct AuditSubject {
 
     /// What makes a mismatch unverifiable, in sentences.
     var caveats: [String] {
+        if case .kaia(let network) = network { return network.genesis.caveat(at: .max).map { [$0] } ?? [] }
         guard case .ethereum(let network) = network else { return [] }
         return network.caveats.map(\.reason)
     }
 
+    /// What the network's own nodes check, or could, and this audit does not.
+    var unchecked: [String] {
+        guard !network.isExecuted else { return [] }
+        return [
+            "state roots, balances and rewards, and whether the sealed receipts are the true results",
+            "whether transactions are valid: their account keys, nonces and fees",
+            "stakes, the choice of the committee, the proposer's turn, rounds and the block period",
+            "whether announced parameters match the votes; the BLS signature of RANDAO; blobs and blob gas",
+        ]
+    }
+
     /// What nobody can check who has only the genesis and the blocks, in sentences.
     var trusted: [String] {
+        if case .kaia(let network) = network { return network.trusted }
         guard case .ethereum(let network) = network else {
             return network.start == 0
                 ? [] : ["the blocks up to \(network.start) and their state: they precede the genesis"]

@@ -10,11 +10,14 @@ import Primitives
 /// `node follow URL… --genesis FILE`: checks a network that others run, from outside.
 struct FollowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "follow", abstract: "Audit a Besu, GoQuorum, geth or Firetower network through its JSON-RPC.",
+        commandName: "follow",
+        abstract: "Audit a Besu, GoQuorum, geth, Klaytn, Kaia or Firetower network through its JSON-RPC.",
         discussion: """
             Fetches every block, re-executes it, verifies its seals, and reports each mismatch. QBFT, IBFT 2.0, \
             Istanbul, Clique and Firetower's own networks are supported. The client's rules are chosen from the \
             genesis and web3_clientVersion. The verified chain is stored and served by JSON-RPC.
+            Klaytn and Kaia blocks are not executed or served. Their hashes, seals, votes, transactions, receipts and \
+            base fees are verified, but not their state roots.
             Exits with 0 if everything agrees, 1 if there is a finding, and 2 if not everything could be verified.
             """)
 
@@ -33,6 +36,12 @@ struct FollowCommand: AsyncParsableCommand {
                 + "verified.",
             valueName: "file"))
     var state: String?
+
+    @Option(
+        name: .customLong("from"),
+        help: ArgumentHelp(
+            "Klaytn and Kaia only: trust this block, and audit those after it.", valueName: "height[:hash]"))
+    var start: TrustedBlock?
 
     @Option(
         name: .customLong("dir"),
@@ -86,6 +95,7 @@ struct FollowCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard !urls.isEmpty else { throw ValidationError("give the URL of at least one node") }
+        if let start, let last, last <= start.height { throw ValidationError("--until must be above --from") }
         guard (1...64).contains(requestsMax) else { throw ValidationError("--requests must be from 1 to 64") }
         guard rpc == "none" || (try? Endpoint(parsing: rpc)) != nil else {
             throw ValidationError("--listen: expected host:port or none, found \(rpc)")
@@ -154,10 +164,11 @@ struct FollowCommand: AsyncParsableCommand {
         var options = FollowOptions()
         (options.last, options.compares) = (last, compare)
         (options.patience, options.batchesMax) = (patience.duration, 2 * requestsMax)
-        var identities: [RemoteIdentity] = []
-        for node in nodes { identities.append(await RemoteIdentity(of: node)) }
-        let subject = try AuditSubject(genesis: genesis, as: client.profile, servedBy: identities)
+        var nodes: [RemoteNode] = nodes
+        let subject: AuditSubject = try await .init(
+            genesis: genesis, as: client.profile, after: start, asking: &nodes, patience: patience.duration)
         if let profile = subject.profile { log.info("client profile: \(profile)") }
+        for item in subject.unchecked { log.info("not checked: \(item)") }
         for caveat in subject.caveats { log.warning("\(caveat); a mismatch that this may explain will accuse nobody") }
         let run = try FollowRun(subject, startingFrom: state, from: nodes, in: folder, options, log)
         try await run.notify(webhook: webhook, command: command)

@@ -1,8 +1,11 @@
 import Calls
+import Chain
 import ChainClient
 import ChainRPC
 import Configuration
+import EVM
 import EthRPC
+import EthereumChain
 import Follower
 import JSON
 import Launcher
@@ -95,8 +98,10 @@ actor FollowRun {
         (configuration.host, configuration.checksOthers) = (endpoint.host, true)
         configuration.featureMethods = Feature.installed.compactMap(\.methodsWithoutNode)
         let chain = chain(StoreReaderPool(readers: readers) { [log] in log.error("cannot read the chain: \($0)") })
+        let node: FollowedNode = .init(
+            board: board, unexecutedAfter: subject.network.isExecuted ? nil : subject.network.start)
         let server = try await RPCServer.start(
-            configuration, chain: chain, node: FollowedNode(board: board), events: board.events)
+            configuration, chain: chain, node: node, events: board.events)
         self.server = server
         let url = "http://\(Endpoint(host: endpoint.host, port: server.port))"
         try FollowedFolder(folder).write(url: url)
@@ -107,6 +112,11 @@ actor FollowRun {
         switch subject.network {
         case .ethereum(let network): ChainProfile(network.rules)
         case .council(let chain): ChainProfile(chain)
+        // Only the chain id is used, because there is no state to run calls on.
+        case .kaia:
+            ChainProfile(
+                EthereumRules(
+                    chainID: subject.network.chainID, phases: [.init(activation: 0, fork: .cancun, blobs: .none)]))
         }
     }
 
@@ -115,6 +125,7 @@ actor FollowRun {
         return switch subject.network {
         case .ethereum(let network): FollowedChain(network: network, board: board, readers: readers)
         case .council(let chain): readers.reader(of: chain) { board.written }
+        case .kaia: UnexecutedChain(board: board, readers: readers)
         }
     }
 

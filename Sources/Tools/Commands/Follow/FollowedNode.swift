@@ -7,6 +7,8 @@ import Primitives
 /// What a node that follows another network says beside its chain.
 struct FollowedNode: OnlookingService {
     let board: FollowBoard
+    /// The starting block of an audit that executes nothing.
+    var unexecutedAfter: Height?
 
     func submit(_ transactions: [SentTransaction]) async -> [Result<Hash32, TransactionRefusal>] {
         let refusal = TransactionRefusal("this node is read-only: send transactions to a node of the network")
@@ -24,6 +26,7 @@ struct FollowedNode: OnlookingService {
     }
 
     func verdict(at height: Height) async -> VerdictReport {
+        if let start = unexecutedAfter { return verdict(at: height, unexecutedAfter: start) }
         if let finding = board.findings.first(where: { $0.height == height && $0.kind != .answer }) {
             return VerdictReport(height: height, outcome: .invalid, explanation: finding.sentence)
         }
@@ -35,6 +38,20 @@ struct FollowedNode: OnlookingService {
             case 0: "it is the configured genesis"
             case ...board.executed: "its header and seals are valid; it precedes the state from --state"
             case ...board.progress.checked: "its header and seals are valid; it builds on an invalid block"
+            default: "not checked yet"
+            }
+        return VerdictReport(height: height, outcome: .unknown, explanation: reason)
+    }
+
+    /// Never "valid", and "invalid" only for what was sealed, not for one node's copy of it.
+    private func verdict(at height: Height, unexecutedAfter start: Height) -> VerdictReport {
+        if let finding = board.findings.first(where: { $0.height == height && $0.kind == .rules }) {
+            return VerdictReport(height: height, outcome: .invalid, explanation: finding.sentence)
+        }
+        let reason: String =
+            switch height {
+            case ...start: "the audit starts after it"
+            case ...board.progress.checked: "it was audited without execution; see ranger_findings"
             default: "not checked yet"
             }
         return VerdictReport(height: height, outcome: .unknown, explanation: reason)

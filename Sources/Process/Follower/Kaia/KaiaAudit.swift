@@ -1,0 +1,150 @@
+import Chain
+import EVM
+import Primitives
+import Seals
+import Storage
+import Validation
+
+/// Audits a Klaytn or Kaia chain without executing it. Only the headers are stored, each with its council.
+final class KaiaAudit: ChainAudit {
+    private let network: KaiaNetwork
+    let store: ForeignStore
+    private(set) var watch: KaiaWatch
+    private(set) var tally: AuditTally = .init()
+    /// The first block that passed only with a node's answers, or 0.
+    private var firstTrusting: Height = 0
+    var isStopped: Bool = false
+
+    init(_ network: KaiaNetwork, _ store: ForeignStore) throws(StorageError) {
+        (self.network, self.store, watch) = (network, store, network.start)
+        guard let note = try store.note() else { return }
+        try decoding("the audit's progress record") {
+            var decoder: RLPDecoder = .init(note)
+            try watch.restore(from: &decoder)
+            (tally, firstTrusting) = (try AuditTally(from: &decoder), try decoder.uint64())
+            try decoder.finish()
+        }
+    }
+
+    var note: Bytes { watch.rlp + tally.rlp + firstTrusting.rlp }
+    var next: Height { watch.next }
+    var firstState: Height? { nil }
+    var depth: Height { 0 }
+    var doubtAboutEncoding: String? { network.genesis.caveat(at: next) }
+
+    var trusted: [String] {
+        var items: [String] = watch.council.contested.sorted().map {
+            "whether \($0) is a validator: a vote on it has not passed under every version's rules"
+        }
+        if watch.parameters.address(.contract) != .zero {
+            items.append(
+                "the parameters of the GovParam contract: a node is asked only when a block needs other values")
+        }
+        if firstTrusting > 0 {
+            items.append(
+                "a node's council, committee size or parameters, without which block \(firstTrusting) would not pass")
+        }
+        return items
+    }
+
+    func trust(_ advised: KaiaWatch) {
+        watch = advised
+        if firstTrusting == 0 { firstTrusting = next }
+    }
+
+    func follow(_ prepared: PreparedBlock, conceding concedes: Bool) throws(AuditFailure) -> BlockConsequences? {
+        guard let block = prepared.kaia else { preconditionFailure("a block of another network") }
+        let header: KaiaHeader = block.header
+        guard header.parentHash == watch.parent.hash else { throw .flawed(.detached) }
+        guard !network.genesis.isActive("permissionless", at: next) else {
+            throw .beyond("the genesis activates the Permissionless hardfork, which this version does not support")
+        }
+        if !concedes, let flaw = watch.flaws(of: block).first { throw .flawed(flaw) }
+        let members: [Address] = watch.council.members.sorted()
+        do throws(StorageError) {
+            if !isStopped { try keep(header, members) }
+        } catch {
+            throw .unreadable(error)
+        }
+        let seals: SealReport? = header.proposer.map {
+            SealReport(
+                proposer: $0, signers: header.committers(among: members).sorted(), round: 0, missed: [],
+                validators: members)
+        }
+        tally.count(transactions: (try? block.content.get())?.transactionCount ?? 0, private: 0, seals)
+        watch.advance(to: header)
+        return BlockConsequences(receipts: [], changes: StateChanges())
+    }
+
+    private func keep(_ header: KaiaHeader, _ members: [Address]) throws(StorageError) {
+        if store.isFlushDue { try flush() }
+        let council: Bytes = .list(of: members.map(\.rlp)) + UInt64(watch.quorum(for: header)).rlp
+        try store.append(
+            ForeignBlock(header, council: council), [], timestamp: header.value(.timestamp).asUInt64 ?? .max,
+            gasUsed: header.value(.gasUsed).asUInt64 ?? .max, receipts: [], senders: [], changes: StateChanges(),
+            settlement: settle(StateChanges(), on: store.ledger))
+    }
+
+    func quorum(of prepared: PreparedBlock) -> [Address]? { prepared.kaia.flatMap { watch.sealers(of: $0.header) } }
+
+    func doubt(about prepared: PreparedBlock, _ flaw: BlockFlaw, following: UInt64?) -> String? { flaw.doubt }
+
+    // MARK: Evidence
+
+    func bundle(_ prepared: PreparedBlock, against flaw: BlockFlaw) throws(StorageError) -> Bytes? {
+        guard !isStopped, let header = prepared.kaia?.header else { return nil }
+        return try bundle([header], quorum: watch.quorum(for: header))
+    }
+
+    /// Nil unless quorums have sealed both `rival` and the verified block of its height.
+    func conflict(with rival: KaiaHeader) throws(StorageError) -> (guilty: [Address], bundle: Bytes?)? {
+        guard rival.number > network.start.parent.number, rival.number <= store.height else { return nil }
+        let (ours, members, quorum) = try stored(at: rival.number)
+        let (first, second) = (ours.committers(among: members), rival.committers(among: members))
+        guard ours.parentHash == rival.parentHash, ours.hash != rival.hash, min(first.count, second.count) >= quorum
+        else { return nil }
+        return (first.intersection(second).sorted(), try bundle([ours, rival], quorum: quorum))
+    }
+
+    /// The bundle with the whole history, else the one with only the parent; nil if neither proves anything offline.
+    private func bundle(_ accused: [KaiaHeader], quorum: Int) throws(StorageError) -> Bytes? {
+        let (height, start) = (accused[0].number, network.start.parent)
+        let hasHistory: Bool = start.number == 0 && height <= KaiaBundle.ancestorsMax
+        for oldest in hasHistory ? [0, height - 1] : [height - 1] {
+            let ancestors: [KaiaHeader] = try (oldest..<height).map { number throws(StorageError) in
+                guard number > start.number else { return start }
+                return try stored(at: number).header
+            }
+            let bundle: KaiaBundle = .init(
+                chainID: network.genesis.chainID, ancestors: ancestors, accused: accused, quorum: quorum)
+            if (try? bundle.verify(of: network.genesis)) != nil { return bundle.rlp }
+        }
+        return nil
+    }
+
+    private func stored(at height: Height) throws(StorageError) -> (header: KaiaHeader, members: [Address], quorum: Int)
+    {
+        guard let row = try store.block(at: height) else { throw .unknownHeight(height, head: store.height) }
+        return try decoding("block \(height)") {
+            var rest: RLPDecoder = .init(row.rest)
+            return (
+                try KaiaHeader(rlp: row.header).replacing(extraData: row.seals ?? []),
+                try rest.array(of: Address.self, max: row.rest.count), Int(clamping: try rest.uint64())
+            )
+        }
+    }
+
+    private func decoding<Value>(_ what: String, _ decode: () throws -> Value) throws(StorageError) -> Value {
+        do { return try decode() } catch {
+            throw .corrupted(path: store.path, what: what, expected: "a valid record", found: "\(error)")
+        }
+    }
+}
+
+extension ForeignBlock {
+    init(_ header: KaiaHeader, council: Bytes) {
+        self.init(
+            hash: header.hash, header: header.hashedEncoding, transactions: .list(of: []), rest: council,
+            seals: header[.extraData])
+    }
+}

@@ -1,0 +1,91 @@
+import Chain
+import Crypto
+import JSON
+import Primitives
+
+/// The encoding of a transaction, rebuilt from Kaia's JSON.
+///
+/// `Transaction` is not used for this, because it refuses keys, signatures and sizes that a Kaia block may contain.
+struct KaiaEnvelope {
+    private let type: UInt64
+    private let payload: Bytes
+
+    private static let call: [String] = ["gas", "to", "value", "input"]
+    private static let dynamicFee: [String] =
+        ["chainId", "nonce", "maxPriorityFeePerGas", "maxFeePerGas"] + call + ["accessList"]
+    /// The fields before the signature, by `typeInt`.
+    private static let ethereumFields: [UInt64: [String]] = [
+        0: ["nonce", "gasPrice"] + call, 0x7801: ["chainId", "nonce", "gasPrice"] + call + ["accessList"],
+        0x7802: dynamicFee, 0x7803: dynamicFee + ["maxFeePerBlobGas", "blobVersionedHashes"],
+        0x7804: dynamicFee + ["authorizationList"],
+    ]
+    private static let aliases: [String: String] = [
+        "maxFeePerBlobGas": "blobFeeCap", "blobVersionedHashes": "blobHashes", "yParity": "v",
+    ]
+    private static let itemFields: [String: [String]] = [
+        "signatures": ["V", "R", "S"], "feePayerSignatures": ["V", "R", "S"], "accessList": ["address", "storageKeys"],
+        "authorizationList": ["chainId", "address", "nonce", "yParity", "r", "s"],
+    ]
+
+    init(_ reader: JSONReader) throws(JSONMismatch) {
+        type = try Self.type(in: reader)
+        if let names = Self.ethereumFields[type] {
+            guard let signatures = reader.fields["signatures"]?.array, signatures.count == 1 else {
+                throw reader.mismatch("signatures", expected: "one signature")
+            }
+            payload = .list(of: try Self.items(names, reader) + Self.items(["V", "R", "S"], JSONReader(signatures[0])))
+        } else if let klaytn = UInt8(exactly: type).flatMap(KlaytnType.init(rawValue:)) {
+            let signatures: [String] = ["signatures"] + (klaytn.hasFeePayer ? ["feePayer", "feePayerSignatures"] : [])
+            let names: [String] = ["nonce", "gasPrice", "gas"] + klaytn.fields.map(\.rawValue) + signatures
+            payload = .list(of: try Self.items(names, reader))
+        } else {
+            throw reader.mismatch("typeInt", expected: "a known transaction type")
+        }
+    }
+
+    /// Whether the encoding of this type was confirmed on real blocks, so that a mismatch is the node's fault.
+    static func isConfirmed(_ json: JSONValue) -> Bool {
+        guard let type = try? type(in: JSONReader(json)) else { return true }
+        return [0, 0x7801, 0x7802].contains(type) || UInt8(exactly: type).flatMap(KlaytnType.init(rawValue:)) != nil
+    }
+
+    /// As in a block, where Ethereum's typed transactions have the prefix 0x78.
+    var encoding: Bytes { (type > 0xff ? [0x78] : []) + unprefixed }
+    var hash: Hash32 { keccak256(unprefixed) }
+    private var unprefixed: Bytes { (type == 0 ? [] : [UInt8(truncatingIfNeeded: type)]) + payload }
+
+    /// The sender of one of Ethereum's types, which is not a field of the encoding.
+    var recoveredSender: Address? {
+        guard Self.ethereumFields[type] != nil, let transaction = try? Transaction(envelope: unprefixed),
+            transaction.chainID != nil
+        else { return nil }
+        return try? transaction.recoverSender()
+    }
+
+    private static func type(in reader: JSONReader) throws(JSONMismatch) -> UInt64 {
+        guard let type = try reader.number("typeInt").asUInt64 else {
+            throw reader.mismatch("typeInt", expected: "a transaction type")
+        }
+        return type
+    }
+
+    private static func items(_ names: [String], _ reader: JSONReader) throws(JSONMismatch) -> [Bytes] {
+        try names.map { name throws(JSONMismatch) in
+            let key: String = reader.has(name) ? name : aliases[name] ?? name
+            if let inner = itemFields[name] {
+                let lists: [Bytes]? = try reader.items(key) { item throws(JSONMismatch) in
+                    .list(of: try items(inner, JSONReader(item)))
+                }
+                return .list(of: lists ?? [])
+            }
+            switch name {
+            case "to": return (try reader.optional(key, .address)?.bytes ?? []).rlp
+            case "from", "feePayer", "address", "input", "key": return try reader.required(key, .data).rlp
+            case "humanReadable": return try reader.required(key, .bool).rlp
+            case "storageKeys", "blobVersionedHashes":
+                return .list(of: try reader.optional(key, .array(.hash))?.map(\.rlp) ?? [])
+            default: return try reader.number(key).rlp
+            }
+        }
+    }
+}

@@ -1,0 +1,120 @@
+package import Primitives
+
+/// What an audit needs from the genesis file of a Klaytn or Kaia network.
+package struct KaiaGenesis: Sendable {
+    let chainID: UInt64
+    let parameters: KaiaParameters
+    /// Activation heights, by the name before "CompatibleBlock" in lower case.
+    private let forks: [String: Height]
+    /// Nil if the file has only a configuration.
+    let extraData: Bytes?
+    private let timestamp: UInt64
+
+    private static let knownForks: Set<String> = [
+        "istanbul", "london", "ethtxtype", "magma", "kore", "shanghai", "cancun", "kip103", "kip160", "randao", "kaia",
+        "prague", "osaka",
+    ]
+
+    package init(
+        chainID: UInt64, parameters: KaiaParameters, forks: [String: Height], extraData: Bytes?, timestamp: UInt64
+    ) {
+        (self.chainID, self.parameters, self.forks) = (chainID, parameters, forks)
+        (self.extraData, self.timestamp) = (extraData, timestamp)
+    }
+
+    func isActive(_ fork: String, at height: Height) -> Bool { forks[fork].map { $0 <= height } ?? false }
+
+    package func caveat(at height: Height) -> String? {
+        forks.keys.filter { !Self.knownForks.contains($0) && isActive($0, at: height) }.min().map {
+            "the genesis activates the hardfork \($0), which this version does not support"
+        }
+    }
+
+    /// Starts at a node's block 0. Its hash cannot be computed from the file, because Kaia's accounts are not Ethereum's.
+    func watch(from first: KaiaHeader) throws(Doubt) -> KaiaWatch {
+        let announced: KaiaParameters = KaiaParameters(announcedIn: first) ?? parameters
+        var differing: String? = KaiaParameters.Name.allCases.first { name in
+            parameters.values[name].map { $0 != announced.values[name] ?? $0 } ?? false
+        }?.rawValue
+        if let extraData, extraData != first[.extraData] { differing = "extraData" }
+        if extraData != nil, UInt256(timestamp) != first.value(.timestamp) { differing = "timestamp" }
+        if let differing {
+            throw Doubt(
+                at: 0, "its \(differing) differs from the genesis file", cause: "the genesis is that of another network"
+            )
+        }
+        return KaiaWatch(self, after: first, council: first.listed, parameters: announced)
+    }
+}
+
+/// A Klaytn or Kaia network, with the block after which its audit starts.
+public struct KaiaNetwork: Sendable {
+    let start: KaiaWatch
+    /// What was taken from a node to start, in sentences.
+    package let trusted: [String]
+
+    package var genesis: KaiaGenesis { start.genesis }
+
+    /// Fetches the starting block, on which all nodes that answer must agree.
+    ///
+    /// - Parameter hash: The hash of block `height`, if the user knows it.
+    package init(
+        _ genesis: KaiaGenesis, after height: Height, hash: Hash32?, from nodes: [RemoteNode], patience: Duration
+    ) async throws(Doubt) {
+        var found: (watch: KaiaWatch, node: String)?
+        var failure: String = ""
+        // A node is waited for only if no other one answers at once.
+        for attempts in [nodes, nodes.map { $0.retrying(within: patience) }] where found == nil {
+            for node in attempts {
+                do {
+                    let header: KaiaHeader = try await node.kaiaHeader(at: height)
+                    if let expected = hash ?? found?.watch.parent.hash, expected != header.hash {
+                        throw Doubt(otherStart: header.hash, at: height, of: node.name, expected: expected)
+                    }
+                    if found == nil { found = (try await Self.watch(genesis, after: header, node), node.name) }
+                } catch let doubt as Doubt {
+                    throw doubt
+                } catch {
+                    failure = "\(node.name): \(error)"
+                }
+            }
+        }
+        guard let (watch, node) = found else {
+            throw Doubt(at: height, "no node returned this Klaytn or Kaia block and its council", cause: failure)
+        }
+        start = watch
+        if height == 0, genesis.extraData != nil {
+            trusted = [
+                "the accounts of block 0: only its validators, time and parameters were compared with the genesis"
+            ]
+        } else {
+            trusted = [
+                "block \(height) and its history: its hash comes from \(hash == nil ? node : "--from")",
+                "the council and the parameters at block \(height): they come from a node",
+            ]
+        }
+    }
+
+    private static func watch(_ genesis: KaiaGenesis, after start: KaiaHeader, _ node: RemoteNode) async throws
+        -> KaiaWatch
+    {
+        let height: Height = start.number
+        guard height > 0 else { return try genesis.watch(from: start) }
+        guard let council = try await node.kaiaCouncil(at: height) else {
+            throw RemoteFailure(.absent, "it does not return the council of block \(height)")
+        }
+        let reported: KaiaParameters = try await node.kaiaParameters(at: height) ?? KaiaParameters { _ in nil }
+        let epochStart: Height = height - 1 - (height - 1) % genesis.parameters.updated(by: reported).epoch
+        // Without that block, a change that it announces is taken from the node when a block needs it.
+        let announcements: [KaiaHeader] = epochStart == 0 ? [] : await node.kaiaHeaders(epochStart...epochStart)
+        return KaiaWatch(genesis, after: start, council: council, parameters: reported, announcements: announcements)
+    }
+}
+
+extension Doubt {
+    init(otherStart found: Hash32, at height: Height, of node: String, expected: Hash32) {
+        self.init(
+            at: height, "its hash at \(node) is \(found), not \(expected)",
+            cause: "the node belongs to another network, or the histories differ before the audit starts")
+    }
+}

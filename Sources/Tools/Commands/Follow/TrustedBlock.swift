@@ -1,0 +1,15 @@
+import ArgumentParser
+import Primitives
+
+/// The value of `follow --from HEIGHT[:HASH]`.
+struct TrustedBlock: ExpressibleByArgument {
+    let height: Height
+    let hash: Hash32?
+
+    init?(argument: String) {
+        let parts: [Substring] = argument.split(separator: ":", omittingEmptySubsequences: false)
+        hash = parts.count == 2 ? try? Hash32(hex: String(parts[1])) : nil
+        guard let height = Height(parts[0]), parts.count == 1 || hash != nil else { return nil }
+        self.height = height
+    }
+}

@@ -1,0 +1,280 @@
+"""Audits Klaytn and Kaia chains: generated ones, and recordings that are read in place beside the fixtures."""
+
+import contextlib
+import copy
+import gzip
+import json
+import pathlib
+import subprocess
+import tempfile
+import unittest
+import urllib.request
+
+import rlp
+from eth_utils import keccak
+
+from support.fixtures import CASES, skip_unless_available
+from support.kaia_chains import ADDRESSES, Node, announcement, raw, seal, text, vote
+from support.program import program_path
+
+DATA = CASES / "kaia-origin/data"
+VOTES, WEIGHTED = DATA / "networks/klaytn-votes", DATA / "networks/klaytn-weighted"
+FEES = {"lowerboundbasefee": 999, "upperboundbasefee": 1201, "gastarget": 100, "maxblockgasusedforbasefee": 200, "basefeedenominator": 8}
+AGREES, DOUBT = (0, []), (2, [])
+
+
+class AuditCase(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.genesis = self.folder / "genesis.json"
+
+    def run_program(self, *words):
+        run = subprocess.run([program_path(), *map(str, words)], capture_output=True, text=True, timeout=120, check=False)
+        print(run.stdout, run.stderr)
+        return run
+
+    def follow(self, *nodes, options=(), until=None, resumes=False):
+        """Returns the exit code, and each finding's height, kind, rule and guilty validators. `until=0` sets no end."""
+        if not resumes:
+            self.audit = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
+        self.genesis.write_text(json.dumps(nodes[0].genesis), encoding="utf-8")
+        end = [] if until == 0 else ["--until", until or len(nodes[0].blocks) - 1]
+        with contextlib.ExitStack() as stack:
+            urls = [stack.enter_context(node.serving()) for node in nodes]
+            run = self.run_program("follow", *urls, "--genesis", self.genesis, "--dir", self.audit, "--listen", "none", *end, *options)
+        self.report, path = run.stdout, self.audit / "findings.jsonl"
+        self.findings = [json.loads(line) for line in path.read_bytes().splitlines()] if path.exists() else []
+        return run.returncode, [
+            (found["height"], found["kind"], found["rule"], sorted(map(ADDRESSES.index, found["guilty"]))) for found in self.findings]
+
+    def verify(self):
+        return self.run_program("verify-fault", self.findings[0]["bundle"], "--genesis", self.genesis, "--json")
+
+    def expect_proof(self, proves_council=True):
+        verdict, finding = json.loads(self.verify().stdout), self.findings[0]
+        self.assertEqual(
+            (True, finding["rule"], finding["guilty"], proves_council),
+            (verdict["success"], verdict["rule"], [signer.lower() for signer in verdict["signers"]], verdict["councilProven"]))
+
+
+class GeneratedTests(AuditCase):
+    def test_a_wrong_state_root_passes_and_the_report_says_so(self):
+        node = Node.new()
+        node.namespace = "kaia"
+        node.add(stateRoot=text(bytes(32)))["baseFeePerGas"] = "0x0"
+        self.assertEqual(AGREES, self.follow(node))
+        self.assertIn("state root", self.report)
+        self.assertNotIn("everything agrees", self.report)
+
+    def test_the_base_fee_moves_within_its_bounds_and_a_wrong_one_is_proven(self):
+        node = Node.new(magmaCompatibleBlock=1, governance={"kip71": FEES})
+        for fee, gas in [(1000, 900), (1124, 200), (1200, 100), (1200, 50), (1124, 0), (1000, 0), (1002, 0)]:
+            node.add(gas=gas, baseFeePerGas=hex(fee))
+        self.assertEqual((1, [(7, "rules", "baseFeePerGas", [0, 1, 2])]), self.follow(node))
+        self.expect_proof()
+
+    def test_a_corrected_genesis_withdraws_the_finding(self):
+        node = Node.new(magmaCompatibleBlock=2, governance={"kip71": dict(FEES)})
+        node.add()
+        node.add(baseFeePerGas="0x0")
+        self.assertEqual(1, self.follow(node)[0])
+        node.genesis["config"]["governance"]["kip71"]["lowerboundbasefee"] = 0
+        self.assertEqual(AGREES, self.follow(node, resumes=True))
+
+    def test_a_parameter_of_the_contract_is_a_doubt_or_taken_from_the_node(self):
+        node = Node.new(magmaCompatibleBlock=1, koreCompatibleBlock=1, governance={"kip71": FEES, "govParamContract": ADDRESSES[6]})
+        node.add(baseFeePerGas=hex(500))
+        self.assertEqual(DOUBT, self.follow(node))
+        node.answers["klay_getParams"] = {"kip71.lowerboundbasefee": 500}
+        self.assertEqual(AGREES, self.follow(node))
+
+    def test_a_node_cannot_lower_the_quorum_without_the_sealed_list(self):
+        for listed, committee, expected in [(2, 2, AGREES), (4, 2, DOUBT), (2, 4, DOUBT)]:
+            node = Node.new(policy=2, istanbulCompatibleBlock=0)
+            node.add([0], listed=range(listed))
+            node.answers["klay_getCommittee"] = ADDRESSES[:committee]
+            self.assertEqual(expected, self.follow(node))
+
+    def test_an_announced_committee_size_applies_one_epoch_later(self):
+        for config, first, expected in [({}, 9, AGREES), ({}, 8, DOUBT), ({"koreCompatibleBlock": 0}, 8, AGREES)]:
+            node = Node.new(**config)
+            for height in range(1, 12):
+                node.add([0] if height >= first else [0, 1, 2], **(announcement({"istanbul.committeesize": 3}) if height == 4 else {}))
+            self.assertEqual(AGREES, self.follow(node, until=5))
+            self.assertEqual(expected, self.follow(node, resumes=True))
+        node.answers["klay_getCouncil"] = ADDRESSES[:4]
+        self.assertEqual(AGREES, self.follow(node, options=["--from", 5]))
+
+    def test_who_can_change_the_council(self):
+        for mode, voters, expected in [
+            ("single", [0], AGREES), ("none", [1], AGREES), ("ballot", [0, 1, 2], AGREES), ("ballot", [0, 1, 1], DOUBT),
+            ("ballot", [0, 1, 1, 2], DOUBT), ("single", [1], DOUBT),
+        ]:
+            node = Node.new(mode)
+            for voter in voters:
+                node.add(**vote(voter, "add", 4, 5))
+            node.add([0, 4, 5])
+            self.assertEqual(expected, self.follow(node), (mode, voters))
+        # Kaia 2 counts the last vote.
+        node.answers["klay_getCouncil"] = ADDRESSES[:6]
+        self.assertEqual(AGREES, self.follow(node))
+
+    def test_invalid_seals_blame_no_validator(self):
+        node = Node.new()
+        for committers in [[0, 1], [0, 1, 1], [0, 1, 2, 4], [], [0, 1, 2]]:
+            node.add(committers)
+        rules = enumerate(["quorum", "seal", "seal", "quorum"], 1)
+        self.assertEqual((1, [(height, "seals", rule, []) for height, rule in rules]), self.follow(node))
+
+    def test_an_invented_block_cannot_vote_its_own_council_in(self):
+        liar, honest = Node.new(), Node.new()
+        liar.add([0], **vote(0, "add", 4, 5))
+        liar.add([0, 4, 5])
+        honest.add()
+        honest.add()
+        self.assertEqual((1, [(1, "seals", "quorum", []), (1, "history", "history", [])]), self.follow(liar, honest))
+        self.assertEqual(honest.blocks[1]["hash"], self.findings[1]["expected"])
+
+    def test_sealed_headers_that_break_a_rule(self):
+        reveal = bytes(range(96))
+        for rule, value in [("blockScore", "0x2"), ("timestamp", "0x1"), ("mixHash", text(keccak(reveal))), ("gasUsed", "0x1")]:
+            node = Node.new(magmaCompatibleBlock=1, randaoCompatibleBlock=1, governance={"kip71": FEES})
+            common = {"baseFeePerGas": hex(1000), "randomReveal": text(reveal)}
+            node.add(**common, mixHash=text(keccak(reveal)))
+            node.add(**{**common, "mixHash": text(bytes(32)), rule: value})
+            self.assertEqual((1, [(2, "rules", rule, [] if rule == "gasUsed" else [0, 1, 2])]), self.follow(node))
+            if rule != "gasUsed":
+                self.expect_proof()
+
+    def test_a_conflict_is_proven_and_altered_evidence_is_refused(self):
+        first = Node.new()
+        first.answers["klay_getCouncil"] = ADDRESSES[:4]
+        first.add()
+        second = copy.deepcopy(first)
+        first.add()
+        second.add([1, 2, 3], proposer=1)
+        for options in [[], ["--from", 1]]:
+            self.assertEqual((1, [(2, "history", "conflict", [1, 2])]), self.follow(first, second, options=options))
+            self.expect_proof(proves_council=not options)
+            path = pathlib.Path(self.findings[0]["bundle"])
+            bundle = rlp.decode(path.read_bytes())
+            ours, rival = bundle[3]
+            for accused in [[], [ours, ours], [ours, [rival[0], bytes(20), *rival[2:]]]]:
+                path.write_bytes(rlp.encode([*bundle[:3], accused, 0]))
+                self.assertEqual(1, self.verify().returncode)
+
+    def test_the_receipts_of_a_second_node_are_compared(self):
+        honest = Node.new()
+        block = honest.add(gas=21000)
+        liar = copy.deepcopy(honest)
+        liar.answers["klay_getTransactionReceipt", block["transactionsRoot"]]["gasUsed"] = "0x1"
+        self.assertEqual((1, [(1, "answer", "block", [])]), self.follow(honest, liar))
+
+    def test_an_altered_header_is_blamed_on_the_node(self):
+        node = Node.new()
+        node.add()["blockScore"] = "0x2"
+        self.assertEqual((1, [(1, "answer", "block", [])]), self.follow(node, options=["--timeout", "2s"]))
+
+    def test_missing_receipts_are_no_success(self):
+        node = Node.new()
+        node.add(gas=21000)
+        node.answers.clear()
+        self.assertEqual(DOUBT, self.follow(node, options=["--timeout", "1s"]))
+
+    def test_unknown_rules_end_the_audit(self):
+        for config, fields in [
+            ({}, {"vrank": "0x01"}), ({}, {"future": "0x01"}), ({}, {"baseFeePerGas": "0x2"}),
+            ({}, {"transactions": [{"typeInt": 0x7805}]}), ({"permissionlessCompatibleBlock": 2}, {}),
+        ]:
+            node = Node.new(**config)
+            node.add()
+            node.add(**fields)
+            self.assertEqual(DOUBT, self.follow(node, until=0))
+            self.assertIn("could not verify block 2", self.report)
+
+    def test_the_start_must_be_that_of_the_genesis_or_the_option(self):
+        node = Node.new()
+        node.add()
+        self.assertEqual(DOUBT, self.follow(node, options=["--from", f"0:{text(bytes(32))}"]))
+        node.answers["klay_chainID"] = "0x8"
+        self.assertEqual(DOUBT, self.follow(node))
+        node.answers.clear()
+        seal(node.blocks[0], [], listed=[4])
+        self.assertEqual(DOUBT, self.follow(node))
+
+    def test_a_running_audit_serves_its_progress_but_no_state(self):
+        node = Node.new()
+        node.add()
+        self.assertEqual(AGREES, self.follow(node))
+        words = ["follow", self.enterContext(node.serving()), "--genesis", self.genesis, "--dir", self.audit, "--listen", "127.0.0.1:0"]
+        process = self.enterContext(subprocess.Popen([program_path(), *words], stderr=subprocess.PIPE, text=True))
+        self.addCleanup(process.kill)
+        url = next(line for line in process.stderr if "serving JSON-RPC" in line).split()[-1]
+
+        def call(method, *params):
+            body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
+            with urllib.request.urlopen(urllib.request.Request(url, body, {"content-type": "application/json"})) as response:
+                return json.load(response)
+
+        self.assertEqual(1, json.loads(self.run_program("status", "--dir", self.audit, "--json").stdout)["checked"])
+        self.assertEqual([], call("ranger_findings")["result"])
+        self.assertIn("error", call("eth_getBalance", ADDRESSES[0], "latest"))
+        self.assertIn("error", call("eth_getLogs", {}))
+        with urllib.request.urlopen(f"{url}/metrics") as response:
+            self.assertIn(b"firetower_validated_height 1", response.read())
+
+
+def recorded(folder):
+    with gzip.open(folder / "rpc.jsonl.gz") as lines:
+        calls = [call for call in map(json.loads, lines) if "result" in call]
+    return Node(
+        json.loads((folder / "genesis.json").read_bytes()),
+        [call["result"] for call in calls if call["method"] == "klay_getBlockByNumber" and call["params"][1]],
+        {(call["method"], (call["params"] or [None])[0]): call["result"] for call in calls})
+
+
+@skip_unless_available(DATA)
+class RecordedTests(AuditCase):
+    def test_honest_networks_agree_from_the_genesis_and_from_a_trusted_block(self):
+        for folder, count in [(VOTES, 26), (WEIGHTED, 26), (CASES.parent / "clients/networks/klaytn-a", 62)]:
+            node = recorded(folder)
+            self.assertEqual(AGREES, self.follow(node, node, options=["--compare", "all"]))
+            self.assertIn(f"{count} transactions", self.report)
+            start = ["--from", f"21:{node.blocks[21]['hash']}"]
+            self.assertEqual(AGREES, self.follow(node, options=start, until=24))
+            self.assertEqual(AGREES, self.follow(node, options=start, resumes=True))
+
+    def test_each_alteration_is_blamed_on_the_node(self):
+        for folder in [VOTES, WEIGHTED]:
+            node = recorded(folder)
+            first, second = [height for height, block in enumerate(node.blocks) if block["transactions"]][:2]
+            altered = node.blocks[first]["transactions"][0]
+            altered["gas"] = "0x1"
+            node.answers["klay_getBlockReceipts", node.blocks[second]["hash"]][0].update(status="0x0", txError="0x9")
+            seal(node.blocks[17], [0, 1])
+            seal(node.blocks[25], [3])
+            self.assertEqual((1, [
+                (first, "answer", "transactionsRoot", []), (second, "answer", "receiptsRoot", []), (17, "seals", "quorum", []),
+                (25, "seals", "seal", [])]), self.follow(node))
+            self.assertEqual(altered["hash"], self.findings[0]["transaction"])
+            self.assertEqual(DOUBT, self.follow(node, options=["--from", 16]))
+
+    def test_a_repeated_transaction_is_found_although_the_binary_tree_has_the_same_root(self):
+        node = recorded(WEIGHTED)
+        # Such a block has an odd number of pairs.
+        block = next(block for block in node.blocks if len(block["transactions"]) in range(6, 99, 4))
+        for items in [block["transactions"], node.answers["klay_getBlockReceipts", block["hash"]]]:
+            items.extend([{**item, "transactionIndex": hex(index)} for index, item in enumerate(items[-2:], len(items))])
+        self.assertEqual((1, [(int(block["number"], 16), "answer", "transactionsRoot", [])]), self.follow(node))
+
+    def test_another_history_blames_the_council_only_if_it_is_sealed(self):
+        honest, other = recorded(VOTES), recorded(VOTES)
+        seal(honest.blocks[40], [0, 1, 2])
+        del other.blocks[41:]
+        other.blocks[40]["stateRoot"] = text(keccak(raw(other.blocks[40]["stateRoot"])))
+        for committers, rule, guilty in [([1, 4, 5], "history", []), ([1, 2, 3], "conflict", [1, 2])]:
+            seal(other.blocks[40], committers, proposer=1)
+            self.assertEqual((1, [(40, "history", rule, guilty)]), self.follow(honest, other))
+        self.expect_proof()
+        self.genesis = WEIGHTED / "genesis.json"
+        self.assertEqual(1, self.verify().returncode)
