@@ -137,7 +137,7 @@ package final class RollbackGuard: Sendable {
         }
         let reason: String =
             report.health?.findings.first?.message
-            ?? "it is not running. Run `firetower \(kind.name) start \(report.name)\(option)`"
+            ?? "it does not respond. If it is stopped, run `firetower \(kind.name) start \(report.name)\(option)`"
         return "the \(kind.noun) \(report.name) could not send them again: \(reason)"
     }
 

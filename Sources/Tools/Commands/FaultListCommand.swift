@@ -115,7 +115,7 @@ struct FaultListCommand: AsyncParsableCommand {
 
     /// A stopped or paused node cannot be asked, but its database shows whether it knows more than the others.
     private func requireNothingNew(onDisksOf network: any NetworkView) async throws {
-        let absent: [NodeRecord] = network.record.nodes.filter { !network.isRunning($0) }
+        let absent: [NodeRecord] = network.record.nodes.filter { network.presence(of: $0) != .running }
         let known: [FaultLab.Flag] = absent.isEmpty ? [] : try await FaultLab(network).flags()
         for node in absent {
             let stored: [StoredConviction]?
@@ -123,7 +123,7 @@ struct FaultListCommand: AsyncParsableCommand {
                 stored = try await network.storedConvictions(of: node)
             } catch {
                 throw TestnetError.operation(
-                    "cannot check for faults", reason: "\(node.name) is not running, and \(error)")
+                    "cannot check for faults", reason: "\(network.describePresence(of: node)), and \(error)")
             }
             guard let stored else {
                 // Behind a broken link, it may be the only node that has seen a fault.
@@ -151,7 +151,7 @@ struct FaultListCommand: AsyncParsableCommand {
                     throw TestnetError.operation(
                         "cannot check for faults",
                         reason:
-                            "\(node.name) is not running, and has a proof for height \(fault.height) that no running node has"
+                            "\(network.describePresence(of: node)), and has a proof for height \(fault.height) that no running node has"
                     )
                 }
             }

@@ -22,10 +22,11 @@ struct FaultLookout {
         let watchmen = try await FaultLab(network).watchmen()
         guard !(watchmen.watching.isEmpty && watchmen.standing.isEmpty) else {
             rangers = []
+            let absence: String = "no ranger \(network.absence(of: network.record.rangers))"
             caution =
                 fault == .censorship
-                ? "no ranger is running, so nobody will report it"
-                : "no ranger is running, so only validators can detect the fault; \(network.command("logs")) shows "
+                ? "\(absence), so nobody will report it"
+                : "\(absence), so only validators can detect the fault; \(network.command("logs")) shows "
                     + "what they reject"
             return
         }
@@ -65,10 +66,10 @@ struct FaultLookout {
                     "no node would detect \(fault.rawValue)",
                     reason:
                         "\(fault == .censorship ? "only rangers report it" : "such a block is sent only to rangers"), "
-                        + "and none is running; start them with "
-                        + network.command("up"))
+                        + "and none \(network.absence(of: network.record.rangers)); "
+                        + network.remedy(for: network.record.rangers))
             }
-            let validators = network.record.council.filter { network.isRunning($0) }.map(\.name)
+            let validators = network.reachable(network.record.council).map(\.name)
             // An edit may make a proposal invalid in a way that cannot be proven.
             let refusal = Expectation.What.notice(.proposalRefused, by: .someone, about: .culprits)
             let malformed: Expectation.What = .notice(.peerDropped, by: .someone, about: .culprits)

@@ -166,7 +166,7 @@ struct InjectCommand: AsyncParsableCommand {
         let network: any NetworkView = try await options.open()
         let count: UInt64 = try await FaultLab(network).callOff()
         let underWay: [InjectionSummary] = try await FaultLab(network).inquiry().injections().filter(\.outcome.isArmed)
-        let absent: [String] = network.record.council.filter { !network.isRunning($0) }.map(\.name)
+        let absent: [String] = network.record.council.filter { network.presence(of: $0) != .running }.map(\.name)
         guard !json else {
             return sayJSON([
                 "cancelled": .integer(count), "underWay": .array(underWay.map(\.json)), "absent": .texts(absent),
@@ -177,7 +177,7 @@ struct InjectCommand: AsyncParsableCommand {
             say("a turn of \(summary.outcome.injection.fault) has already begun, and may still occur")
         }
         if count > 0 || !underWay.isEmpty, !absent.isEmpty {
-            say("not running, so not told: \(absent.joined(separator: ", ")); cancel again after their return")
+            say("not reached, so not told: \(absent.joined(separator: ", ")); cancel again after their return")
         }
     }
 

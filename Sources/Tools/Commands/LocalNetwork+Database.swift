@@ -9,7 +9,7 @@ package import Storage
 extension LocalNetwork {
     /// Opens a node's database for reading blocks or state. A running node first writes the state that it holds in memory.
     package func currentDatabase(of node: NodeRecord) async throws -> StoreReader {
-        if isRunning(node) {
+        if presence(of: node) == .running {
             do throws(ChainError) {
                 _ = try await chainClient(of: node).request(CoordinationAPI.flushState())
             } catch {

@@ -40,7 +40,7 @@ struct MineCommand: ResultCommand {
         guard rules.isForDevelopment else {
             throw TestnetError.operation("cannot mine on request", reason: "the chain has no cheat codes")
         }
-        guard network.record.nodes.contains(where: network.isRunning) else { throw network.isDown }
+        try network.requireReachableNodes()
         let chain: ChainClient = network.chainClient()
         try await ChainClient.requireSoundChain(at: chain.addresses)
         let batch: UInt64 = try await batchSize(on: chain, under: rules)

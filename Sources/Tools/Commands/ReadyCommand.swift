@@ -52,7 +52,7 @@ struct ReadyCommand: ResultCommand {
             let prefix: String = path.isEmpty ? "" : "\(path)/"
             for node in chain.record.nodes {
                 // Another network may have the port of a stopped node.
-                if chain.isRunning(node) {
+                if chain.presence(of: node) == .running {
                     targets.append((prefix + node.name, chain.address(of: node)))
                 } else {
                     absent.append("\(prefix)\(node.name) is \(chain.presence(of: node).rawValue)")

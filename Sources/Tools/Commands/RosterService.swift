@@ -75,7 +75,7 @@ final class RosterService: Sendable {
             do throws(TestnetError) {
                 let view: any NetworkView = try await network.refreshedView()
                 isCurrent =
-                    isCurrent || view.record.nodes.count(where: view.isRunning) >= min(2, view.record.nodes.count)
+                    isCurrent || view.reachableNodes.count >= min(2, view.record.nodes.count)
                 guard let newest = try view.currentRoster()[view.location.child]?.links else { continue }
                 let isNews: Bool = links.withLock { own in
                     guard newest.version > own.version else { return false }

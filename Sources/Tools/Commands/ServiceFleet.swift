@@ -43,7 +43,7 @@ extension ServiceFleet {
 
     package func requireRunningNetwork() throws {
         guard view.record.nodes.contains(where: { [.running, .paused].contains(view.presence(of: $0)) }) else {
-            throw view.isDown
+            throw view.unavailable()
         }
     }
 

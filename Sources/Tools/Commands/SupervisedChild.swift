@@ -19,9 +19,8 @@ struct SupervisedChild {
     func prepare(with up: Up) async throws -> LocalNetwork {
         guard try !folder.holdsNetwork() else { return try up.prepare(wishes) { say($0) } }
         let view: any NetworkView = try await parent.observed()
-        guard let running = parent.record.nodes.first(where: view.isRunning) else {
-            throw TestnetError.operation(
-                "cannot register a child chain", reason: "no node of its parent chain responds at this machine")
+        guard let running = view.reachable(parent.record.nodes).first else {
+            throw view.unavailable("the parent chain")
         }
         return try await parent.folder.placing { taken in
             var wishes: Up.Wishes = wishes

@@ -44,11 +44,11 @@ struct RecoverCommand: ResultCommand {
         let guilty = keep ? [] : fault.signers
         let (rollBack, remove): (String, String) = dryRun ? ("would roll back", "remove") : ("rolling back", "removing")
         say("\(rollBack) to block \(fault.lastGood)\(guilty.isEmpty ? "" : " and \(remove) \(names) from the council")")
-        let away: [String] = network.record.council.filter { !network.isRunning($0) && !guilty.contains($0) }.map(
-            \.name)
+        let away: [String] = network.record.council.filter {
+            network.presence(of: $0) != .running && !guilty.contains($0)
+        }.map(network.describePresence)
         if !guilty.isEmpty, !away.isEmpty {
-            Console.complain(
-                "warning: the smaller council may make no block until you start \(away.enumeration)\n")
+            Console.complain("warning: the smaller council may make no block, because \(away.enumeration)\n")
         }
         for name in network.descendantNames where try !network.descendant(name).rules().hasTreeRules {
             Console.complain(

@@ -94,9 +94,8 @@ struct ResetCommand: ResultCommand {
                     throw try network.unobserved().location.refusal(to: doing, instead: "reset")
                 }
                 let view: any NetworkView = try await network.observed()
-                guard !view.record.nodes.contains(where: view.isRunning) else {
-                    throw view.location.refusal(to: doing, instead: "reset")
-                }
+                guard view.reachableNodes.isEmpty else { throw view.location.refusal(to: doing, instead: "reset") }
+                if view.mayRun(view.record.nodes) { try confirmDeletion(of: view) }
             }
         }
         var remainder: String? = NetworkLocation(of: options.folder).supervisorCommand("reset")
@@ -114,6 +113,17 @@ struct ResetCommand: ResultCommand {
         }
         if let remainder { say("if its containers or volumes still exist, delete them with `\(remainder)`") }
         return ["directory": .string(options.folder.path), "state": "deleted"]
+    }
+
+    /// Scripts call `reset` after deleting their pods, which looks the same from here. So only a person is asked.
+    private func confirmDeletion(of network: any NetworkView) throws(TestnetError) {
+        Console.complain("warning: no node can be reached, so it is not known whether the nodes are still running\n")
+        guard DemoNarrator.isInteractive else { return }
+        Console.complain("Delete \(options.folder.path) with their keys? [y/N] ")
+        guard ["y", "yes"].contains(readLine()?.lowercased()) else {
+            throw .operation(
+                "the network was not deleted", reason: "\(network.remedy(for: network.record.nodes)), or pass --force")
+        }
     }
 }
 

@@ -29,7 +29,7 @@ struct BorrowedNetwork: Sendable {
             scenario.steps.enumerated().compactMap { index, step in step.localNeed.map { "steps[\(index)] \($0)" } },
             "Leave out --rpc-url to run it on a new network")
         try refuse(network.hasParent ? ["the node belongs to a child chain"] : [], "Use a node of the root chain")
-        let away: [NodeRecord] = network.record.nodes.filter { !network.isRunning($0) }
+        let away: [NodeRecord] = network.record.nodes.filter { network.presence(of: $0) != .running }
         try refuse(away.map { "\($0.name) is \(network.presence(of: $0).rawValue)" }, "A scenario observes every node")
         try refuse(await differences(from: manifest), "Change the file, or leave out --rpc-url")
         if scenario.sendsTransactions { _ = try network.developmentKeys() }
@@ -95,7 +95,7 @@ struct BorrowedNetwork: Sendable {
             within: timeout, every: .milliseconds(200), orSay: "not every node gets new blocks",
             "see \(network.command("status"))"
         ) { () async throws(TestnetError) in
-            let running: [NodeRecord] = network.record.nodes.filter(network.isRunning)
+            let running: [NodeRecord] = network.reachableNodes
             let heights: [Height?] = await network.positions(of: running).map { $0?.height }
             goal = goal ?? heights.compactMap(\.self).max().map { $0 + Self.settlingBlocks }
             fault = try await NetworkRollback(network).fault()

@@ -150,7 +150,13 @@ public struct FaultAnswer: Sendable {
             } else if !running.isEmpty {
                 lines.append("Not detected by \(running.enumeration) within \(patience.text).")
             }
-            if !stopped.isEmpty { lines.append("Not detected by \(stopped.enumeration) (not running).") }
+            if !stopped.isEmpty {
+                let mayRun: Bool = network.mayRun(network.record.nodes.filter { stopped.contains($0.name) })
+                lines.append(
+                    mayRun
+                        ? "\(stopped.enumeration) could not be asked."
+                        : "Not detected by \(stopped.enumeration) (not running).")
+            }
             if !isRequirementMet { lines.append("This does not satisfy --require \(requirement.rawValue).") }
         }
         for proof in assessment.proofs {

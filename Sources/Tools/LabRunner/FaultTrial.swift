@@ -69,7 +69,7 @@ public struct FaultTrial: Sendable {
         in network: any NetworkView,
         ordered: @Sendable @escaping (FaultLab.Scheduled) -> Void
     ) async throws(TestnetError) -> FaultAnswer {
-        let nodes = network.record.nodes.filter { network.isRunning($0) }
+        let nodes = network.reachableNodes
         let notebook = LabNotebook(
             nodes: nodes.map {
                 Observations.Node(name: $0.name, isRanger: $0.role == .ranger, address: $0.address)

@@ -48,14 +48,14 @@ extension LabHands {
 
     /// The highest block of the running nodes.
     func head() async throws(TestnetError) -> Height {
-        let heights = try await together(network.record.nodes.filter(network.isRunning)) { node throws(TestnetError) in
+        let heights = try await together(network.reachableNodes) { node throws(TestnetError) in
             let client = network.client(node)
             defer { client.close() }
             do throws(RPCClientError) { return try await client.height() } catch {
                 throw .unanswered(node: node.name, error)
             }
         }
-        guard let head = heights.max() else { throw .operation("cannot take a snapshot", reason: "no node is running") }
+        guard let head = heights.max() else { throw network.unavailable() }
         return head
     }
 

@@ -83,7 +83,7 @@ package final class ScenarioNetwork: Sendable {
     /// - Throws: If the chain has sealed an invalid block, because its validators may then report forged state.
     package func trustedClient(of child: String? = nil) async throws -> ChainClient {
         let network = try chain(child)
-        let running = network.record.nodes.filter(network.isRunning)
+        let running = network.reachableNodes
         guard await !ChainClient.hasHalted(at: running.map(network.address)) else {
             throw TestnetError.operation(
                 "the state of \(child ?? "the chain") cannot be trusted", reason: "it has sealed an invalid block")

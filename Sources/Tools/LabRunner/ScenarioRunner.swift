@@ -137,7 +137,7 @@ public struct ScenarioRunner: Sendable {
         if Task.isCancelled { notebook.tell { $0.trouble("the run was interrupted") } }
         if hasPast, !Task.isCancelled { await noteLostNodes(of: network, in: notebook) }
         var seen: Observations = await proofs.run()
-        await seen.readRecordsOfAccused(among: network.record.nodes.filter(network.isRunning), of: network)
+        await seen.readRecordsOfAccused(among: network.reachableNodes, of: network)
         var assessment: Assessment = assess(runner.scenario, seen)
         guard !assessment.isGreen, !Task.isCancelled else { return assessment }
         do {
@@ -171,7 +171,7 @@ public struct ScenarioRunner: Sendable {
     /// Without process ids, the watch cannot see that a node has exited.
     private func noteLostNodes(of network: any NetworkView, in notebook: LabNotebook) async {
         do { try await network.refresh() } catch { return notebook.tell { $0.trouble("\(error)") } }
-        for node in network.record.nodes where !network.isRunning(node) {
+        for node in network.record.nodes where network.presence(of: node) != .running {
             notebook.tell { $0.trouble("\(node.name) is unexpectedly \(network.presence(of: node).rawValue)") }
         }
     }

@@ -31,8 +31,10 @@ extension ChainCondition {
         }
         guard !assembly.mayBeCutOff else {
             cause = words.cause == .fault ? .fault : .unknown
-            text = (["It is not known whether the chain is live: \(ConditionWords.outOfReach)."] + hindrances).joined(
-                separator: " ")
+            let forward: String? = leader == nil ? surroundings.forwardCommand : nil
+            let advice: [String] = forward.map { ["Forward a port with `\($0)`."] } ?? hindrances
+            text = (["It is not known whether the chain is live: \(ConditionWords.outOfReach(statuses))."] + advice)
+                .joined(separator: " ")
             return
         }
         let place = leader?.height.map { "block \($0)" } ?? "an unknown block"
@@ -172,8 +174,11 @@ struct ConditionWords {
         return WatchFrame.cut(reason, 600) + (diagnosis.isPartitioned ? "; \(remedy)" : "")
     }
 
-    static let outOfReach: String =
-        "a quorum of the validators cannot be reached from here, and may be working behind a partition"
+    static func outOfReach(_ statuses: [NodeStatus]) -> String {
+        statuses.allSatisfy { $0.height == nil }
+            ? "no node can be reached from here"
+            : "a quorum of the validators cannot be reached from here, and may be working behind a partition"
+    }
 
     /// The state of a validator that was removed from the council.
     static let notInCouncil = "not in council"

@@ -67,6 +67,8 @@ public struct ChainSurroundings: Sendable {
     var now: UInt64
     /// Nil to write commands as "firetower heal", without paths.
     var location: NetworkLocation? = .init(directory: Invocation.usualDirectory)
+    /// Set outside a cluster.
+    var forwardCommand: String?
 
     /// For a health report, which must read the same in every process, and which nodes send to any client.
     package var withoutPaths: ChainSurroundings {
@@ -80,7 +82,8 @@ extension ChainSurroundings {
         let isBusy = network.record.blockTime > .zero
         self.init(
             blockPeriod: isBusy ? network.record.blockTime : (try? network.blockIntervalMax()) ?? .seconds(1),
-            isParted: Links(network).areCut, now: System.wallMilliseconds() / 1_000, location: network.location)
+            isParted: Links(network).areCut, now: System.wallMilliseconds() / 1_000, location: network.location,
+            forwardCommand: network.forwardCommand)
     }
 }
 

@@ -21,10 +21,10 @@ extension FaultLab {
     /// Sends the order to the running nodes, so that each knows its part: the acting node commits the fault,
     /// and for level S a quorum skips its checks at that height.
     public func inject(_ order: FaultOrder) async throws(TestnetError) -> Scheduled {
-        let running: [NodeRecord] = network.record.nodes.filter { network.isRunning($0) }
+        let running: [NodeRecord] = network.reachableNodes
         let actor: NodeRecord? = try actor(of: order, among: running)
-        if let actor, !running.contains(actor) { throw .notRunning(node: actor.name) }
-        guard !running.isEmpty else { throw network.isDown }
+        if let actor { try network.requireReachable(actor) }
+        guard !running.isEmpty else { throw network.unavailable() }
         var plan: InjectionPlan = try .init(order: order, actor: actor, nodes: running, all: network.record.nodes)
         if try await keepRecords(running) { plan.id = .random(in: 1..<1 << 48) }
         guard plan.id != 0 || !order.repeats else {
@@ -89,7 +89,9 @@ extension FaultLab {
     }
 
     package func dryRun(_ order: FaultOrder) async throws(TestnetError) -> DryRunResult {
-        guard let node = network.record.council.first(where: network.isRunning) else { throw network.isDown }
+        guard let node = network.reachable(network.record.council).first else {
+            throw network.unavailable("the council", network.record.council)
+        }
         let plan: InjectionPlan = try .init(order: order, actor: nil, nodes: [], all: [])
         return try await call(TestnetAPI.dryRun(plan.request(at: 1, onlyChecking: false)), on: [node])[0]
     }
@@ -132,7 +134,8 @@ extension FaultLab {
 
     /// Nodes know only the addresses of the others, and not why they are absent.
     private func explain(_ refusal: String) -> String {
-        let text: String = network.record.nodes.filter { !network.isRunning($0) }.reduce(refusal) { text, node in
+        let text: String = network.record.nodes.filter { network.presence(of: $0) != .running }.reduce(refusal) {
+            text, node in
             text.replacing(node.address.short, with: "\(node.name) (\(network.presence(of: node).rawValue))")
         }
         return network.record.nodes.naming(text)

@@ -96,25 +96,24 @@ public struct FaultLab: Sendable {
     ///
     /// - Returns: How many faults that were.
     public func callOff() async throws(TestnetError) -> UInt64 {
-        let nodes = network.record.nodes.filter { network.isRunning($0) }
-        guard !nodes.isEmpty else { throw network.isDown }
+        let nodes = try network.requireReachableNodes()
         return UInt64(try await call(TestnetAPI.cancelInjections(), on: nodes).max() ?? 0)
     }
 
     /// Sets a node's clock ahead, or behind if `skew` is negative.
     public func skewClock(of name: String, by skew: Duration) async throws(TestnetError) {
         let node: NodeRecord = try network.record.node(name)
-        guard network.isRunning(node) else { throw .notRunning(node: node.name) }
+        try network.requireReachable(node)
         _ = try await call(TestnetAPI.setClockSkew(skew), on: [node])
     }
 
     package func inquiry() throws(TestnetError) -> NetworkInquiry {
-        guard network.record.nodes.contains(where: network.isRunning) else { throw network.isDown }
+        try network.requireReachableNodes()
         return NetworkInquiry(
             network.record.nodes.map {
                 .init(
                     name: $0.name, address: $0.address, rpc: network.address(of: $0),
-                    absence: network.isRunning($0) ? nil : network.presence(of: $0).rawValue)
+                    absence: network.presence(of: $0) == .running ? nil : network.presence(of: $0).rawValue)
             }, verifying: verifier.verified)
     }
 
@@ -142,7 +141,7 @@ public struct FaultLab: Sendable {
 
     /// Whoever can be asked about faults: the rangers that run, or else the validators, who know less.
     public var observers: [NodeRecord] {
-        let running = network.record.nodes.filter { network.isRunning($0) }
+        let running = network.reachableNodes
         let rangers = running.filter { $0.role == .ranger }
         return rangers.isEmpty ? running : rangers
     }
@@ -228,12 +227,12 @@ public struct FaultLab: Sendable {
     /// What every observer has flagged, in their order, followed by the faults that only validators know.
     ///
     /// - Parameter requiringValidators: Whether a validator that does not respond is an error too.
-    /// - Throws: `.unanswered` if an observer does not answer, `.notRunning` if there is none.
+    /// - Throws: `.unanswered` if an observer does not answer, and if there is none.
     public func flags(requiringValidators: Bool = false) async throws(TestnetError) -> [Flag] {
         let observers = observers
-        guard !observers.isEmpty else { throw network.isDown }
+        guard !observers.isEmpty else { throw network.unavailable() }
         let validators: [NodeRecord] = network.record.council.filter {
-            network.isRunning($0) && !observers.contains($0)
+            network.presence(of: $0) == .running && !observers.contains($0)
         }
         let others: [Flag] = try await together(validators) { node throws(TestnetError) -> [Flag] in
             do throws(TestnetError) { return try await flags(of: node) } catch {
@@ -270,7 +269,8 @@ public struct FaultLab: Sendable {
         let holders: [String] = flags.filter { $0.id == match }.map(\.ranger)
         // A validator may have built the proof, and then only that one has the access list.
         let needsList: Bool = flags.contains { $0.id == match && $0.fault.rule == "accessListRoot" }
-        for node in network.record.nodes where holders.contains(node.name) || needsList && network.isRunning(node) {
+        for node in network.record.nodes
+        where holders.contains(node.name) || needsList && network.presence(of: node) == .running {
             answers += try await call(RangerAPI.explainFault(match), on: [node]).compactMap(\.self)
         }
         // Who still has the block's list of writes can name what differs.

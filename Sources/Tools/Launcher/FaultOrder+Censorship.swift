@@ -18,7 +18,7 @@ extension FaultOrder {
         var censors: [Address] = []
         for name in names {
             let node: NodeRecord = try network.record.node(name)
-            guard network.isRunning(node) else { throw .notRunning(node: name) }
+            try network.requireReachable(node)
             censors.append(node.address)
         }
         (censorship, node) = (CensorshipTarget(account: account, censors: censors), nil)

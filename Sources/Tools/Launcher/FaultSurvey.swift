@@ -13,9 +13,10 @@ extension FaultLab {
     ///
     /// - Throws: If the absence of a fault would mean nothing: no ranger is running, or a node lags or does not respond.
     public func survey() async throws(TestnetError) -> [Flag] {
-        let nodes = network.record.nodes.filter { network.isRunning($0) }
-        guard !nodes.isEmpty else { throw network.isDown }
-        guard nodes.contains(where: { $0.role == .ranger }) else { throw inconclusive("no ranger is running") }
+        let nodes = try network.requireReachableNodes()
+        guard nodes.contains(where: { $0.role == .ranger }) else {
+            throw inconclusive("no ranger \(network.absence(of: network.record.rangers))")
+        }
         let head: Height = try await call(EthAPI.blockNumber(), on: nodes).max() ?? 0
         let poll: Poll = Poll(every: Self.surveyInterval, atMost: Self.surveyDeadline)
         var checking: [NodeRecord] = nodes

@@ -11,10 +11,7 @@ extension NetworkView {
     ///
     /// - Returns: The new balance.
     package func fund(_ address: Address, with amount: UInt256) async throws(TestnetError) -> UInt256 {
-        guard record.nodes.contains(where: { isRunning($0) }) else {
-            throw .operation(
-                "cannot fund \(address)", reason: "no node is running; start the network with \(command("up"))")
-        }
+        try requireReachableNodes()
         let chain = chainClient()
         guard try rules().isForDevelopment else {
             try await Faucet(self, on: chain).pay([(address, amount)])

@@ -153,15 +153,14 @@ public struct Links: Sendable {
         seed: UInt64 = 0, _ body: (inout [Edge: Disturbance]) -> Void
     ) async throws(TestnetError) {
         try await network.refresh()
-        let running: [NodeRecord] = network.record.nodes.filter(network.isRunning)
-        guard !running.isEmpty else { throw network.isDown }
+        try network.requireReachableNodes()
         let before: [Edge: Disturbance] = try network.linkFaults()
         var state: [Edge: Disturbance] = before
         body(&state)
         // Stored first, so that a node that starts meanwhile reads the new state.
         try await network.store(linkFaults: state.filter { $0.value != Disturbance() })
         do throws(TestnetError) {
-            _ = try await together((network.record.nodes + (twin.map { [$0] } ?? [])).filter(network.isRunning)) {
+            _ = try await together(network.reachable(network.record.nodes + (twin.map { [$0] } ?? []))) {
                 node throws(TestnetError) in
                 do throws(RPCClientError) { try await send(to: node, seed: seed) } catch {
                     throw .disobeyed(node, error)
@@ -205,7 +204,7 @@ public struct Links: Sendable {
     package var groups: [[NodeRecord]] {
         let cut: [Edge: Disturbance] = cut
         var groups: [[NodeRecord]] = []
-        for node in network.record.nodes where network.isRunning(node) {
+        for node in network.reachableNodes {
             let linked: [[NodeRecord]] = groups.filter {
                 $0.contains { cut[Edge($0.name, node.name)] == nil }
             }

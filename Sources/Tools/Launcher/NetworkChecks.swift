@@ -66,7 +66,7 @@ package struct NetworkChecks {
 
     /// Why these nodes could not all be checked, unless a finding says so.
     private func gap(in nodes: [NodeStatus]) -> String? {
-        if mayBeCutOff { return ConditionWords.outOfReach }
+        if mayBeCutOff { return ConditionWords.outOfReach(statuses) }
         let names: [String] = nodes.filter { $0.reach == .peersOnly }.map(\.node.name)
         return names.isEmpty ? nil : "running, but not reachable by JSON-RPC: \(names.enumeration)"
     }

@@ -106,7 +106,7 @@ public struct NetworkRollback: Sendable {
             )
         }
         guard !silent.isEmpty else { return }
-        guard statuses.contains(where: { $0.state != .stopped }) else { throw network.isDown }
+        guard statuses.contains(where: { $0.state != .stopped }) else { throw network.unavailable() }
         throw .operation(
             "cannot tell whether a node has halted",
             reason: "no response from \(silent.enumeration); see \(network.command("status"))")
@@ -146,8 +146,7 @@ public struct NetworkRollback: Sendable {
                 running.filter { !guilty.contains($0) } + running.filter(guilty.contains)
             ).first
         else {
-            throw .operation(
-                "cannot roll back", reason: "no node is running; start the network with \(network.command("up"))")
+            throw network.unavailable()
         }
         let chain: ChainClient = network.chainClient(of: guide, timeout: Self.deadline)
         do throws(ChainError) {

@@ -8,11 +8,6 @@ extension NetworkView {
     /// `arguments` as a command for this network that people can paste, between the marks that set it apart in a text.
     package func command(_ arguments: String) -> String { "`\(location.command(arguments))`" }
 
-    /// What to say to whoever asks something of a network without a single process.
-    package var isDown: TestnetError {
-        .operation("the network is not running", reason: "start it with \(command("up"))")
-    }
-
     /// Asks again and again, until something is there.
     ///
     /// - Parameters:

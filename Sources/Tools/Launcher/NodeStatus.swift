@@ -227,7 +227,7 @@ public final class StatusReader: Sendable {
         guard status.state == .running, let client = clients[node.name] else { return status }
         do throws(RPCClientError) {
             try await Self.ask(client, &status)
-            if node.role == .ranger || !network.record.rangers.contains(where: network.isRunning) {
+            if node.role == .ranger || network.reachable(network.record.rangers).isEmpty {
                 let request: RPCRequest<[ValidatorConduct]> = RangerAPI.conduct()
                 status.conduct = try await client.mixedBatch([request.raw]).valueUnlessRefused(of: request)
             }

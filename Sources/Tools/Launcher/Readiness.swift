@@ -154,7 +154,7 @@ extension NetworkView {
 
     /// Whether a node reaches the others' present block within the timeout.
     package func catchesUp(_ node: NodeRecord, within timeout: Duration) async -> Bool {
-        let others: [NodeRecord] = record.nodes.filter { $0 != node && isRunning($0) }
+        let others: [NodeRecord] = record.nodes.filter { $0 != node && presence(of: $0) == .running }
         let targets: [Position] = await positions(of: others, timeout: timeout).compactMap(\.self)
         guard !targets.isEmpty else { return false }
         // A barrier would also wait for every other node, and fail at the timeout. A long sync is no failure here.
@@ -167,7 +167,7 @@ extension NetworkView {
     /// The block that resumed nodes must reach. The head of a node that has missed a rollback does not count, because the
     /// chain may never be that long again.
     func heightToAwait(afterStarting started: [NodeRecord], newBlocks: Height) async throws(TestnetError) -> Height {
-        let running: [NodeRecord] = record.nodes.filter { started.contains($0) || isRunning($0) }
+        let running: [NodeRecord] = record.nodes.filter { started.contains($0) || presence(of: $0) == .running }
         // The barrier that follows reports a node that does not respond.
         let positions: [Position?] = await positions(of: running)
         let latest: Position? = positions.compactMap { $0 }.max { $1.isInLaterEra(than: $0) }

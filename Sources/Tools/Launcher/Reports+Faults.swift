@@ -16,7 +16,7 @@ extension Reports {
         let caution =
             isUnguarded
             ? [
-                "No ranger is running, so this list comes from the validators. They do not prove every "
+                "No ranger \(network.absence(of: network.record.rangers)), so this list comes from the validators. They do not prove every "
                     + "invalid block; \(network.command("logs")) shows the blocks that they reject."
             ] : []
         guard !flags.isEmpty else {

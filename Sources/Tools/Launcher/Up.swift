@@ -86,7 +86,7 @@ public struct Up: Sendable {
         // The next block may need the reserve committee. The router starts that, and takes the folder's lock for it.
         let (begin, deadline): (ContinuousClock.Instant, Duration) = (.now, try timeout(for: network))
         try await Plight.telling(of: network, report) { () throws(TestnetError) in
-            for ranger in network.record.rangers where network.isRunning(ranger) {
+            for ranger in network.reachable(network.record.rangers) {
                 guard let identity = network.process(ranger).identity else { continue }
                 try await Readiness(network: network, report: report)
                     .wait(for: ranger, identity, height: height, within: deadline)

@@ -79,7 +79,7 @@ package struct WatchFrame {
         }
         let hasRangers = statuses.contains { $0.ranger != nil }
         let faults = faultLines
-        let count = hasRangers ? "\(faults.count)" : "unknown (no ranger is running)"
+        let count = hasRangers ? "\(faults.count)" : "unknown (no ranger responds)"
         lines.append(Self.cut("faults: \(count)", columns, faults.isEmpty ? nil : .red))
         lines += faults.flatMap { Self.folded($0, columns) }.map { Self.cut($0, columns, .red) }
         lines += Reports.droppedProofs(statuses).map { Self.cut($0, columns) }

@@ -28,7 +28,7 @@ public struct LoadGenerator: Sendable {
         // What is sent to a validator behind a partition reaches no block.
         let connected: [NodeRecord] = Links(network).groups.first ?? []
         let targets = network.record.council.filter(connected.contains)
-        guard !targets.isEmpty else { throw .notRunning(node: "the council") }
+        guard !targets.isEmpty else { throw network.unavailable("the council", network.record.council) }
         // The load before may have left the node with seconds of work.
         let chain = network.chainClient(timeout: LoadOptions.drainDeadline)
 

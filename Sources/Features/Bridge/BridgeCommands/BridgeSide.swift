@@ -27,9 +27,11 @@ struct BridgeSide: Sendable {
     var name: String { "the \(role.rawValue) chain (\(chainID))" }
 
     init(_ role: Role, of network: any NetworkView) throws(ChainError) {
-        guard let node = network.record.nodes.first(where: network.isRunning) else {
+        guard let node = network.reachableNodes.first else {
+            let nodes: [NodeRecord] = network.record.nodes
             throw .failed(
-                "the \(role.rawValue) chain is not running", reason: "start it with \(network.command("up"))")
+                "the \(role.rawValue) chain \(network.mayRun(nodes) ? "cannot be reached" : "is not running")",
+                reason: network.remedy(for: nodes))
         }
         (self.role, self.network, url) = (role, network, node.url)
         chain = network.chainClient(preferring: node)
@@ -73,7 +75,7 @@ struct BridgeSide: Sendable {
     /// behind, so the other nodes are asked too.
     func messagesSent(to neighbor: UInt64, expected: UInt64) async throws(ChainError) -> UInt64 {
         var sent = try await chain.messageCounts(with: neighbor).sent
-        for node in network.record.nodes where sent < expected && network.isRunning(node) {
+        for node in network.reachableNodes where sent < expected {
             sent = max(
                 sent, try await network.chainClient(of: node).messageCounts(with: neighbor).sent
             )

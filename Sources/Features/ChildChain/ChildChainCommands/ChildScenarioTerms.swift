@@ -63,7 +63,7 @@ struct CreateChildAction: ScenarioAction {
 
     func perform(on network: ScenarioNetwork) async throws {
         let parent = try network.chain(child.parent)
-        guard let node = parent.record.nodes.first(where: parent.isRunning) else { throw parent.isDown }
+        let node: NodeRecord = try parent.requireReachableNodes()[0]
         var wishes = Up.Wishes()
         (wishes.council, wishes.rangers, wishes.blockTime, wishes.basePort) = (council, rangers, blockTime, 0)
         wishes.parentNode = node.url

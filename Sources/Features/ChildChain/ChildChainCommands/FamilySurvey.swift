@@ -47,8 +47,8 @@ package enum FamilySurvey {
     /// The nodes notice the absence of relayers only later, when work is overdue.
     static func healthChecks(of network: any NetworkView) -> [HealthCheck] {
         let relayers: [NodeRecord] = relayers(of: network)
-        guard let first = relayers.first, !relayers.contains(where: network.isRunning) else { return [] }
-        guard !relayers.contains(where: { network.presence(of: $0) == .unreachable }) else {
+        guard let first = relayers.first, network.reachable(relayers).isEmpty else { return [] }
+        guard !network.mayRun(relayers) else {
             return [HealthCheck(LinkMonitor.checkName, inconclusive: "no relayer responds")]
         }
         let finding = HealthFinding(
@@ -62,7 +62,7 @@ package enum FamilySurvey {
     private static func answers<Value: Sendable>(
         _ request: RPCRequest<Value>, of network: any NetworkView
     ) async -> [Value] {
-        let nodes = network.record.nodes.filter { network.isRunning($0) }
+        let nodes = network.reachableNodes
         // The work for each node throws nothing.
         let answers = try? await together(nodes) { node throws(TestnetError) -> Value? in
             let client = network.client(node)
@@ -79,12 +79,15 @@ package enum FamilySurvey {
         let found = answers.first { $0.problem != nil } ?? answers.first
         let relayers: [NodeRecord] = relayers(of: network)
         guard var parent = found, let first = relayers.first else { return found }
-        let running = relayers.filter(network.isRunning)
+        let running = network.reachable(relayers)
         var lags: [Height] = []
         for relayer in running { if let lag = await lag(of: relayer, in: network) { lags.append(lag) } }
         if running.isEmpty {
-            let subject = relayers.count == 1 ? "the relayer \(first.name) is not" : "none of the relayers is"
-            parent.problem = "\(subject) running. Start it: \(network.command("start \(first.name)"))"
+            let absence: String =
+                relayers.count == 1
+                ? "the relayer \(network.describePresence(of: first))"
+                : "none of the relayers \(network.absence(of: relayers))"
+            parent.problem = "\(absence): \(network.remedy(for: first))"
         } else if parent.problem == nil, lags.allSatisfy({ $0 > lagMax }) {
             let names = running.map(\.name).enumeration
             parent.problem =

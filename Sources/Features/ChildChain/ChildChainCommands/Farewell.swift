@@ -54,7 +54,7 @@ struct Farewell {
             try await parent.registration(of: network.record.chainID) != nil
         else { return nil }
         (self.network, self.parent, self.isParentDeleted) = (network, parent, isParentDeleted)
-        node = network.record.nodes.last(where: network.isRunning) ?? network.record.nodes[0]
+        node = network.reachableNodes.last ?? network.record.nodes[0]
         child = ChainClient([RPCAddress(node.rpc)], chainID: network.record.chainID)
         let wallet = HDWallet(mnemonic: network.record.mnemonic)
         // Who makes blocks has tips.
@@ -138,7 +138,8 @@ struct Farewell {
 
     private func requireRunningNode() throws(TestnetError) {
         guard network.runningNodes.isEmpty else { return }
-        throw .operation("none of its nodes is running", reason: "start them with \(network.command("up"))")
+        let nodes: [NodeRecord] = network.record.nodes
+        throw .operation("none of its nodes \(network.absence(of: nodes))", reason: network.remedy(for: nodes))
     }
 
     /// Every block mints more, so the balances are settled only once the chain is closed. One node then proves them.
@@ -248,7 +249,8 @@ struct Farewell {
 
     /// Names the stopped nodes, one of which may be the relayer.
     private var startAdvice: String {
-        let stopped: [String] = network.record.nodes.filter { !network.isRunning($0) }.map(\.name)
+        let stopped: [String] = network.record.nodes.filter { [.stopped, .paused].contains(network.presence(of: $0)) }
+            .map(\.name)
         return stopped.isEmpty ? "" : ". Start \(stopped.enumeration) with \(network.command("up"))"
     }
 

@@ -33,12 +33,12 @@ struct CourtPlaceOptions: ParsableArguments {
         }
     }
 
-    func nodes() throws -> [RPCAddress] {
+    func nodes() async throws -> [RPCAddress] {
         guard rpc.isEmpty else {
             return try rpc.map { try RPCAddress(option: "rpc-url", $0).authorized(by: RPCToken.fromEnvironment()) }
         }
-        let network = try folder.network()
-        guard network.record.nodes.contains(where: network.isRunning) else { throw network.isDown }
+        let network: any NetworkView = try await folder.network().observed()
+        try network.requireReachableNodes()
         return network.record.nodes.map(network.address)
     }
 
@@ -50,11 +50,12 @@ struct CourtPlaceOptions: ParsableArguments {
 
     /// - Throws: If no node responds, the chain has sealed an invalid block, or it has no court.
     func client() async throws -> ChainClient {
-        let nodes = try nodes()
+        let nodes = try await nodes()
         try await ChainClient.requireSoundChain(at: nodes)
         var options = ChainClient.Options()
         options.reportWait = { Console.complain("\($0)\n") }
-        let chain = rpc.isEmpty ? try folder.network().chainClient() : try await ChainClient(nodes, options)
+        let chain =
+            rpc.isEmpty ? try await folder.network().observed().chainClient() : try await ChainClient(nodes, options)
         try await chain.requireCourt()
         return chain
     }

@@ -81,7 +81,7 @@ struct PartyOptions: ParsableArguments {
     )
         async throws
     {
-        let nodes = try chain.place.nodes()
+        let nodes = try await chain.place.nodes()
         var settings = CourtAgentSettings(key: try chain.payer(usual), solving: solving)
         (settings.parts, settings.stepsMax) = (parts, limit.stepsMax)
         let daemon = CourtDaemon(settings, nodes: nodes, log: { say($0) }, warn: { Console.complain("\($0)\n") })

@@ -36,7 +36,7 @@ extension NetworkOptions {
     /// Runs `work`, and throws if the chain has no court, or has sealed an invalid block before or meanwhile.
     func withCourt<Value>(_ work: (ChainClient, any NetworkView) async throws -> Value) async throws -> Value {
         let network: any NetworkView = try await open()
-        if let local = network.local, !local.record.nodes.contains(where: local.isRunning) { throw local.isDown }
+        try network.requireReachableNodes()
         let chain: ChainClient = network.chainClient()
         try await ChainClient.requireSoundChain(at: chain.addresses)
         try await chain.requireCourt()

@@ -30,7 +30,7 @@ struct EconomySurvey: Sendable {
     /// What is to be said below the table of nodes; nothing where the chain has no economy, or no node runs.
     static func lines(of network: any NetworkView) async -> [String] {
         guard (try? network.rules().economy) != nil else { return [] }
-        guard network.record.nodes.contains(where: { network.isRunning($0) }) else { return [] }
+        guard !network.reachableNodes.isEmpty else { return [] }
         do throws(ChainError) {
             return try await EconomySurvey(network, on: network.chainClient(timeout: timeout)).lines
         } catch {

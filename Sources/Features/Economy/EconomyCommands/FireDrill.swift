@@ -34,10 +34,10 @@ struct FireDrill: Sendable {
                     "this chain has none. To create one that does: \(Invocation.testnet("up --economy --dir other"))")
         }
         let member = try name.map { (name) throws(TestnetError) in try network.record.node(name) }
-        guard let author = member ?? network.record.council.first(where: { network.isRunning($0) }) else {
-            throw network.isDown
+        guard let author = member ?? network.reachable(network.record.council).first else {
+            throw network.unavailable("the council", network.record.council)
         }
-        guard network.isRunning(author) else { throw .notRunning(node: author.name) }
+        try network.requireReachable(author)
         let chain = network.chainClient(preferring: author)
         let start = try await onChain { () throws(ChainError) in try await chain.height() }
         try await network.requestDrill(from: author)

@@ -26,7 +26,7 @@ struct PendingSlashing {
     /// - Parameter key: Of the account that owns the node's stake.
     /// - Returns: The height of a fault that nobody has claimed, because no ranger runs or its claim fails.
     func settle(sendingFrom key: AccountKey) async throws(TestnetError) -> Height? {
-        let ranger = network.record.rangers.first { network.isRunning($0) }
+        let ranger = network.reachable(network.record.rangers).first
         let faults = try await faults(knownTo: ranger)
         for attempt in 0..<(ranger == nil ? 0 : blocksMax) {
             guard try await unclaimed(among: faults) != nil else { return nil }

@@ -35,7 +35,7 @@ struct ReserveCommittee {
             let keys: [NodeKey] = try Self.privateKeys.load(file: path).map { try NodeKey($0) }
             guard try council(of: keys).hash == current else { return try council(of: keys) }
             // The shard is being stopped, or is down. Its reserve starts when it is back.
-            guard shard.record.rangers.contains(where: shard.isRunning) else { return try council(of: keys) }
+            guard !shard.reachable(shard.record.rangers).isEmpty else { return try council(of: keys) }
             let name: String = NetworkFolder.name(ofShard: number)
             var membership = Membership(shard, executable: try ThisProgram.path()) { report("\(name): \($0)") }
             try await membership.replaceValidators(by: keys)

@@ -27,7 +27,7 @@ extension Feature {
                 let shards = try ShardNetwork(around: network)
             else { return [] }
             let router: NetworkProcess = NetworkProcess(try shards.routerProcess, url: shards.routerURL) { executable in
-                guard !network.runningNodes.isEmpty else { throw network.isDown }
+                guard !network.runningNodes.isEmpty else { throw network.unavailable() }
                 try await shards.startRouter(executable: executable)
                 try await shards.waitUntilReady(shards.rules.count)
             }

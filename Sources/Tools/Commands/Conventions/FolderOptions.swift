@@ -119,7 +119,7 @@ package struct FolderOptions: ParsableArguments {
                 reason: "create it with `\(Invocation.testnet("prepare", in: folder.path))`, which says how to start it"
             )
         }
-        guard let node = parent.record.nodes.first(where: parent.isRunning) else { throw parent.isDown }
+        let node: NodeRecord = try parent.requireReachableNodes()[0]
         return node.url
     }
 

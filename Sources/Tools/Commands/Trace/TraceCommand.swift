@@ -46,7 +46,7 @@ struct TraceCommand: AsyncParsableCommand {
         for path in abi { try ABIFiles.add(path, to: &catalog) }
         if abi.isEmpty, !json { ABIFiles.addProject(to: &catalog) }
         let network: any NetworkView = try await options.open()
-        guard network.record.nodes.contains(where: network.isRunning) else { throw network.isDown }
+        try network.requireReachableNodes()
         let (name, home): (String?, any NetworkView) = try await locate(below: network)
         let chain: ChainClient = home.chainClient()
         let id: Hash32 = try .init(hex: hash)
@@ -81,7 +81,7 @@ struct TraceCommand: AsyncParsableCommand {
         let descendants: [(String?, any NetworkView)] = try network.descendantNames.map {
             ($0, try network.descendant($0))
         }
-        for (name, one) in [(nil, network)] + descendants where one.record.nodes.contains(where: one.isRunning) {
+        for (name, one) in [(nil, network)] + descendants where !one.reachableNodes.isEmpty {
             if try await one.chainClient().request(EthAPI.transaction(Hash32(hex: hash))) != nil { return (name, one) }
         }
         return (nil, network)

@@ -149,7 +149,7 @@ public struct Bench: Sendable {
     /// The ranger loses its data, and catches up with all that was sealed.
     private func sync(_ network: LocalNetwork) async throws(TestnetError) -> (height: Height, seconds: Double) {
         let (ranger, height) = (try network.record.node("rn1"), try await Snapshot(network).height)
-        if network.isRunning(ranger) { _ = try await network.stop(ranger) }
+        if network.presence(of: ranger) == .running { _ = try await network.stop(ranger) }
         let data = try configured { () throws(ConfigurationError) in
             try NodeConfiguration(file: network.folder.configPath(of: ranger.name)).dataDirectory
         }

@@ -21,6 +21,8 @@ struct Kubernetes {
 
     /// What the image runs as; the number stands in docker/Dockerfile.
     static let user: JSONValue = 999
+    /// Of the Service that leads to any node of a chain.
+    static let clientPort: Int64 = 8545
     /// Selects the whole tree in the kubectl commands that this program advises.
     private static let treeLabel: [String: JSONValue] = ["app.kubernetes.io/part-of": "firetower"]
     /// Of a ConfigMap or a Secret.
@@ -118,7 +120,7 @@ struct Kubernetes {
     private func clients(of chain: LocalNetwork) -> JSONValue {
         let spec: JSONValue = [
             "selector": labels(of: chain), "sessionAffinity": "ClientIP",
-            "ports": [["name": "rpc", "port": 8545, "targetPort": "rpc"]],
+            "ports": [["name": "rpc", "port": .integer(Self.clientPort), "targetPort": "rpc"]],
         ]
         return object("Service", PodFiles.application(of: chain), labels(of: chain), ["spec": spec])
     }

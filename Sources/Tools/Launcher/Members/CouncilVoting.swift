@@ -89,7 +89,7 @@ package struct CouncilVoting: Sendable {
             within: Self.startTimeout, every: Self.checkInterval, orSay: complaint, "it is not responding; \(advice)"
         ) { () throws(TestnetError) in
             try await network.refresh()
-            return network.isRunning(node)
+            return network.presence(of: node) == .running
         }
         let chain: ChainClient = network.chainClient(of: node)
         var reached: Height = 0

@@ -51,6 +51,7 @@ extension NetworkView {
         let head = statuses.compactMap(\.height).max() ?? 0
         let current = statuses.filter { ($0.height ?? 0) + Self.lagMax >= head }.map(\.node)
         guard let voice = current.first(where: { $0.role == .council }) ?? current.first else {
+            if reachableNodes.isEmpty, mayRun(record.nodes) { throw unavailable() }
             throw .operation(
                 "cannot \(purpose)",
                 reason: "no other node is responding; see \(command("status")), and start stopped nodes with "

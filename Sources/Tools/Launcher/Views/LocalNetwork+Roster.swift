@@ -74,11 +74,14 @@ extension LocalNetwork {
         guard await isSupervised() else { return self }
         let direct: RemoteNetwork = try unobserved()
         try await direct.refresh()
-        let reached: [NodeRecord] = record.nodes.filter(direct.isRunning)
+        let reached: [NodeRecord] = direct.reachableNodes
         guard reached.count < record.nodes.count else { return direct }
         // Outside the containers, only published or forwarded ports respond.
         let entries: [NodeRecord] = try record.nodes + (location.child == nil ? [] : chain(at: nil).record.nodes)
-        let silent: [Endpoint] = record.nodes.filter { direct.presence(of: $0) == .unreachable }.map(\.rpc)
+        // A forwarded port may lead to any pod, and only a pod can tell which others have stopped.
+        let isCluster: Bool = direct.supervisor.kind == .kubernetes
+        let silent: [Endpoint] = record.nodes.filter { !isCluster && direct.presence(of: $0) == .unreachable }.map(
+            \.rpc)
         let published: [Endpoint] = entries.map { Endpoint(host: Ports.host, port: $0.rpc.port) }
         let candidates: [Endpoint] = reached.isEmpty ? published.filter { !silent.contains($0) } : [reached[0].rpc]
         // The first usually responds. The others are asked together, so that frozen nodes cost one timeout.
@@ -87,7 +90,8 @@ extension LocalNetwork {
                 // If no node of this network has that port, the direct view reports why each node is absent.
                 try? await RemoteNetwork(through: RPCAddress(endpoint), local: self)
             }
-            for case let view? in views where record.nodes.count(where: view.isRunning) > reached.count { return view }
+            for case let view? in views where view.reachable(record.nodes).count >= reached.count + (isCluster ? 0 : 1)
+            { return view }
         }
         return direct
     }

@@ -15,7 +15,8 @@ extension LocalNetwork: NetworkView {
 
     /// Nodes on other hosts leave no process id, and count as running. `observed()` asks them.
     package func presence(of node: NodeRecord) -> NodePresence {
-        record.hosts == nil ? process(node).presence : .running
+        guard record.hosts == nil else { return .running }
+        return preparedSupervisor == nil ? process(node).presence : .unreachable
     }
 
     package func address(of node: NodeRecord) -> RPCAddress {

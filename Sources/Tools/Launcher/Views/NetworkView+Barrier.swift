@@ -54,7 +54,7 @@ extension NetworkView {
                 if candidates.isEmpty { throw TestnetError(error) }
             }
         }
-        throw isDown
+        throw unavailable()
     }
 }
 

@@ -11,7 +11,7 @@ extension NetworkView {
     package func chainClient(preferring preferred: NodeRecord? = nil, timeout: Duration = .seconds(30)) -> ChainClient {
         let connected: Set<String> = Set((Links(self).groups.first ?? []).map(\.name))
         func rank(_ node: NodeRecord) -> Int {
-            guard isRunning(node) else { return 4 }
+            guard presence(of: node) == .running else { return 4 }
             guard node.name != preferred?.name else { return 0 }
             return !connected.contains(node.name) ? 3 : node.role == .council ? 1 : 2
         }

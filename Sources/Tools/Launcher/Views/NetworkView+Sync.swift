@@ -12,7 +12,7 @@ extension NetworkView {
 
     /// A line for each, with its progress and the time left.
     package func syncProgress() async -> [String] {
-        let nodes: [NodeRecord] = record.nodes.filter(isRunning)
+        let nodes: [NodeRecord] = reachableNodes
         let reports: [PositionReport] = await positionReports(of: nodes, timeout: Self.syncQueryTimeout)
         guard let head = reports.compactMap(\.position).max(by: { ($0.era, $0.height) < ($1.era, $1.height) })?.height
         else { return [] }

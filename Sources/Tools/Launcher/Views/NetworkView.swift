@@ -54,8 +54,6 @@ extension NetworkView {
     /// The directory, if this process can also start and stop the nodes.
     package var launched: LocalNetwork? { supervisor.kind == .launcher ? local : nil }
 
-    package func isRunning(_ node: NodeRecord) -> Bool { presence(of: node) == .running }
-
     package func client(_ node: NodeRecord, timeout: Duration = .seconds(5)) -> RPCClient {
         RPCClient(address(of: node), timeout: timeout)
     }

@@ -16,7 +16,11 @@ enum PresenceProbe: Sendable {
     static let timeout: Duration = .seconds(3)
 
     /// Asks all nodes and services of all chains at the same time.
-    static func completing(_ roster: NetworkRoster, address: (NodeRecord) -> RPCAddress) async -> NetworkRoster {
+    ///
+    /// - Parameter hasDirectory: Whether this process has the network's directory, which no pod has.
+    static func completing(_ roster: NetworkRoster, hasDirectory: Bool, address: (NodeRecord) -> RPCAddress) async
+        -> NetworkRoster
+    {
         let asked: [[Task<PresenceProbe, Never>]] = roster.chains.map { chain in
             chain.record.nodes.map { node in Task { [address = address(node)] in await ask(node, at: address) } }
         }
@@ -24,21 +28,27 @@ enum PresenceProbe: Sendable {
             chain.services.map { service in Task { await ask(service) } }
         }
         var roster: NetworkRoster = roster
+        let supervisor: Supervisor.Kind = roster.supervisor.kind
         for (index, tasks) in asked.enumerated() {
             var probes: [PresenceProbe] = []
             for task in tasks { probes.append(await task.value) }
-            // Without a forwarded port, a refused connection says nothing about a pod.
-            if index == 0, roster.supervisor.kind == .kubernetes, roster.ownChain == nil,
-                !probes.contains(where: \.hasResponded)
-            {
-                return roster
+            func presence(_ probe: PresenceProbe, of address: Address) -> NodePresence {
+                switch (probe, supervisor) {
+                case (.responded, _): .running
+                // Outside a cluster, a failure shows only that no port is forwarded.
+                case (_, .kubernetes) where hasDirectory: .unreachable
+                // Unlike that of a container, a machine's name does not end with its process.
+                case (.unresolved, .other) where !probes.contains(where: \.hasResponded): .unreachable
+                default: probe.presence(of: address, among: probes)
+                }
             }
             roster.chains[index].links = probes.compactMap(\.links).max { $0.version < $1.version }
             for (node, probe) in zip(roster.chains[index].record.nodes, probes) {
-                roster.chains[index].presence[node.name] = probe.presence(of: node.address, among: probes)
+                roster.chains[index].presence[node.name] = presence(probe, of: node.address)
             }
             for (service, task) in zip(roster.chains[index].services, services[index]) {
-                roster.chains[index].presence[service.name] = await task.value.presence(of: .zero, among: probes)
+                roster.chains[index].presence[service.name] =
+                    service.isDisabled ? .stopped : presence(await task.value, of: .zero)
             }
         }
         return roster

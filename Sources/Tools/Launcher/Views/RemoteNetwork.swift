@@ -134,7 +134,8 @@ package struct RemoteNetwork: NetworkView {
             let fresh: NetworkRoster =
                 switch route {
                 case .through(let entry): try await Self.roster(at: entry)
-                case .direct(let load): await PresenceProbe.completing(try load()) { address(of: $0) }
+                case .direct(let load):
+                    await PresenceProbe.completing(try load(), hasDirectory: local != nil) { address(of: $0) }
                 }
             latest.roster.withLock { $0 = fresh }
         } catch {
@@ -194,7 +195,7 @@ package struct RemoteNetwork: NetworkView {
     package func store(linkFaults: Links.Faults) async throws(TestnetError) {
         guard var state = roster[location.child]?.links else { return try local?.store(linkFaults: linkFaults) ?? () }
         (state.version, state.faults) = (state.version + 1, linkFaults)
-        for node in record.nodes where isRunning(node) {
+        for node in reachableNodes {
             do { try await client(node).call(RosterAPI.storeLinks(state)) } catch {
                 // If the node allows no fault injection, it will also refuse to apply them.
                 if case .refused(let refusal) = error, refusal.code == RPCRefusal.unknownMethod { continue }

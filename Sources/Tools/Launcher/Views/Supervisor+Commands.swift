@@ -73,7 +73,9 @@ extension Supervisor {
         case .up: return [["apply", "--server-side", "--force-conflicts"] + manifest]
         case .start: return [scale(1)]
         case .down, .stop: return [scale(0)]
-        case .reset: return [["delete"] + (names.isEmpty ? manifest : objects("statefulset")), deleteData]
+        // By label, because the generated file may have been deleted with the directory.
+        case .reset where names.isEmpty: return [["delete"] + objects("all,secret,cm,pdb,pvc")]
+        case .reset: return [["delete"] + objects("statefulset"), deleteData]
         case .restart: return [["rollout", "restart"] + objects("statefulset")]
         case .kill: return [["delete"] + objects("pod") { "\($0)-0" } + ["--now"]]
         case .resync: return [scale(0), deleteData, scale(1)]

@@ -1,0 +1,73 @@
+internal import Primitives
+
+// A node that cannot be asked may still run, so commands take their words about it from here.
+extension NetworkView {
+    /// Those of these nodes that can be asked.
+    package func reachable(_ nodes: [NodeRecord]) -> [NodeRecord] { nodes.filter { presence(of: $0) == .running } }
+
+    package var reachableNodes: [NodeRecord] { reachable(record.nodes) }
+
+    /// - Returns: At least one node.
+    @discardableResult
+    package func requireReachableNodes() throws(TestnetError) -> [NodeRecord] {
+        let nodes: [NodeRecord] = reachableNodes
+        guard !nodes.isEmpty else { throw unavailable() }
+        return nodes
+    }
+
+    package func requireReachable(_ node: NodeRecord) throws(TestnetError) {
+        guard presence(of: node) != .running else { return }
+        throw .operation(describePresence(of: node), reason: remedy(for: node))
+    }
+
+    /// Such as "cn2 cannot be reached".
+    package func describePresence(of node: NodeRecord) -> String {
+        switch presence(of: node) {
+        case .running: "\(node.name) is running"
+        case .paused: "\(node.name) is paused"
+        case .stopped: "\(node.name) is not running"
+        case .unreachable: "\(node.name) cannot be reached"
+        }
+    }
+
+    /// What to do about a node that cannot be asked, as an imperative clause.
+    package func remedy(for node: NodeRecord) -> String {
+        switch presence(of: node) {
+        case .stopped: "run \(command("start \(node.name)"))"
+        case .paused: "run \(command("resume \(node.name)"))"
+        case .running, .unreachable: reachAdvice
+        }
+    }
+
+    /// Completes "no ranger …" for nodes of which none can be asked.
+    package func absence(of nodes: [NodeRecord]) -> String { mayRun(nodes) ? "can be reached" : "is running" }
+
+    /// What to do about these nodes, as an imperative clause.
+    package func remedy(for nodes: [NodeRecord]) -> String {
+        mayRun(nodes) ? reachAdvice : "start the nodes with \(command("up"))"
+    }
+
+    /// The error if none of the nodes can be asked.
+    package func unavailable(_ subject: String = "the network", _ nodes: [NodeRecord]? = nil) -> TestnetError {
+        mayRun(nodes ?? record.nodes)
+            ? .operation("\(subject) cannot be reached", reason: reachAdvice)
+            : .operation("\(subject) is not running", reason: "start it with \(command("up"))")
+    }
+
+    /// Whether any of these nodes is not known to be stopped or paused.
+    package func mayRun(_ nodes: [NodeRecord]) -> Bool {
+        nodes.contains { [.running, .unreachable].contains(presence(of: $0)) }
+    }
+
+    /// Makes this chain reachable from outside its cluster. Nil if this process is not outside one.
+    var forwardCommand: String? {
+        guard supervisor.kind == .kubernetes, let local, let port = record.nodes.first?.rpc.port else { return nil }
+        return "kubectl -n \(supervisor.namespace ?? Deployment.defaultNamespace) port-forward "
+            + "service/\(PodFiles.application(of: local)) \(port):\(Kubernetes.clientPort)"
+    }
+
+    private var reachAdvice: String {
+        guard let forwardCommand, reachableNodes.isEmpty else { return "see \(command("status"))" }
+        return "forward a port with `\(forwardCommand)`"
+    }
+}
