@@ -43,10 +43,9 @@ package struct NetworkChecks {
             HealthCheck(HealthCheck.chain, chain, inconclusive: gap(in: statuses)),
             HealthCheck(
                 HealthCheck.nodes, judged.compactMap(node) + clashes,
-                inconclusive: gap(in: statuses) ?? outdated(lacking: unlisted, of: "the council")),
+                inconclusive: gap(in: statuses) ?? outdated),
             HealthCheck(
-                HealthCheck.rangers, rangers.flatMap(ranger),
-                inconclusive: gap(in: rangers) ?? outdated(lacking: unlistedRangers, of: "the connected rangers")),
+                HealthCheck.rangers, rangers.flatMap(ranger) + outsiders, inconclusive: gap(in: rangers)),
         ] + conduct
     }
 
@@ -60,8 +59,17 @@ package struct NetworkChecks {
         return HealthCheck.conduct(of: accounts, named: name)
     }
 
-    private func outdated(lacking nodes: [Address], of group: String) -> String? {
-        nodes.isEmpty ? nil : "the roster is out of date, and lacks \(nodes.map(\.hex).enumeration) of \(group)"
+    private var outdated: String? {
+        unlisted.isEmpty
+            ? nil : "the roster is out of date, and lacks \(unlisted.map(\.hex).enumeration) of the council"
+    }
+
+    /// Anybody may run a ranger, so its presence must not change the network's status.
+    private var outsiders: [HealthFinding] {
+        unlistedRangers.map {
+            HealthFinding(
+                .rangerUnlisted, .notice, subject: $0.hex, "this peer is not in the roster, and was not checked")
+        }
     }
 
     /// Why these nodes could not all be checked, unless a finding says so.
@@ -127,6 +135,10 @@ package struct NetworkChecks {
         else { return nil }
         return RangerLag(blocks: top - height, seconds: newest - min(newest, since))
     }
+}
+
+extension HealthFinding.Code {
+    static let rangerUnlisted: Self = .init("ranger.unlisted")
 }
 
 extension LocalNetwork {

@@ -42,20 +42,19 @@ class OwnFiles(unittest.TestCase):
                     machines.stop(name)
                 check()
 
-    def test_a_ranger_that_the_roster_lacks_is_not_taken_for_healthy(self):
+    def test_a_ranger_that_the_roster_lacks_is_only_a_notice(self):
         with Network(council=1, rangers=2) as network, Machines(network):
             remote, node = Remote(network, network.url), network.nodes["cn1"]
             remote.wait()
             remote.run("status", "--check")
             path = network.directory / "cn1/cn1/roster.json"
-            current = path.read_text()
-            roster = json.loads(current)
+            roster = json.loads(path.read_text())
             ranger = roster["chains"][0]["nodes"].pop()
             path.write_text(json.dumps(roster))
-            self.assertEqual([remote.health(), verdict(node.ask("council_health"))], [("unknown", set())] * 2)
-            self.assertIn(ranger["address"].lower(), remote.run("status").lower())
-            path.write_text(current)
-            remote.run("status", "--check")
+            for report in (remote.json("status", "--check")[0]["health"], node.ask("council_health")):
+                self.assertEqual(verdict(report), ("healthy", set()))
+                unlisted = [one["subject"].lower() for one in report["findings"] if one["code"] == "ranger.unlisted"]
+                self.assertEqual(unlisted, [ranger["address"].lower()])
 
     def test_only_honest_nodes_serve_after_a_sealed_fault(self):
         with Network(rangers=1) as network, Machines(network) as machines:
