@@ -98,6 +98,9 @@ struct PrepareCommand: ResultCommand {
         if let compose { try Deployment.requireReplaceable(composeFile: compose) }
         let folder: NetworkFolder = options.folder
         let before: LocalNetwork? = try folder.holdsNetwork() ? LocalNetwork(folder) : nil
+        let (oldSettings, oldToken): ([String: JSONValue], String?) = (
+            try before?.startSettings() ?? [:], folder.rpcToken
+        )
         let inContainers: Bool =
             containers || compose != nil || (kubernetes != nil && wishes.merged.shards != nil)
             || (before?.record.supervisor != nil && before?.record.hosts == .byName)
@@ -112,13 +115,16 @@ struct PrepareCommand: ResultCommand {
         let child: SupervisedChild? = try SupervisedChild(options, wishes)
         let up = Up(folder, executable: try ThisProgram.path(), deadline: .zero)
         let network: LocalNetwork = try await child?.prepare(with: up) ?? up.prepare(wishes) { say($0) }
-        if inContainers || kubernetes != nil || network.isForContainers {
+        if inContainers || kubernetes != nil || network.isForContainers || folder.rpcToken != oldToken {
             try network.updateChildren(inContainers: inContainers)
         }
         try writeDeployment(isNew: before == nil && options.child == nil)
         try await child?.connect(network)
         for line in Reports.nodes(network) { say(line) }
-        try showNextSteps(for: LocalNetwork(folder), after: before?.record)
+        let needsRestart: Bool = try network.startSettings().contains {
+            oldSettings[$0.key, default: $0.value] != $0.value
+        }
+        try showNextSteps(for: LocalNetwork(folder), after: before?.record, needsRestart: needsRestart)
         return try network.overview()
     }
 
@@ -134,7 +140,7 @@ struct PrepareCommand: ResultCommand {
         }
     }
 
-    private func showNextSteps(for network: LocalNetwork, after before: NetworkRecord?) throws {
+    private func showNextSteps(for network: LocalNetwork, after before: NetworkRecord?, needsRestart: Bool) throws {
         let (folder, deployment): (NetworkFolder, Deployment) = (network.folder, .init(network.folder))
         let isCluster: Bool = network.record.supervisor?.kind == .kubernetes
         let added: [NodeRecord] = network.record.nodes.filter { !(before?.nodes ?? []).map(\.name).contains($0.name) }
@@ -143,6 +149,7 @@ struct PrepareCommand: ResultCommand {
         } else if !added.isEmpty, before != nil || options.child != nil {
             say("\nto start the new nodes, \(try deployment.advice(toStart: added.map(\.name), of: folder))")
         }
+        if needsRestart { say(try deployment.restartAdvice()) }
         for node in added where before != nil {
             let words: String = "add \(node.role == .council ? "validator" : "ranger") \(node.name)"
             say("once \(node.name) runs: \(Invocation.testnet(words, in: folder.path))")

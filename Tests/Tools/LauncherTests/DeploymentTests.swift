@@ -88,6 +88,43 @@ struct `The files for a supervisor` {
         #expect(throws: TestnetError.self) { try prepare { $0.council = 2 } }
     }
 
+    private var file: String { "\(temporary.path)/deployment.yaml" }
+
+    private func lines(with word: String) throws -> [Substring] {
+        try PodFiles.text(of: file).split(separator: "\n").filter { $0.contains(word) }
+    }
+
+    @Test(arguments: [Supervisor.Kind.compose, .kubernetes])
+    func `replace every container for a new token, and none for a new node`(kind: Supervisor.Kind) throws {
+        func digests() throws -> Set<Substring> {
+            try Deployment(folder).generate(file, for: kind, image: nil, namespace: nil, isNew: true)
+            return Set(try lines(with: kind == .compose ? "firetower.settings" : "firetower/settings"))
+        }
+        try prepare { $0.useContainers(in: folder) }
+        try addService("channel-bob")
+        let first = try digests()
+        try prepare { $0.council = 2 }
+        let grown = try digests()
+        #expect(first.count == 3 && grown.count == 4 && first.isSubset(of: grown))
+        try prepare {
+            $0.council = 2
+            $0.options[given: \.rpcToken] = .some("a-token-for-this-test")
+        }
+        let protected = try digests()
+        #expect(protected.count == 4 && protected.isDisjoint(with: grown))
+    }
+
+    @Test
+    func `keep the immutable fields that an earlier release has written`() throws {
+        try prepare()
+        try Deployment(folder).generate(file, for: .kubernetes, image: nil, namespace: nil, isNew: true)
+        #expect(try lines(with: "Parallel").count == 2)
+        let released: JSONValue = ["path": "../deployment.yaml", "image": "firetower", "labelsVolumes": true]
+        try SettingsFile.write(released.json(), to: "\(folder.path)/deployment.json")
+        try Deployment(folder).update()
+        #expect(try lines(with: "OrderedReady").count == 2)
+    }
+
     @Test
     func `never replace a Compose file that the user has written`() throws {
         try prepare { $0.useContainers(in: folder) }

@@ -30,7 +30,7 @@ struct ComposeFile {
             if let other = published.updateValue(workload.name, forKey: port) {
                 throw .operation("cannot publish port \(port) of \(workload.name)", reason: "\(other) has it too")
             }
-            services[workload.name] = service(workload)
+            services[workload.name] = try service(workload)
         }
         // With a name of its own, --remove-orphans cannot remove the containers of another file in this directory.
         let project: JSONValue = [
@@ -40,7 +40,7 @@ struct ComposeFile {
         return "\(Self.marker), and written again when the network's members change.\n" + project.yaml
     }
 
-    private func service(_ workload: Workload) -> JSONValue {
+    private func service(_ workload: Workload) throws(TestnetError) -> JSONValue {
         let config: String =
             "\(Self.mountPoint)/\(workload.chain.folder.prefix(below: root.folder))\(workload.member)/config.json"
         let directory: String = "/" + System.absolute(path).split(separator: "/").dropLast().joined(separator: "/")
@@ -54,7 +54,7 @@ struct ComposeFile {
             // Only their owner can read the keys. A rootless engine maps that user to 0:0.
             "user": .string("${FIRETOWER_USER:-\(geteuid()):\(getegid())}"),
             "ports": [.string("\(Ports.host):\(port):\(port)")], "restart": "unless-stopped",
-            "stop_grace_period": "30s",
+            "stop_grace_period": "30s", "labels": ["firetower.settings": .string(try workload.settingsDigest())],
         ]
         if workload.host != workload.name { fields["networks"] = ["default": ["aliases": [.string(workload.host)]]] }
         var test: [String] = ["CMD", "firetower", "ready"]

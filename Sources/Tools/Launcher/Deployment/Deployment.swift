@@ -10,12 +10,13 @@ package struct Deployment: Sendable {
         /// From the network's directory.
         var path: String = ""
         var image: String = "firetower"
-        var labelsVolumes: Bool = false
+        var layout: ClusterLayout = .init()
 
         static let format: JSONFormat<Self> = .object("DeploymentRecipe", blank: Self()) { fields in
             fields.required("path", \.path, .string)
             fields.required("image", \.image, .string)
-            fields.defaulted("labelsVolumes", \.labelsVolumes, .bool)
+            fields.defaulted("labelsVolumes", \.layout.labelsVolumes, .bool)
+            fields.defaulted("replacesUnreadyPods", \.layout.replacesUnreadyPods, .bool)
         }
     }
 
@@ -59,7 +60,7 @@ package struct Deployment: Sendable {
     package func generate(_ file: String, for kind: Supervisor.Kind, image: String?, namespace: String?, isNew: Bool)
         throws(TestnetError)
     {
-        var recipe: Recipe = try recipe() ?? Recipe(labelsVolumes: isNew)
+        var recipe: Recipe = try recipe() ?? Recipe(layout: isNew ? .current : ClusterLayout())
         (recipe.path, recipe.image) = (Self.path(of: file, from: folder.path), image ?? recipe.image)
         let last: Supervisor? = try folder.record().supervisor
         let space: String = namespace ?? last?.namespace ?? Self.defaultNamespace
@@ -80,7 +81,7 @@ package struct Deployment: Sendable {
                 supervisor.kind == .compose
                 ? try ComposeFile(root, image: output.recipe.image, path: output.file).yaml()
                 : try Kubernetes(
-                    root, image: output.recipe.image, supervisor: supervisor, labelsVolumes: output.recipe.labelsVolumes
+                    root, image: output.recipe.image, supervisor: supervisor, layout: output.recipe.layout
                 ).yaml()
             try configured { () throws(ConfigurationError) in
                 try SettingsFile.write(
@@ -130,6 +131,19 @@ package struct Deployment: Sendable {
         return supervisor.kind == .compose
             ? "docker compose -f \(file) up --wait --remove-orphans"
             : "kubectl -n \(supervisor.namespace ?? Self.defaultNamespace) apply --server-side -f \(file)"
+    }
+
+    /// What makes running processes use changed settings, as a sentence.
+    package func restartAdvice() throws(TestnetError) -> String {
+        guard try applyCommand() != nil, let recipe = try recipe() else {
+            let command: String? = NetworkLocation(of: folder).supervisorCommand("restart")
+            return "running nodes and services keep their old settings until you restart them with the new files"
+                + (command.map { ": \($0)" } ?? "")
+        }
+        guard try folder.record().supervisor?.kind == .kubernetes, !recipe.layout.replacesUnreadyPods else {
+            return "that command restarts the nodes with their new settings"
+        }
+        return "that command restarts the ready pods with their new settings; delete any pod that is not ready"
     }
 
     /// How to start these nodes or services of a chain, as an imperative clause.

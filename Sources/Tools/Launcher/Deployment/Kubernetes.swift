@@ -3,6 +3,15 @@ import Configuration
 import JSON
 internal import Primitives
 
+/// The fields that Kubernetes cannot change in an existing object. The defaults are what the first release wrote.
+struct ClusterLayout: Sendable {
+    var labelsVolumes: Bool = false
+    /// By default, a StatefulSet leaves a pod with its old settings for as long as it is not ready.
+    var replacesUnreadyPods: Bool = false
+
+    static let current: Self = .init(labelsVolumes: true, replacesUnreadyPods: true)
+}
+
 /// A chain tree as Kubernetes objects: each chain's genesis as a ConfigMap, and for each workload a Secret with its
 /// files, a Service that gives it a name, and a StatefulSet that keeps its data.
 ///
@@ -12,11 +21,13 @@ struct Kubernetes {
     /// The container image, as a registry or the cluster's machines know it.
     private let image: String
     private let supervisor: Supervisor
-    /// The volume template of a StatefulSet cannot change, and earlier releases wrote it without labels.
-    private let labelsVolumes: Bool
+    private let layout: ClusterLayout
 
-    init(_ root: LocalNetwork, image: String, supervisor: Supervisor = .init(.kubernetes), labelsVolumes: Bool = true) {
-        (self.root, self.image, self.supervisor, self.labelsVolumes) = (root, image, supervisor, labelsVolumes)
+    init(
+        _ root: LocalNetwork, image: String, supervisor: Supervisor = .init(.kubernetes),
+        layout: ClusterLayout = .current
+    ) {
+        (self.root, self.image, self.supervisor, self.layout) = (root, image, supervisor, layout)
     }
 
     /// What the image runs as; the number stands in docker/Dockerfile.
@@ -40,7 +51,7 @@ struct Kubernetes {
                 let data: JSONValue = try Self.data(files, of: "the Secret \(workload.name)")
                 objects += [
                     object("Secret", workload.name, labels(workload), ["stringData": data]), service(workload),
-                    statefulSet(workload, running: pod(workload, mounting: files.keys.sorted())),
+                    try statefulSet(workload, running: pod(workload, mounting: files.keys.sorted())),
                 ]
             }
             objects.append(clients(of: chain))
@@ -111,6 +122,7 @@ struct Kubernetes {
         var spec: JSONValue = ["selector": labels(workload), "ports": .array(ports)]
         // Peers must find each other to become ready. Only clients connect to the router.
         if workload.member != NetworkFolder.routerName {
+            // The name of a headless Service ends with its pod. Behind a cluster IP, a stopped node looks like a silent one.
             spec = spec.setting(["clusterIP": "None", "publishNotReadyAddresses": true])
         }
         return object("Service", workload.host, labels(workload), ["spec": spec])
@@ -134,14 +146,24 @@ struct Kubernetes {
             ["spec": ["maxUnavailable": .integer(Int64(tolerance)), "selector": ["matchLabels": council]]])
     }
 
-    private func statefulSet(_ workload: Workload, running pod: JSONValue) -> JSONValue {
-        let volume: JSONValue = labelsVolumes ? ["name": "data", "labels": .object(Self.treeLabel)] : ["name": "data"]
+    private func statefulSet(_ workload: Workload, running pod: JSONValue) throws(TestnetError) -> JSONValue {
+        let volume: JSONValue =
+            layout.labelsVolumes ? ["name": "data", "labels": .object(Self.treeLabel)] : ["name": "data"]
+        let metadata: JSONValue = [
+            "labels": labels(workload).setting(Self.treeLabel),
+            // The namespace is part of the host names that the node accepts.
+            "annotations": [
+                "firetower/settings": .string(try workload.settingsDigest()),
+                "firetower/namespace": .string(supervisor.namespace ?? Deployment.defaultNamespace),
+            ],
+        ]
         return object(
             "StatefulSet", workload.name, api: "apps/v1", labels(workload),
             [
                 "spec": [
                     "replicas": 1, "serviceName": .string(workload.name), "selector": ["matchLabels": labels(workload)],
-                    "template": ["metadata": ["labels": labels(workload).setting(Self.treeLabel)], "spec": pod],
+                    "podManagementPolicy": layout.replacesUnreadyPods ? "Parallel" : "OrderedReady",
+                    "template": ["metadata": metadata, "spec": pod],
                     "volumeClaimTemplates": [
                         [
                             "metadata": volume,
@@ -194,6 +216,9 @@ struct Kubernetes {
         case .router: arguments += ["--data", PodFiles.dataPath]
         case .service: arguments += ["--data-dir", "\(PodFiles.dataPath)/data"]
         }
+        // For commands that `kubectl exec` runs.
+        let url: JSONValue = .string("http://\(Ports.host):\(workload.ports[0].port)")
+        let environment: [JSONValue] = workload.node == nil ? [] : [["name": "FIRETOWER_RPC_URL", "value": url]]
         func probe(_ path: String, every seconds: Int64, failures: Int64) -> JSONValue {
             [
                 "httpGet": ["path": .string(path), "port": "rpc"], "periodSeconds": .integer(seconds),
@@ -202,7 +227,7 @@ struct Kubernetes {
         }
         return [
             "name": "node", "image": .string(image), "imagePullPolicy": "IfNotPresent",
-            "args": .texts(arguments),
+            "args": .texts(arguments), "env": .array(environment),
             "ports": .array(
                 workload.ports.map { ["name": .string($0.name), "containerPort": .integer(Int64($0.port))] }),
             // Executing blocks again after a crash may take long, and a restart would repeat that work.

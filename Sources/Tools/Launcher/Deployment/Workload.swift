@@ -1,5 +1,6 @@
 internal import Configuration
-internal import JSON
+internal import Crypto
+package import JSON
 internal import Primitives
 
 /// One process of a chain tree, as a container runs it. The files for Compose and Kubernetes are written from these.
@@ -63,6 +64,14 @@ extension NetworkFolder {
     /// The path from an ancestor's directory to this one, with a final slash. Empty for the same directory.
     func prefix(below ancestor: NetworkFolder) -> String { String("\(path)/".dropFirst(ancestor.path.count + 1)) }
 
+    /// A configuration without its peers, whose change needs no restart because a new node connects to the others.
+    fileprivate func settings(of member: String) throws(TestnetError) -> JSONValue {
+        let all: JSONValue = try configured { () throws(ConfigurationError) in
+            try JSONValue(file: configPath(of: member))
+        }
+        return all.setting(["peers": .null])
+    }
+
     func portsPath(of service: String) -> String { "\(directory(of: service))/\(ServicePorts.fileName)" }
 }
 
@@ -101,6 +110,15 @@ extension LocalNetwork {
         return all
     }
 
+    /// The settings that each node reads at its start, by its name. A node's directory may have moved to its machine.
+    package func startSettings() throws(TestnetError) -> [String: JSONValue] {
+        var all: [String: JSONValue] = [:]
+        for node in record.nodes where System.exists(folder.configPath(of: node.name)) {
+            all[node.name] = try folder.settings(of: node.name)
+        }
+        return all
+    }
+
     private func storedPorts(of service: String) throws(TestnetError) -> ServicePorts? {
         let path: String = folder.portsPath(of: service)
         guard System.exists(path) else { return nil }
@@ -115,4 +133,14 @@ extension LocalNetwork {
 extension Workload {
     /// Whether its feature's `down` has stopped it under the launcher. It then gets no container.
     var isDisabled: Bool { System.exists("\(chain.folder.directory(of: member))/disabled") }
+
+    /// Changes with the settings that the process reads at its start, so that the supervisor replaces its container.
+    func settingsDigest() throws(TestnetError) -> String {
+        // A service takes the token and the host names from the first node.
+        let source: String = (node ?? chain.record.nodes[0]).name
+        // More people can read the digest than the files. The key keeps them from testing guesses of the token.
+        let key: String = try PodFiles.text(of: chain.folder.keyPath(of: source))
+        let all: JSONValue = try [.string(key), chain.folder.settings(of: source), chain.folder.settings(of: member)]
+        return keccak256(all.json()).hex
+    }
 }
