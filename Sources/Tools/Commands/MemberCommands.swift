@@ -42,7 +42,9 @@ struct AddCommand: ResultCommand {
     }
 
     func result() async throws -> JSONValue {
-        let (network, executable): (any NetworkView, String) = (try await options.open(), try program.path())
+        let (opened, executable): (any NetworkView, String) = (try await options.open(), try program.path())
+        let network: any NetworkView = try await CouncilVoting(opened, hooks: []) { say($0) }.awaitRoster(
+            listing: nodes)
         try check(network)
         let progress: Task<Void, Never> = network.showSyncProgress()
         defer { progress.cancel() }

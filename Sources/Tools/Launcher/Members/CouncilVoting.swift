@@ -15,6 +15,8 @@ package struct CouncilVoting: Sendable {
 
     /// For a container that was started a moment ago.
     private static let startTimeout: Duration = .seconds(10)
+    /// A kubelet delivers a changed Secret after about a minute, and a new pod needs a volume and its image.
+    private static let clusterTimeout: Duration = .seconds(180)
     private static let checkInterval: Duration = .milliseconds(250)
 
     package init(_ network: any NetworkView, hooks: [MembershipHooks], report: @escaping @Sendable (String) -> Void) {
@@ -28,6 +30,26 @@ package struct CouncilVoting: Sendable {
                 reason: "this chain was created without membership votes; to start over with a new chain: "
                     + network.command("reset"))
         }
+    }
+
+    /// The network, once the pod that passes on the requests has these nodes in its roster.
+    package func awaitRoster(listing names: [String]) async throws(TestnetError) -> any NetworkView {
+        func missing() throws(TestnetError) -> [String] {
+            let listed: [NodeRecord] = try network.currentRoster()[network.location.child]?.record.nodes ?? []
+            return names.filter { name in !listed.contains { $0.name == name } }
+        }
+        guard network.supervisor.kind == .kubernetes, try !missing().isEmpty else { return network }
+        for name in names { _ = try network.local?.record.node(name) }
+        let awaited: String = try missing().enumeration
+        report("waiting for a roster with \(awaited), which reaches the pods about a minute after `kubectl apply`")
+        try await network.wait(
+            within: Self.clusterTimeout, every: .seconds(1), orSay: "cannot add \(awaited)",
+            "the roster has not arrived; check the name, and that the Kubernetes file has been applied"
+        ) { () throws(TestnetError) in
+            try await network.refresh()
+            return try missing().isEmpty
+        }
+        return try network.chain(at: network.location.child)
     }
 
     /// Gives a new node the funds and registrations that the nodes of the genesis have.
@@ -81,12 +103,18 @@ package struct CouncilVoting: Sendable {
     /// A validator without the chain would raise the quorum, and could not vote.
     package func waitUntilSynced(_ node: NodeRecord, to head: Height) async throws(TestnetError) {
         let complaint: String = "cannot add \(node.name)"
+        let isCluster: Bool = network.supervisor.kind == .kubernetes
         var advice: String = "start it"
-        if let folder = network.local?.folder {
+        if isCluster {
+            try network.requireReachableNodes()
+            advice = "see \(network.command("logs \(node.name)"))"
+            if network.presence(of: node) != .running { report("waiting for the pod of \(node.name)") }
+        } else if let folder = network.local?.folder {
             advice = try Deployment(folder).advice(toStart: [node.name], of: folder)
         }
         try await network.wait(
-            within: Self.startTimeout, every: Self.checkInterval, orSay: complaint, "it is not responding; \(advice)"
+            within: isCluster ? Self.clusterTimeout : Self.startTimeout, every: Self.checkInterval, orSay: complaint,
+            "it is not responding; \(advice)"
         ) { () throws(TestnetError) in
             try await network.refresh()
             return network.presence(of: node) == .running
