@@ -57,6 +57,7 @@ struct AddCommand: ResultCommand {
                 say(added.place)
                 all.append(added.json)
             }
+            await network.updateDisruptionBudget { say($0) }
             return ["added": .array(all)]
         }
     }

@@ -66,6 +66,7 @@ struct RecoverCommand: ResultCommand {
                 ? "block \(outcome.height + 1) reached \(outcome.nodes) after \(outcome.duration.seconds(digits: 2)) s"
                 : outcome.rollbackText)
         outcome.tellOfTransactions()
+        await network.updateDisruptionBudget { say($0) }
         for node in guilty where network.record.nodes.contains(node) {
             say("to add \(node.name) to the council again: \(network.command("add validator \(node.name)"))")
         }
@@ -86,13 +87,15 @@ struct RollbackCommand: ResultCommand {
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        let way = NetworkRollback(try await options.open())
+        let network: any NetworkView = try await options.open()
+        let way = NetworkRollback(network)
         let (height, keeps) = (height, keepTransactions)
         let outcome = try await interruptible { () throws(TestnetError) in
             try await way.rollBack(from: height, keepsTransactions: keeps)
         }
         say(outcome.rollbackText)
         outcome.tellOfTransactions()
+        await network.updateDisruptionBudget { say($0) }
         return .object(outcome.fields)
     }
 }

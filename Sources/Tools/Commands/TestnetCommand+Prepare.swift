@@ -119,6 +119,10 @@ struct PrepareCommand: ResultCommand {
             try network.updateChildren(inContainers: inContainers)
         }
         try writeDeployment(isNew: before == nil && options.child == nil)
+        if before?.record.supervisor?.kind == .kubernetes {
+            // The next steps name the command that applies it.
+            try await LocalNetwork(folder).observed().updateDisruptionBudget { _ in }
+        }
         try await child?.connect(network)
         for line in Reports.nodes(network) { say(line) }
         let needsRestart: Bool = try network.startSettings().contains {

@@ -1,3 +1,4 @@
+import Chain
 import Configuration
 import Fixtures
 import JSON
@@ -123,6 +124,20 @@ struct `The files for a supervisor` {
         try SettingsFile.write(released.json(), to: "\(folder.path)/deployment.json")
         try Deployment(folder).update()
         #expect(try lines(with: "OrderedReady").count == 2)
+    }
+
+    @Test
+    func `allow no eviction from a council that has shrunk to two`() throws {
+        let (network, deployment) = (try prepare { $0.council = 4 }, Deployment(folder))
+        try deployment.generate(file, for: .kubernetes, image: nil, namespace: nil, isNew: true)
+        let council = try network.genesis().council
+        #expect(try !deployment.follow(council, of: network))
+        #expect(try lines(with: "maxUnavailable") == ["  maxUnavailable: 1"])
+        let staying = network.record.council.suffix(2).map(\.address)
+        let smaller = try Council(council.members.filter { staying.contains($0.address) }, committeeSize: nil)
+        #expect(try network.disruptionBudget(for: smaller).validators == ["cn3", "cn4"])
+        #expect(try deployment.follow(smaller, of: network))
+        #expect(try lines(with: "maxUnavailable") == ["  maxUnavailable: 0"])
     }
 
     @Test

@@ -11,12 +11,15 @@ package struct Deployment: Sendable {
         var path: String = ""
         var image: String = "firetower"
         var layout: ClusterLayout = .init()
+        /// By the genesis hash, for each chain whose council has changed.
+        var budgets: [String: DisruptionBudget] = [:]
 
         static let format: JSONFormat<Self> = .object("DeploymentRecipe", blank: Self()) { fields in
             fields.required("path", \.path, .string)
             fields.required("image", \.image, .string)
             fields.defaulted("labelsVolumes", \.layout.labelsVolumes, .bool)
             fields.defaulted("replacesUnreadyPods", \.layout.replacesUnreadyPods, .bool)
+            fields.sparse("budgets", \.budgets, .dictionary(.string, DisruptionBudget.format))
         }
     }
 
@@ -65,6 +68,26 @@ package struct Deployment: Sendable {
         let last: Supervisor? = try folder.record().supervisor
         let space: String = namespace ?? last?.namespace ?? Self.defaultNamespace
         try write(Supervisor(kind, file: file, namespace: kind == .kubernetes ? space : nil), to: (file, recipe))
+        try store(recipe)
+    }
+
+    /// Writes the Kubernetes file with the disruption budget for this council.
+    ///
+    /// - Returns: Whether the budget has changed.
+    func follow(_ council: Council, of chain: LocalNetwork) throws(TestnetError) -> Bool {
+        guard var recipe = try recipe() else { return false }
+        let (old, new): (DisruptionBudget?, DisruptionBudget) = (
+            try chain.disruptionBudget(among: recipe.budgets), try chain.disruptionBudget(for: council)
+        )
+        // `apply` deletes no object, so a budget that exists must follow the council down to zero.
+        guard new != old, old != nil || new.tolerance > 0 else { return false }
+        recipe.budgets[chain.record.genesisHash.hex] = new
+        try store(recipe)
+        try update()
+        return true
+    }
+
+    private func store(_ recipe: Recipe) throws(TestnetError) {
         try configured { () throws(ConfigurationError) in
             try SettingsFile.write(recipe.json.json(pretty: true), to: recipePath)
         }
@@ -81,7 +104,8 @@ package struct Deployment: Sendable {
                 supervisor.kind == .compose
                 ? try ComposeFile(root, image: output.recipe.image, path: output.file).yaml()
                 : try Kubernetes(
-                    root, image: output.recipe.image, supervisor: supervisor, layout: output.recipe.layout
+                    root, image: output.recipe.image, supervisor: supervisor, layout: output.recipe.layout,
+                    budgets: output.recipe.budgets
                 ).yaml()
             try configured { () throws(ConfigurationError) in
                 try SettingsFile.write(

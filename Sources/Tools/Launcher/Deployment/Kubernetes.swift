@@ -22,12 +22,14 @@ struct Kubernetes {
     private let image: String
     private let supervisor: Supervisor
     private let layout: ClusterLayout
+    private let budgets: [String: DisruptionBudget]
 
     init(
         _ root: LocalNetwork, image: String, supervisor: Supervisor = .init(.kubernetes),
-        layout: ClusterLayout = .current
+        layout: ClusterLayout = .current, budgets: [String: DisruptionBudget] = [:]
     ) {
         (self.root, self.image, self.supervisor, self.layout) = (root, image, supervisor, layout)
+        self.budgets = budgets
     }
 
     /// What the image runs as; the number stands in docker/Dockerfile.
@@ -55,8 +57,8 @@ struct Kubernetes {
                 ]
             }
             objects.append(clients(of: chain))
-            if let budget = budget(of: chain, sparing: try chain.genesis().committee.faultTolerance) {
-                objects.append(budget)
+            if let budget = try chain.disruptionBudget(among: budgets), !budget.validators.isEmpty {
+                objects.append(object(for: budget, of: chain))
             }
         }
         return objects.map(\.yaml).joined(separator: "---\n")
@@ -137,13 +139,15 @@ struct Kubernetes {
         return object("Service", PodFiles.application(of: chain), labels(of: chain), ["spec": spec])
     }
 
-    /// Lets machines be emptied one after another without ending the council's quorum; nil where each member counts.
-    private func budget(of chain: LocalNetwork, sparing tolerance: Int) -> JSONValue? {
-        guard tolerance > 0 else { return nil }
-        let council: JSONValue = labels(of: chain).setting(["app.kubernetes.io/component": "council"])
+    /// Lets machines be emptied one after another without ending the council's quorum.
+    private func object(for budget: DisruptionBudget, of chain: LocalNetwork) -> JSONValue {
+        let members: JSONValue = [
+            "key": "app.kubernetes.io/instance", "operator": "In", "values": .texts(budget.validators),
+        ]
+        let council: JSONValue = ["matchLabels": labels(of: chain), "matchExpressions": [members]]
         return object(
             "PodDisruptionBudget", "\(PodFiles.application(of: chain))-council", api: "policy/v1", labels(of: chain),
-            ["spec": ["maxUnavailable": .integer(Int64(tolerance)), "selector": ["matchLabels": council]]])
+            ["spec": ["maxUnavailable": .integer(Int64(budget.tolerance)), "selector": council]])
     }
 
     private func statefulSet(_ workload: Workload, running pod: JSONValue) throws(TestnetError) -> JSONValue {

@@ -96,7 +96,10 @@ public struct Membership: Sendable {
         defer { _ = lock }
         network = try LocalNetwork(network.folder)
         let view: any NetworkView = try await network.observed()
-        guard network.record.stranger(name) == nil else { return try await council(view).voteOut(name) }
+        guard network.record.stranger(name) == nil else {
+            try await council(view).voteOut(name)
+            return await view.updateDisruptionBudget(report)
+        }
         let node = try network.record.node(name)
         guard network.relayers.map(\.node) != [node] else {
             throw .operation(
@@ -108,6 +111,7 @@ public struct Membership: Sendable {
         // Members may also have voted a ranger in, by JSON-RPC.
         if node.role == .council || view.launched == nil || network.runningNodes.contains(where: { $0 != node }) {
             try await council(view).voteOut(name)
+            await view.updateDisruptionBudget(report)
         }
         if view.launched != nil {
             report(try await network.process(node).stop().text(name))
