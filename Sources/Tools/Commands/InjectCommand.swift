@@ -267,6 +267,7 @@ struct InjectCommand: AsyncParsableCommand {
 
     private func prepare(_ name: String) async throws -> (Injection.Fault, FaultOrder, any NetworkView, FaultLookout) {
         let (fault, network): (Injection.Fault, any NetworkView) = try await (known(name), options.open())
+        try await network.awaitReplacedPods(of: node?.split(separator: ",").map(String.init) ?? [])
         let order: FaultOrder = try order(of: fault, in: network)
         var lookout: FaultLookout = try await FaultLookout(
             for: fault, at: order.level ?? fault.levels[0].rawValue, in: network)

@@ -1,4 +1,5 @@
 internal import Primitives
+internal import Waiting
 
 // A node that cannot be asked may still run, so commands take their words about it from here.
 extension NetworkView {
@@ -18,6 +19,21 @@ extension NetworkView {
     package func requireReachable(_ node: NodeRecord) throws(TestnetError) {
         guard presence(of: node) != .running else { return }
         throw .operation(describePresence(of: node), reason: remedy(for: node))
+    }
+
+    /// A cluster's DNS may return the old address of a replaced pod for 30 seconds.
+    private static var staleAddressTimeout: Duration { .seconds(45) }
+
+    /// Gives these nodes that time if a pod cannot reach them. The caller reports those that stay unreachable.
+    package func awaitReplacedPods(of names: [String]) async throws(TestnetError) {
+        var awaited: [String] {
+            record.nodes.filter { names.contains($0.name) && presence(of: $0) == .unreachable }.map(\.name)
+        }
+        guard supervisor.kind == .kubernetes, !reachableNodes.isEmpty, !awaited.isEmpty else { return }
+        Console.complain("waiting for \(awaited.enumeration), whose address may have changed\n")
+        // No event tells when a DNS cache expires.
+        let poll: Poll = .init(every: .seconds(1), atMost: Self.staleAddressTimeout)
+        while !awaited.isEmpty, await poll.next() { try await refresh() }
     }
 
     /// Such as "cn2 cannot be reached".
