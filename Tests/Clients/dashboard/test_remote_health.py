@@ -1,8 +1,15 @@
 """Checks health, readiness, barriers and the dashboard of nodes that share no file, through one node's port."""
 
 import json
+import re
+import select
 import signal
+import socket
+import socketserver
+import threading
 import unittest
+from contextlib import contextmanager, suppress
+from urllib.parse import urlsplit
 
 import requests
 
@@ -14,6 +21,30 @@ from support.remote import Machines, Remote
 
 def serving(network, names):
     return {name for name in names if requests.get(f"{network.nodes[name].url}/serving", timeout=30).ok}
+
+
+@contextmanager
+def ingress(url):
+    """Serves a node only below /chain/, and removes that prefix."""
+
+    class Handler(socketserver.BaseRequestHandler):
+        def handle(self):
+            with suppress(ConnectionError), socket.create_connection(("127.0.0.1", urlsplit(url).port)) as node:
+                while data := (source := select.select([self.request, node], [], [])[0][0]).recv(65536):
+                    if source is node:
+                        self.request.sendall(data)
+                    elif re.match(rb"(GET|POST) /(?!chain/)", data):
+                        return
+                    else:
+                        node.sendall(re.sub(rb"^(GET|POST) /chain/", rb"\1 /", data))
+
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler) as server:
+        server.daemon_threads = True
+        threading.Thread(target=server.serve_forever).start()
+        try:
+            yield f"http://127.0.0.1:{server.server_address[1]}/chain/"
+        finally:
+            server.shutdown()
 
 
 class OwnFiles(unittest.TestCase):
@@ -116,6 +147,13 @@ class Silence(unittest.TestCase):
 
 
 class OnePort(unittest.TestCase):
+    def test_the_dashboard_works_below_a_path(self):
+        with Network(council=1, rangers=1) as network, ingress(network.url) as url, Dashboard() as page:
+            page.open(url)
+            page.wait("all nodes run", lambda: page.nodes_in("running") == set(network.nodes))
+            page.find("#health[data-status=healthy]")
+            page.expect_clean_console()
+
     def test_the_dashboard_lists_rangers_and_injects(self):
         with Network(rangers=1, blockTime="500ms") as network, Machines(network) as machines, Dashboard() as page:
             url = network.nodes["cn2"].url

@@ -22,13 +22,16 @@ const subscribed = [
   ["faults", "ranger_subscribe"],
 ];
 
-const ownHost = new URLSearchParams(location.search).get("node") ?? location.host;
+const selectedHost = new URLSearchParams(location.search).get("node");
+/** An ingress may serve the node below a path, such as /chain/. */
+const prefix = selectedHost ? "" : new URL(".", location.href).pathname.replace(/^\/$/, "");
+const ownUrl = `${location.protocol}//${selectedHost ?? location.host}${prefix}`;
 
 export const connection = {
   /** The node that the dashboard was opened for. */
-  ownUrl: `${location.protocol}//${ownHost}`,
+  ownUrl,
   /** The node that the WebSocket is, or was last, connected to. */
-  url: `${location.protocol}//${ownHost}`,
+  url: ownUrl,
   isOpen: false,
   failures: 0,
   /**
@@ -57,7 +60,7 @@ const unrelayed = ["testnet_command", "eth_sendTransaction"];
 export async function useRoster(ownAddress) {
   // Nodes of earlier releases have none.
   const roster = (await post(connection.url, [["council_roster"]], surveyTimeout))[0]?.result;
-  Object.assign(connection, { isRelaying: Boolean(roster) && roster.supervisor.kind !== "launcher" });
+  Object.assign(connection, { isRelaying: Boolean(roster) && (prefix !== "" || roster.supervisor.kind !== "launcher") });
   relayPaths.clear();
   if (!connection.isRelaying) return;
   const { nodes } = roster.chains.find((/** @type {any} */ chain) => chain.path === roster.ownChain);
