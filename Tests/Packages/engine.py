@@ -108,11 +108,6 @@ def address(container: str) -> str:
     return inspect(container, "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}")
 
 
-def nft(container: str, rules: str) -> None:
-    """Changes the packet filter of a running container."""
-    run("nsenter", "--net", "--target", inspect(container, "{{.State.Pid}}"), "nft", rules)
-
-
 def skip_reason() -> str | None:
     if sys.platform != "linux" or os.geteuid() != 0:
         return "requires root on Linux"
@@ -124,14 +119,14 @@ def skip_reason() -> str | None:
     return None
 
 
-def import_program() -> None:
-    """Makes an image with the settings of docker/Dockerfile, but without Debian."""
-    files = {"/usr/bin/firetower": str(PROGRAM), "/bin/sh": "/bin/sh"}
-    for line in run("ldd", *files.values()).splitlines():
+def write_layer(archive: Path, programs: dict[str, str]) -> None:
+    """Writes the files of an image: these programs by their paths in it, and their libraries."""
+    files = dict(programs)
+    # ldd fails for a static program, which needs no library.
+    for line in attempt("ldd", *programs.values()).stdout.splitlines():
         if library := re.fullmatch(r"\s*(?:(\S+) => )?(/.*) \(0x\w+\)", line):
             # Only the loader is listed without a name, and it must keep its path.
             files[f"/usr/lib/{library[1]}" if library[1] else library[2]] = library[2]
-    archive = STATE / "root.tar"
     with tarfile.open(archive, "w", dereference=True) as tar:
         for path, source in files.items():
             tar.add(source, path)
@@ -139,6 +134,12 @@ def import_program() -> None:
             entry = tarfile.TarInfo(path.lstrip("/"))
             entry.type, entry.uid, entry.gid, entry.mode = tarfile.DIRTYPE, owner, owner, mode
             tar.addfile(entry)
+
+
+def import_program() -> None:
+    """Makes an image with the settings of docker/Dockerfile, but without Debian."""
+    archive = STATE / "root.tar"
+    write_layer(archive, {"/usr/bin/firetower": str(PROGRAM), "/bin/sh": "/bin/sh"})
     settings = [f"USER {USER}:{USER}", f"WORKDIR {WORKDIR}", 'ENTRYPOINT ["firetower"]', "ENV PATH=/usr/bin:/bin"]
     run("podman", "import", *(f"--change={setting}" for setting in settings), archive, IMAGE)
     archive.unlink()

@@ -14,6 +14,7 @@ Comments on the lines before a block control it:
     <!-- exit: 1 -->         the block must end with this exit code instead of 0
     <!-- varies: REGEX -->   also ignores these matches in the output, such as heights on a chain with timed blocks
     <!-- until: TEXT -->     leaves the block running, as in a second terminal, once it has printed TEXT
+    <!-- cluster -->         runs a block only beside the Kubernetes cluster of Tests/Packages/kubelet.py
 
 --show prints what each block has written. $FIRETOWER_NODE selects another build of the program.
 """
@@ -60,7 +61,7 @@ def blocks(text):
     """The blocks of a page that are run or saved."""
     for match in BLOCK.finditer(text):
         options = dict(re.findall(r"<!-- (\w+)(?:: (.*))? -->", match[1]))
-        if unknown := options.keys() - {"run", "file", "exit", "varies", "until"}:
+        if unknown := options.keys() - {"run", "file", "exit", "varies", "until", "cluster"}:
             raise ValueError(f"unknown instructions before a block: {sorted(unknown)}")
         if options or (match[2] in ("sh", "python") and match[4] is not None):
             yield Block(text.count("\n", 0, match.start()) + 1, match[2], match[3], match[4], options)
@@ -93,7 +94,7 @@ def execute(block, folder):
     return process.poll(), log.read_text("utf-8").replace(f"{folder}/work/", "")
 
 
-def run_page(page, folder, shows):
+def run_page(page, folder, shows, has_cluster):
     """Returns whether every example of the page holds."""
     for name in ("bin", "work/scripts"):
         (folder / name).mkdir(parents=True)
@@ -108,6 +109,8 @@ def run_page(page, folder, shows):
         "FIRETOWER_CACHE": str(folder / "cache")}
     holds = True
     for block in blocks(page.read_text("utf-8")):
+        if "cluster" in block.options and not has_cluster:
+            continue
         code, printed = execute(block, folder)
         until, place = block.options.get("until"), f"{page.name}:{block.line}"
         has_worked = code is None and until in printed if until else code == int(block.options.get("exit", 0))
@@ -126,10 +129,11 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--show", action="store_true")
     parser.add_argument("--isolated-in", type=pathlib.Path, help=argparse.SUPPRESS)
+    parser.add_argument("--cluster", action="store_true", help=argparse.SUPPRESS)
     parser.add_argument("paths", nargs="*", type=pathlib.Path, default=[REPOSITORY / "README.md", REPOSITORY / "docs"])
     options = parser.parse_args()
     if options.isolated_in:
-        return 0 if run_page(options.paths[0], options.isolated_in, options.show) else 1
+        return 0 if run_page(options.paths[0], options.isolated_in, options.show, options.cluster) else 1
     if sys.platform != "linux" or subprocess.run([*ISOLATED, "true"], check=False).returncode:
         print("requires Linux, `ip`, and permission to create namespaces")
         return SKIPPED
