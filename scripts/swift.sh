@@ -10,6 +10,8 @@ swift_signing_key=52BB7E3DE28A71BE22EC05FFEF80A866B47A981F
 swift_server=${FIRETOWER_SWIFT_SERVER:-https://download.swift.org}
 swift_keys=${FIRETOWER_SWIFT_SERVER:-https://www.swift.org}/keys/all-keys.asc
 os_release=/etc/os-release
+swift_alternatives="See https://www.swift.org/install for other ways to install it, or build Firetower in a container:"
+swift_alternatives+=" docker build -f docker/Dockerfile -t firetower ."
 
 # Makes sure that `swift` is there and new enough.
 require_swift() {
@@ -21,8 +23,8 @@ require_swift() {
     # A relative path does not count, says the XDG Base Directory Specification.
     case ${XDG_DATA_HOME:-} in /*) folder=$XDG_DATA_HOME/firetower ;; esac
     system=$(swift_system) ||
-        die "Swift $swift_wanted or newer is required, but swift.org has no build of $swift_release for this system." \
-            "See https://www.swift.org/install for other ways to install it, or use the container image in docker/"
+        die "Swift $swift_wanted or newer is required, but its downloads need x86-64 or arm64 with glibc 2.34" \
+            "(2.35 on Debian and Ubuntu). $swift_alternatives"
     local missing
     missing=$(missing_toolchain_packages)
     # shellcheck disable=SC2086 # names without spaces
@@ -43,25 +45,31 @@ require_swift() {
 is_wanted_swift() {
     local found
     found=$("$1" --version 2>/dev/null | sed -n 's/.*Swift version \([0-9][0-9]*\.[0-9][0-9]*\).*/\1/p' | head -n 1)
-    [ -n "$found" ] &&
-        [ "$(printf '%s\n%s\n' "$swift_wanted" "$found" | sort -t. -k1,1n -k2,2n | head -n 1)" = "$swift_wanted" ]
+    [ -n "$found" ] && is_at_least "$found" "$swift_wanted"
 }
 
-# What the downloads call this system, such as `ubuntu22.04-aarch64`. Fails where there is none for it.
+# is_at_least FOUND MINIMUM: compares two versions of the form MAJOR.MINOR.
+is_at_least() { [ "$(printf '%s\n%s\n' "$2" "$1" | sort -t. -k1,1n -k2,2n | head -n 1)" = "$2" ]; }
+
+# The download that is nearest to this system, such as `ubuntu22.04-aarch64`. Fails if none can run here.
+# It goes by the distribution's family and glibc, so that a new release needs no entry.
 swift_system() (
-    ID='' VERSION_ID=''
+    ID='' ID_LIKE='' system=''
     # shellcheck source=/dev/null
-    . "$os_release" 2>/dev/null || return 1
-    # Systems made from Ubuntu name its release; those after the last one that has a download run the same.
-    case ${UBUNTU_CODENAME:-$ID-${VERSION_ID%%.*}} in
-    jammy) system=ubuntu22.04 ;;
-    noble | oracular | plucky) system=ubuntu24.04 ;;
-    debian-12 | debian-13) system=debian12 ;;
-    fedora-39 | fedora-4[01]) system=fedora39 ;;
-    amzn-2) system=amazonlinux2 ;;
-    rhel-9 | centos-9 | rocky-9 | almalinux-9 | ol-9) system=ubi9 ;;
-    *) return 1 ;;
+    [ ! -r "$os_release" ] || . "$os_release"
+    glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null) || return 1
+    # Each download with the glibc that it was built for. The last one that can run is chosen.
+    case " $ID $ID_LIKE " in
+    *" ubuntu "*) downloads=(ubuntu22.04:2.35 ubuntu24.04:2.39) ;;
+    *" debian "*) downloads=(ubuntu22.04:2.35 debian12:2.36) ;;
+    " amzn "*) downloads=(amazonlinux2:2.26 ubi9:2.34) ;;
+    " fedora "*) downloads=(ubi9:2.34 fedora39:2.38) ;;
+    *) downloads=(ubi9:2.34) ;;
     esac
+    for download in "${downloads[@]}"; do
+        if is_at_least "${glibc#glibc }" "${download#*:}"; then system=${download%:*}; fi
+    done
+    [ -n "$system" ] || return 1
     case $(uname -m) in
     x86_64) echo "$system" ;;
     aarch64 | arm64) echo "$system-aarch64" ;;
@@ -110,13 +118,38 @@ install_swift() {
     rm -rf "$toolchain.new"
     mkdir "$toolchain.new"
     tar -xzf "$archive" -C "$toolchain.new" --strip-components=1 || die "cannot unpack $archive"
-    "$toolchain.new/usr/bin/swift" build --version >/dev/null ||
-        { rm -rf "$toolchain.new"; die "Swift $swift_release does not run on this system"; }
+    if ! { link_newer_libxml2 "$toolchain.new" && builds_programs "$toolchain.new"; }; then
+        rm -rf "$toolchain.new"
+        die "Swift $swift_release for $system does not run on this system; its error is above." \
+            "The download was kept at $archive. $swift_alternatives"
+    fi
     # On disk before it gets its name: after a power cut it is whole or not there.
     sync -f "$toolchain.new"
     mv "$toolchain.new" "$toolchain" || die "cannot create $toolchain"
     rm -f "$archive"
 }
+
+# libxml2 2.14 changed its file name, and SwiftPM does not start without the old one. The link is inside TOOLCHAIN, so
+# other programs do not see it.
+link_newer_libxml2() {
+    local toolchain=$1 directory
+    # Without the development package, builds_programs shows whether the library is missing.
+    pkg-config --exists libxml-2.0 || return 0
+    directory=$(pkg-config --variable=libdir libxml-2.0)
+    [ ! -e "$directory/libxml2.so.2" ] || return 0
+    mkdir -p "$toolchain/usr/lib/swift/linux" &&
+        ln -s "$directory/libxml2.so" "$toolchain/usr/lib/swift/linux/libxml2.so.2" &&
+        ln -s "$directory/libxml2.so" "$toolchain/usr/lib/libxml2.so.2"
+}
+
+# Whether SwiftPM of TOOLCHAIN starts, and its compiler makes a working program with this system's headers and linker.
+builds_programs() (
+    directory=$(mktemp -d "$1/trial.XXXXXX") || return 1
+    trap 'rm -rf "$directory"' EXIT
+    printf 'import Glibc\nprint(strlen("firetower"))\n' >"$directory/main.swift"
+    "$1/usr/bin/swift" build --version >/dev/null &&
+        "$1/usr/bin/swiftc" "$directory/main.swift" -o "$directory/main" >&2 && [ "$("$directory/main")" = 9 ]
+)
 
 in_megabytes() { echo "$(grouped "$((($1 + 999999) / 1000000))") MB"; }
 

@@ -20,6 +20,9 @@ REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 VERSION = "99.0.1"
 ARCHIVE = f"/swift-{VERSION}-release/debian12/swift-{VERSION}-RELEASE/swift-{VERSION}-RELEASE-debian12.tar.gz"
 KEYS = "/keys/all-keys.asc"
+SWIFT = f'#!/bin/sh\necho "Swift version {VERSION} (swift-{VERSION}-RELEASE)"\n'
+# Called as `swiftc SOURCE -o PROGRAM`.
+SWIFTC = '#!/bin/sh\necho "echo 9" >"$3" && chmod +x "$3"\n'
 
 
 class Server(http.server.ThreadingHTTPServer):
@@ -102,11 +105,12 @@ class Signer:
         self.home.cleanup()
 
 
-def packed(swift):
-    """An archive with `swift` as the compiler, beside 3 MB that do not pack."""
+def packed(swift=SWIFT, swiftc=SWIFTC):
+    """An archive with these two scripts, beside 3 MB that do not pack."""
     archive = io.BytesIO()
     with tarfile.open(fileobj=archive, mode="w:gz") as tar:
-        for name, content, mode in [("bin/swift", swift.encode(), 0o755), ("lib/filling", os.urandom(3_000_000), 0o644)]:
+        scripts = [("bin/swift", swift.encode(), 0o755), ("bin/swiftc", swiftc.encode(), 0o755)]
+        for name, content, mode in [*scripts, ("lib/filling", os.urandom(3_000_000), 0o644)]:
             member = tarfile.TarInfo(f"swift-{VERSION}-RELEASE-debian12/usr/{name}")
             member.size, member.mode = len(content), mode
             tar.addfile(member, io.BytesIO(content))
@@ -117,7 +121,7 @@ class Toolchain(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.signer, cls.stranger = Signer("releases"), Signer("somebody")
-        cls.archive = packed(f'#!/bin/sh\necho "Swift version {VERSION} (swift-{VERSION}-RELEASE)"\n')
+        cls.archive = packed()
         cls.signature = cls.signer.sign(cls.archive)
 
     @classmethod
@@ -132,6 +136,7 @@ class Toolchain(unittest.TestCase):
         self.installed = self.home / "firetower" / f"swift-{VERSION}"
         self.part = self.home / "firetower" / f"swift-{VERSION}.tar.gz"
         (self.home / "os-release").write_text('ID=debian\nVERSION_ID="12"\n')
+        self.getconf = "echo glibc 2.36"
         self.server = Server()
         self.addCleanup(self.server.server_close)
         self.addCleanup(self.server.shutdown)
@@ -146,6 +151,8 @@ class Toolchain(unittest.TestCase):
             swift_wanted=99.0 swift_release={VERSION} swift_signing_key={self.signer.fingerprint}
             os_release={self.home}/os-release
             uname() {{ if [ "$1" = -m ]; then echo x86_64; else command uname "$@"; fi; }}
+            getconf() {{ {self.getconf}; }}
+            export PKG_CONFIG_PATH={self.home}
             missing_toolchain_packages() {{ :; }}
             require_swift
             {then}
@@ -290,21 +297,51 @@ class Toolchain(unittest.TestCase):
         del self.server.files[ARCHIVE]
         self.expect_refused(self.start(), ARCHIVE)
 
-    def test_a_system_without_a_download_is_told_what_to_do(self):
-        for system in ["ID=alpine\nVERSION_ID=3.20\n", "ID=ubuntu\nVERSION_ID=20.04\nUBUNTU_CODENAME=focal\n", ""]:
-            (self.home / "os-release").write_text(system)
-            self.expect_refused(self.start(), "https://www.swift.org/install")
+    def test_a_toolchain_that_cannot_compile_is_not_installed_and_not_fetched_again(self):
+        archive = packed(swiftc="#!/bin/sh\necho no crt1.o >&2\nexit 1\n")
+        self.server.files |= {ARCHIVE: archive, ARCHIVE + ".sig": self.signer.sign(archive)}
+        for _ in range(2):
+            self.assertIn("no crt1.o", self.expect_refused(self.start(), "docker/Dockerfile"))
+        self.assertEqual(self.fetched(), [None])
 
-    def test_systems_have_the_names_of_the_downloads(self):
-        for system, name in {
-            'ID=ubuntu\nVERSION_ID="22.04"\nUBUNTU_CODENAME=jammy\n': "ubuntu22.04",
-            'ID=linuxmint\nVERSION_ID="22.1"\nUBUNTU_CODENAME=noble\n': "ubuntu24.04",
-            'ID="rhel"\nVERSION_ID="9.4"\n': "ubi9",
-            'ID="amzn"\nVERSION_ID="2"\n': "amazonlinux2",
-            "ID=fedora\nVERSION_ID=39\n": "fedora39",
-        }.items():
+    def libxml2_links(self, name):
+        """Installs on a system whose libxml2 has this file name, and returns the targets of the toolchain's links."""
+        (self.home / "libxml-2.0.pc").write_text(f"libdir={self.home}\nName: xml\nDescription: xml\nVersion: 2\n")
+        (self.home / name).touch()
+        (self.home / "libxml2.so").symlink_to(name)
+        self.expect_installed(self.start())
+        return {link.resolve().name for link in self.installed.rglob("libxml2.so.2")}
+
+    def test_a_newer_libxml2_is_linked_under_its_old_name(self):
+        self.assertEqual(self.libxml2_links("libxml2.so.16"), {"libxml2.so.16"})
+
+    def test_the_old_libxml2_needs_no_link(self):
+        self.assertEqual(self.libxml2_links("libxml2.so.2"), set())
+
+    def test_a_system_without_a_download_is_told_what_to_do(self):
+        for system, getconf in {"ID=alpine": "false", "ID=ubuntu": "echo glibc 2.31", "": "echo glibc 2.9"}.items():
             (self.home / "os-release").write_text(system)
-            script = f". scripts/lib.sh; os_release={self.home}/os-release; uname() {{ echo aarch64; }}; swift_system"
+            self.getconf = getconf
+            self.expect_refused(self.start(), "https://www.swift.org/install")
+        self.assertEqual(self.server.asked, [])
+
+    def test_a_system_gets_the_nearest_download(self):
+        for system, glibc, name in [
+            ("ID=ubuntu ID_LIKE=debian VERSION_ID=22.04", "2.35", "ubuntu22.04"),
+            ("ID=ubuntu ID_LIKE=debian VERSION_ID=26.04", "2.43", "ubuntu24.04"),
+            ('ID=linuxmint ID_LIKE="ubuntu debian"', "2.39", "ubuntu24.04"),
+            ("ID=debian", "2.42", "debian12"),
+            ("ID=rhel ID_LIKE=fedora VERSION_ID=9.4", "2.34", "ubi9"),
+            ("ID=rhel ID_LIKE=fedora VERSION_ID=10.0", "2.39", "ubi9"),
+            ("ID=amzn VERSION_ID=2", "2.26", "amazonlinux2"),
+            ("ID=amzn ID_LIKE=fedora VERSION_ID=2023", "2.34", "ubi9"),
+            ("ID=fedora VERSION_ID=39", "2.38", "fedora39"),
+            ("ID=fedora VERSION_ID=43", "2.42", "fedora39"),
+            ("ID=arch", "2.42", "ubi9"),
+        ]:
+            (self.home / "os-release").write_text(system)
+            script = f". scripts/lib.sh; os_release={self.home}/os-release; uname() {{ echo aarch64; }}; "
+            script += f"getconf() {{ echo glibc {glibc}; }}; swift_system"
             found = subprocess.run(["bash", "-c", script], cwd=REPOSITORY, text=True, stdout=subprocess.PIPE, check=True)
             self.assertEqual(found.stdout, f"{name}-aarch64\n")
 
