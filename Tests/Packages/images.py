@@ -9,6 +9,7 @@ Base images are made of this machine's packages and toolchain, under the names t
 """
 
 import argparse
+import fcntl
 import os
 import pathlib
 import re
@@ -18,6 +19,8 @@ import sys
 import tempfile
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
+DOCKERFILE = REPOSITORY / "docker/Dockerfile"
+TOOLCHAIN, DEBIAN = (f"docker.io/library/{name}" for name in re.findall(r"^FROM (\S+)", DOCKERFILE.read_text(), re.MULTILINE))
 # Kept between runs: making Debian takes minutes.
 STORE = REPOSITORY / ".build/images"
 # What the registry's image has beside the toolchain and this program uses.
@@ -86,17 +89,23 @@ def make_debian(name):
         buildah("commit", "--quiet", "--rm", container, name)
 
 
+def debian_image():
+    """Returns the name of Debian's image, which the first caller makes."""
+    STORE.mkdir(parents=True, exist_ok=True)
+    with (STORE / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not has_image(DEBIAN):
+            print("making Debian's image", flush=True)
+            make_debian(DEBIAN)
+    return DEBIAN
+
+
 def build_image(arguments, package):
-    dockerfile = REPOSITORY / "docker/Dockerfile"
-    toolchain, debian = re.findall(r"^FROM (\S+)", dockerfile.read_text(), re.MULTILINE)
-    debian = f"docker.io/library/{debian}"
-    if not has_image(debian):
-        print("making Debian's image", flush=True)
-        make_debian(debian)
-    options = ["--isolation", "chroot", "--format", "docker", "--pull-never", "--file", dockerfile, "--tag", "firetower"]
+    debian = debian_image()
+    options = ["--isolation", "chroot", "--format", "docker", "--pull-never", "--file", DOCKERFILE, "--tag", "firetower"]
     if arguments.compile:
         print("making the toolchain's image", flush=True)
-        for folder in make_toolchain(f"docker.io/library/{toolchain}", debian):
+        for folder in make_toolchain(TOOLCHAIN, debian):
             options += ["--volume", f"{folder}:{folder}:ro"]
     else:
         options += ["--build-context", f"build={package}"]
@@ -112,7 +121,6 @@ def main():
     arguments = parser.parse_args()
     if os.getuid() != 0:
         sys.exit("images: building and running the image requires root")
-    STORE.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="firetower-images-") as folder:
         package = arguments.package
         if not arguments.compile and not package:
