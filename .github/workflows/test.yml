@@ -46,3 +46,17 @@ jobs:
           name: test-logs-${{ matrix.architecture }}
           path: .build/test-logs
           include-hidden-files: true
+
+  macos:
+    name: macOS
+    runs-on: macos-26
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+      # The runner's default Xcode can be older than Swift 6.3.
+      - run: sudo xcode-select --switch "$(printf '%s\n' /Applications/Xcode_*.app | grep -vi beta | sort -V | tail -n 1)"
+      - run: brew install openssl@3 secp256k1 sqlite pkgconf
+      - name: Build
+        run: scripts/testnet --version
+      - name: Run the README's tour
+        run: python3 Tests/Scripts/tour.py TourTests.test_the_tour_of_the_readme_leaves_two_honest_validators
