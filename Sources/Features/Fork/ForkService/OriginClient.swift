@@ -55,7 +55,7 @@ final class OriginClient: Sendable {
         let refused: [Int] = calls.indices.filter { calls[$0].method.hasPrefix("klay_") && outcomes[$0].isUnsupported }
         guard !refused.isEmpty else { return outcomes }
         let renamed: [RawRequest] = refused.map {
-            RawRequest("kaia" + calls[$0].method.dropFirst("klay".count), parameters: calls[$0].parameters)
+            RawRequest(calls[$0].method.replacing("klay_", with: "kaia_"), parameters: calls[$0].parameters)
         }
         for (index, outcome) in zip(refused, await client.ask(renamed, retrying: policy)) where !outcome.isUnsupported {
             outcomes[index] = outcome
