@@ -69,10 +69,9 @@ extension Node {
             !forks.explains(other.hash, at: other.height)
         else { return }
         let isSibling = own.header.parentHash == other.header.parentHash
-        // What lies below is out of sight: then this is the lowest that can be shown.
-        guard isSibling || ranger.seals[other.height - 1] == nil else {
-            if let number { search(through: other.height - 1, at: number) }
-            return
+        // The sides have parted further down. If nobody can show where, this height proves the fork.
+        if !isSibling, ranger.seals[other.height - 1] != nil, let number {
+            return search(through: other.height - 1, at: number)
         }
         let fork = ChainFork(own: own, other: other, foundAt: now)
         forks.add(fork)

@@ -6,7 +6,7 @@ import unittest
 
 import rlp
 
-from support.client import wait_until
+from support.client import mined, wait_until
 from support.network import Network
 from support.paths import REPOSITORY
 
@@ -19,11 +19,13 @@ def bundle(proof: str, *genesis: str) -> str:
     return "0x" + bytes(rlp.encode([b"firetower/fault-bundle/1", decoded[0], decoded[1:], []])).hex()
 
 
-def unseen_fault(network):
+def unseen_fault(network, blocks_before=0):
     """Has an invalid block sealed, and returns its fault after restoring the files from before."""
     network.run("down")
     shutil.copytree(network.folder, network.directory / "before")
     network.run("up")
+    for _ in range(blocks_before):
+        mined(network.clients[0], network.clients[0].pay())
     network.run("inject", "hidden-mint", "--height", "+1", "--wait", "60s")
     ranger = network.clients[-1]
     wait_until("the proof", lambda: any(fault["sealed"] for fault in ranger("ranger_getFaults")))
@@ -58,3 +60,16 @@ class Submission(unittest.TestCase):
         network.run("down")
         network.run("up", check=False)
         self.assertEqual([one["id"] for one in network.faults()], [fault["id"]] * 2)
+
+    def test_a_proof_from_a_history_that_no_node_has_shows_a_fork(self):
+        network = self.enterContext(Network(validators=1, rangers=1))
+        fault = unseen_fault(network, blocks_before=1)
+        for _ in range(3):
+            mined(network.clients[0], network.clients[0].pay(value="0x2"))
+        network.clients[1]("ranger_submitFault", fault["proof"])
+        for node in network.clients:
+            wait_until("the halt", lambda: node("council_status")["stopped"])
+            stop = node("council_status")["stopped"]
+            self.assertEqual((stop["cause"], stop["height"]), ("fork", fault["height"]))
+        network.run("recover", "--keep-validators")
+        self.assertEqual(mined(network.clients[0], network.clients[0].pay())["status"], "0x1")
