@@ -40,7 +40,10 @@ struct KaiaBlock: Sendable {
 
     /// The fields that a receipt copies from its transaction.
     private static let repeatedFields: [String] =
-        KlaytnType.Field.allCases.map(\.rawValue) + ["nonce", "gas", "feePayer"]
+        KlaytnType.Field.allCases.map(\.rawValue) + [
+            "nonce", "gas", "feePayer", "type", "typeInt", "signatures", "feePayerSignatures", "senderTxHash",
+            "chainId", "accessList", "maxFeePerGas", "maxPriorityFeePerGas",
+        ]
 
     /// Checks the transactions. Their receipts are fetched only if this succeeds.
     static func content(of json: JSONValue, _ header: KaiaHeader) throws(BlockFlaw) -> Content {
@@ -57,7 +60,7 @@ struct KaiaBlock: Sendable {
                 guard try reader.required("hash", .hash) == hash else {
                     throw JSONMismatch("its fields hash to \(hash)")
                 }
-                try compare(reader, with: place(index, in: header) + [("from", envelope.recoveredSender?.hex)])
+                try compare(reader, with: place(index, in: header) + envelope.derivedFields)
                 // Repeating the last items of a binary tree can leave its root unchanged.
                 guard hashes.insert(hash).inserted else { throw JSONMismatch("it is in the block twice") }
                 encodings.append(envelope.encoding)
@@ -84,16 +87,25 @@ struct KaiaBlock: Sendable {
                 "it has \(receipts.count.counted("receipt")) for \(transactions.count.counted("transaction"))")
         }
         var (content, encodings): (Content, [Bytes]) = (content, [])
+        var logIndex: UInt64 = 0
         for (index, (receipt, transaction)) in zip(receipts, transactions).enumerated() {
             do throws(JSONMismatch) {
                 let reader: JSONReader = try .init(receipt)
-                try compare(reader, with: place(index, in: header) + [("transactionHash", transaction["hash"]?.string)])
-                try compare(reader, with: repeatedFields.map { ($0, transaction[$0]?.string) })
-                let logs: [Log] = try reader.items("logs", log) ?? []
+                let origin: [(String, JSONValue?)] =
+                    place(index, in: header) + [("transactionHash", transaction["hash"])]
+                try compare(reader, with: origin)
+                let logs: [Log] =
+                    try reader.items("logs") { json throws(JSONMismatch) in
+                        try compare(
+                            JSONReader(json), with: origin + [("logIndex", .quantity(logIndex)), ("removed", false)])
+                        logIndex += 1
+                        return try log(json)
+                    } ?? []
                 let gas: UInt256 = try reader.number("gasUsed")
                 let bloom: Bytes = try reader.required("logsBloom", .data)
                 let code: UInt256 = try reader.number(reader.has("txError") ? "txError" : "status")
                 try compare(reader, with: [("status", code == 1 ? "0x1" : "0x0")])
+                try compare(reader, with: try fields(from: JSONReader(transaction), succeeded: code == 1))
                 encodings.append(.list(of: [code.rlp, gas.rlp, bloom.rlp, .list(of: logs.map(\.rlp))]))
                 content.gasUsed = content.gasUsed &+ gas
                 content.bloom.formUnion(LogsBloom(logs))
@@ -116,18 +128,46 @@ struct KaiaBlock: Sendable {
             data: try reader.required("data", .data))
     }
 
-    private static func place(_ index: Int, in header: KaiaHeader) -> [(String, String?)] {
+    /// The fields of a receipt that its transaction determines.
+    private static func fields(from transaction: JSONReader, succeeded: Bool) throws(JSONMismatch) -> [(
+        String, JSONValue?
+    )] {
+        var known: [(String, JSONValue?)] = repeatedFields.map { ($0, transaction.fields[$0]) }
+        let type: UInt256 = try transaction.number("typeInt")
+        // Later types have no signed price, and nodes report either the cap or the price that was paid.
+        if type <= 0x7801 { known.append(("gasPrice", transaction.fields["gasPrice"])) }
+        let klaytn: KlaytnType? = type.asUInt64.flatMap { UInt8(exactly: $0) }.flatMap(KlaytnType.init(rawValue:))
+        let hasRecipient: Bool = transaction.has("to")
+        if !hasRecipient { known.append(("to", JSONValue.null)) }
+        if klaytn.map({ $0.purpose != .smartContractDeploy }) ?? hasRecipient {
+            known.append(("contractAddress", JSONValue.null))
+        } else if succeeded, !hasRecipient {
+            let seed: Bytes = .list(of: [
+                try transaction.required("from", .address).rlp, try transaction.number("nonce").rlp,
+            ])
+            known.append(("contractAddress", .string(Address(lastBytesOf: keccak256(seed)).hex)))
+        }
+        return known
+    }
+
+    private static func place(_ index: Int, in header: KaiaHeader) -> [(String, JSONValue?)] {
         [
-            ("blockHash", header.hash.hex), ("blockNumber", header.number.quantity),
-            ("transactionIndex", UInt64(index).quantity),
+            ("blockHash", .string(header.hash.hex)), ("blockNumber", .quantity(header.number)),
+            ("transactionIndex", .quantity(UInt64(index))),
         ]
     }
 
-    private static func compare(_ reader: JSONReader, with known: [(String, String?)]) throws(JSONMismatch) {
+    /// Versions differ in which fields they omit, and in which numbers they write in hex.
+    private static func compare(_ reader: JSONReader, with known: [(String, JSONValue?)]) throws(JSONMismatch) {
+        func text(_ value: JSONValue) -> String {
+            if case .number(let digits) = value, let number = UInt64(digits) { return text(.quantity(number)) }
+            return String(decoding: value.json(), as: UTF8.self)
+        }
         for case (let key, let expected?) in known {
-            guard let found = reader.fields[key]?.string, found != expected, found.lowercased() != expected.lowercased()
+            guard let found = reader.fields[key], found != expected,
+                text(found).lowercased() != text(expected).lowercased()
             else { continue }
-            throw reader.mismatch(key, expected: String(expected.prefix(JSONValue.echoedTextMax)))
+            throw reader.mismatch(key, expected: String(text(expected).prefix(JSONValue.echoedTextMax)))
         }
     }
 

@@ -8,7 +8,7 @@ import Primitives
 /// `Transaction` is not used for this, because it refuses keys, signatures and sizes that a Kaia block may contain.
 struct KaiaEnvelope {
     private let type: UInt64
-    private let payload: Bytes
+    private let items: [Bytes]
 
     private static let call: [String] = ["gas", "to", "value", "input"]
     private static let dynamicFee: [String] =
@@ -33,11 +33,11 @@ struct KaiaEnvelope {
             guard let signatures = reader.fields["signatures"]?.array, signatures.count == 1 else {
                 throw reader.mismatch("signatures", expected: "one signature")
             }
-            payload = .list(of: try Self.items(names, reader) + Self.items(["V", "R", "S"], JSONReader(signatures[0])))
+            items = try Self.items(names, reader) + Self.items(["V", "R", "S"], JSONReader(signatures[0]))
         } else if let klaytn = UInt8(exactly: type).flatMap(KlaytnType.init(rawValue:)) {
             let signatures: [String] = ["signatures"] + (klaytn.hasFeePayer ? ["feePayer", "feePayerSignatures"] : [])
             let names: [String] = ["nonce", "gasPrice", "gas"] + klaytn.fields.map(\.rawValue) + signatures
-            payload = .list(of: try Self.items(names, reader))
+            items = try Self.items(names, reader)
         } else {
             throw reader.mismatch("typeInt", expected: "a known transaction type")
         }
@@ -46,16 +46,33 @@ struct KaiaEnvelope {
     /// Whether the encoding of this type was confirmed on real blocks, so that a mismatch is the node's fault.
     static func isConfirmed(_ json: JSONValue) -> Bool {
         guard let type = try? type(in: JSONReader(json)) else { return true }
-        return [0, 0x7801, 0x7802].contains(type) || UInt8(exactly: type).flatMap(KlaytnType.init(rawValue:)) != nil
+        return confirmedName(of: type) != nil
+    }
+
+    private static func confirmedName(of type: UInt64) -> String? {
+        [0: "TxTypeLegacyTransaction", 0x7801: "TxTypeEthereumAccessList", 0x7802: "TxTypeEthereumDynamicFee"][type]
+            ?? UInt8(exactly: type).flatMap(KlaytnType.init(rawValue:))?.description
     }
 
     /// As in a block, where Ethereum's typed transactions have the prefix 0x78.
     var encoding: Bytes { (type > 0xff ? [0x78] : []) + unprefixed }
     var hash: Hash32 { keccak256(unprefixed) }
-    private var unprefixed: Bytes { (type == 0 ? [] : [UInt8(truncatingIfNeeded: type)]) + payload }
+    private var unprefixed: Bytes { (type == 0 ? [] : [UInt8(truncatingIfNeeded: type)]) + .list(of: items) }
+
+    /// The fields of the JSON that follow from the encoding; nil where the value is not known.
+    var derivedFields: [(String, JSONValue?)] {
+        let klaytn: KlaytnType? = UInt8(exactly: type).flatMap(KlaytnType.init(rawValue:))
+        var senderHash: Hash32 = hash
+        if let klaytn, klaytn.hasFeePayer {
+            senderHash = keccak256([klaytn.rawValue] + Bytes.list(of: items.dropLast(2)))
+        }
+        let name: String? = Self.confirmedName(of: type)
+        return [("from", recoveredSender?.hex), ("type", name), ("senderTxHash", name == nil ? nil : senderHash.hex)]
+            .map { ($0, $1.map(JSONValue.string)) }
+    }
 
     /// The sender of one of Ethereum's types, which is not a field of the encoding.
-    var recoveredSender: Address? {
+    private var recoveredSender: Address? {
         guard Self.ethereumFields[type] != nil, let transaction = try? Transaction(envelope: unprefixed),
             transaction.chainID != nil
         else { return nil }

@@ -97,6 +97,9 @@ struct AuditSubject {
             "whether transactions are valid: their account keys, nonces and fees",
             "stakes, the choice of the committee, the proposer's turn, rounds and the block period",
             "whether announced parameters match the votes; the BLS signature of RANDAO; blobs and blob gas",
+            "size, totalBlockScore, effectiveGasPrice, inputJSON, and the gasPrice of a transaction with a fee cap",
+            "the contractAddress of a failed deployment, and the sender of a transaction without a chain id",
+            "whether a node omits or adds a field that no hash covers",
         ]
     }
 
