@@ -94,6 +94,7 @@ public actor Follower {
         var silence = options.clock.now
         // Nodes in turn that brought nothing.
         var tried = 0
+        if case .kaia(let kaia) = network { for finding in kaia.findings { report(finding) } }
         if isComplete {
             do throws(Setback) { try await compareHistories() } catch { try await settle(error) }
         }

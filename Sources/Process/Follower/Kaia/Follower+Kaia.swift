@@ -14,7 +14,10 @@ extension Follower {
         let advised: KaiaWatch? = try await asking(source) { _ throws(RemoteFailure) in
             try await Self.resolvingDoubts(about: block, watch, node)
         }
-        if let advised { audit.trust(advised) }
+        if let advised {
+            if watch.sealers(of: block.header) == nil { try await requireNoRival(of: block.header, watch, source) }
+            audit.trust(advised)
+        }
         for flaw in audit.watch.flaws(of: block) {
             if let cause = flaw.doubt { throw .node(source, RemoteFailure(.unverifiable, "\(flaw.reason); \(cause)")) }
             guard flaw.kind == .rules else {
@@ -34,6 +37,22 @@ extension Follower {
             report(finding)
         }
         try await concede(prepared, source)
+    }
+
+    /// One node's word must not make a quorum for its block if another node's block has an equal or better claim.
+    private func requireNoRival(of header: KaiaHeader, _ watch: KaiaWatch, _ source: BlockSource) async throws(Setback)
+    {
+        for other in sources where other !== source {
+            guard let rival = await other.node.kaiaHeaders(header.number...header.number).first,
+                rival.parentHash == header.parentHash, rival.hash != header.hash
+            else { continue }
+            // If the node gives no values, its block is judged by ours.
+            let theirs: KaiaWatch? = try? await Self.resolvingDoubts(about: KaiaBlock(rival), watch, other.node)
+            guard (theirs ?? watch).sealers(of: rival) != nil else { continue }
+            let reason: String =
+                "its quorum depends on the answers of \(source.node.name), and \(other.node.name) has another block"
+            throw .node(source, RemoteFailure(.unverifiable, reason))
+        }
     }
 
     /// The watch with the node's answers, if the block has doubtful flaws and these answers remove them.

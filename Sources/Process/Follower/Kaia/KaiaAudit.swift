@@ -17,7 +17,8 @@ final class KaiaAudit: ChainAudit {
 
     init(_ network: KaiaNetwork, _ store: ForeignStore) throws(StorageError) {
         (self.network, self.store, watch) = (network, store, network.start)
-        guard let note = try store.note() else { return }
+        // Until a block has passed, nothing supports the values that an earlier run took from its nodes.
+        guard store.height >= watch.next, let note = try store.note() else { return }
         try decoding("the audit's progress record") {
             var decoder: RLPDecoder = .init(note)
             try watch.restore(from: &decoder)
@@ -71,7 +72,7 @@ final class KaiaAudit: ChainAudit {
                 proposer: $0, signers: header.committers(among: members).sorted(), round: 0, missed: [],
                 validators: members)
         }
-        tally.count(transactions: (try? block.content.get())?.transactionCount ?? 0, private: 0, seals)
+        tally.count(transactions: (try? block.content?.get())?.transactionCount ?? 0, private: 0, seals)
         watch.advance(to: header)
         return BlockConsequences(receipts: [], changes: StateChanges())
     }

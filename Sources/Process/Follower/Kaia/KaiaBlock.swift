@@ -34,7 +34,7 @@ struct KaiaBlock: Sendable {
     }
 
     let header: KaiaHeader
-    let content: Result<Content, BlockFlaw>
+    let content: Result<Content, BlockFlaw>?
     /// Set if the block may follow unknown rules.
     let caveat: String?
 
@@ -178,4 +178,9 @@ struct KaiaBlock: Sendable {
             kind: .answer, rule: root.rawValue, reason: reason, expected: "what the header commits to", found: reason,
             transaction: transaction["hash"]?.string.flatMap(Hash32.init(hexText:)))
     }
+}
+
+extension KaiaBlock {
+    /// A block whose content was not fetched.
+    init(_ header: KaiaHeader) { self.init(header: header, content: nil, caveat: nil) }
 }

@@ -35,6 +35,9 @@ struct KaiaCouncil: Sendable {
     /// The number of seals with which a node imports a block. Newer validators collect more, but no hardfork says so.
     static func quorum(of committee: Int) -> Int { max(1, 2 * ((committee + 2) / 3) - 1) }
 
+    /// Versions differ in whether the council of a block includes the effect of its vote on these addresses.
+    static func targets(in header: KaiaHeader) -> [Address] { Vote(header[.voteData])?.targets ?? [] }
+
     mutating func countVote(in header: KaiaHeader, under parameters: KaiaParameters) {
         if header.number.isMultiple(of: parameters.epoch) { ballots = [] }
         guard let vote = Vote(header[.voteData]) else { return }

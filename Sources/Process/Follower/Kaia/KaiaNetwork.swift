@@ -1,3 +1,4 @@
+import NodeAPI
 package import Primitives
 
 /// What an audit needs from the genesis file of a Klaytn or Kaia network.
@@ -52,6 +53,8 @@ public struct KaiaNetwork: Sendable {
     let start: KaiaWatch
     /// What was taken from a node to start, in sentences.
     package let trusted: [String]
+    /// About the nodes that altered the starting block.
+    private(set) var findings: [Discrepancy] = []
 
     package var genesis: KaiaGenesis { start.genesis }
 
@@ -61,53 +64,46 @@ public struct KaiaNetwork: Sendable {
     package init(
         _ genesis: KaiaGenesis, after height: Height, hash: Hash32?, from nodes: [RemoteNode], patience: Duration
     ) async throws(Doubt) {
-        var found: (watch: KaiaWatch, node: String)?
-        var failure: String = ""
+        var starts: [KaiaStart] = []
+        var failures: [String: String] = [:]
+        var expected: Hash32? = hash
         // A node is waited for only if no other one answers at once.
-        for attempts in [nodes, nodes.map { $0.retrying(within: patience) }] where found == nil {
+        for attempts in [nodes, nodes.map { $0.retrying(within: patience) }] where starts.isEmpty {
             for node in attempts {
                 do {
                     let header: KaiaHeader = try await node.kaiaHeader(at: height)
-                    if let expected = hash ?? found?.watch.parent.hash, expected != header.hash {
+                    if let expected, expected != header.hash {
                         throw Doubt(otherStart: header.hash, at: height, of: node.name, expected: expected)
                     }
-                    if found == nil { found = (try await Self.watch(genesis, after: header, node), node.name) }
+                    expected = header.hash
+                    starts.append(try await KaiaStart(header, of: genesis, from: node))
+                    failures[node.name] = nil
                 } catch let doubt as Doubt {
                     throw doubt
                 } catch {
-                    failure = "\(node.name): \(error)"
+                    failures[node.name] = "\(node.name): \(error)"
+                    guard let failure = error as? RemoteFailure, failure.kind == .malformed else { continue }
+                    findings.append(Discrepancy(failure, by: node.name, at: height))
                 }
             }
         }
-        guard let (watch, node) = found else {
-            throw Doubt(at: height, "no node returned this Klaytn or Kaia block and its council", cause: failure)
+        let ignored: String = failures.values.sorted().joined(separator: "; ")
+        guard !starts.isEmpty else {
+            throw Doubt(at: height, "no node returned this Klaytn or Kaia block and its council", cause: ignored)
         }
-        start = watch
+        start = try KaiaStart.watch(genesis, from: starts)
+        let origin: String = starts.map(\.node).joined(separator: ", ")
         if height == 0, genesis.extraData != nil {
             trusted = [
                 "the accounts of block 0: only its validators, time and parameters were compared with the genesis"
             ]
         } else {
             trusted = [
-                "block \(height) and its history: its hash comes from \(hash == nil ? node : "--from")",
-                "the council and the parameters at block \(height): they come from a node",
+                "block \(height) and its history: its hash comes from \(hash == nil ? origin : "--from")",
+                "the council and the parameters at block \(height): they come from \(origin)"
+                    + (ignored.isEmpty ? "" : ", and not from \(ignored)"),
             ]
         }
-    }
-
-    private static func watch(_ genesis: KaiaGenesis, after start: KaiaHeader, _ node: RemoteNode) async throws
-        -> KaiaWatch
-    {
-        let height: Height = start.number
-        guard height > 0 else { return try genesis.watch(from: start) }
-        guard let council = try await node.kaiaCouncil(at: height) else {
-            throw RemoteFailure(.absent, "it does not return the council of block \(height)")
-        }
-        let reported: KaiaParameters = try await node.kaiaParameters(at: height) ?? KaiaParameters { _ in nil }
-        let epochStart: Height = height - 1 - (height - 1) % genesis.parameters.updated(by: reported).epoch
-        // Without that block, a change that it announces is taken from the node when a block needs it.
-        let announcements: [KaiaHeader] = epochStart == 0 ? [] : await node.kaiaHeaders(epochStart...epochStart)
-        return KaiaWatch(genesis, after: start, council: council, parameters: reported, announcements: announcements)
     }
 }
 

@@ -154,8 +154,9 @@ struct KaiaWatch: Sendable {
     }
 
     private func contentFlaw(of block: KaiaBlock) -> BlockFlaw? {
+        guard let fetched = block.content else { return nil }
         let (header, content): (KaiaHeader, KaiaBlock.Content)
-        do { (header, content) = (block.header, try block.content.get()) } catch { return error }
+        do { (header, content) = (block.header, try fetched.get()) } catch { return error }
         if let kind = parameters.number(.rootKind), !content.rootKinds.contains(where: { $0.rawValue == kind }) {
             return Self.flaw("deriveShaImpl", "\(kind)", "\(content.rootKinds[0].rawValue)")
                 .doubted(parameterDoubt ?? "the nodes run with another deriveShaImpl than the genesis has")
