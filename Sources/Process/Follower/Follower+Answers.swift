@@ -10,10 +10,11 @@ struct ExecutedBlock {
 
 // What nodes answer about blocks that are right themselves.
 extension Follower {
-    private typealias Answer = Result<AnswerComparison.Outcome, RemoteFailure>
+    typealias Answer = Result<AnswerComparison.Outcome, RemoteFailure>
 
     /// Asks every node about the blocks that wait for it.
-    func compareAnswers() async {
+    func compareAnswers() async throws(Setback) {
+        if let audit = audit as? KaiaAudit { return try await compareKaiaNodes(audit) }
         let blocks = unasked
         unasked = []
         for source in sources where !blocks.isEmpty {
@@ -28,7 +29,7 @@ extension Follower {
         }
     }
 
-    private func take(_ answer: Answer, of source: BlockSource, about block: EthereumBlock) {
+    func take(_ answer: Answer, of source: BlockSource, about block: EthereumBlock) {
         let name = source.node.name
         switch answer {
         case .success(.same): break
@@ -77,10 +78,6 @@ extension Follower {
     ) async -> Answer {
         let node: RemoteNode = source.node.retrying(within: patience)
         do throws(RemoteFailure) {
-            if case .kaia = source.network {
-                guard !isOrigin else { return .success(.same) }
-                return .success(try await compareKaiaBlock(block.block.hash, at: block.block.header.number, with: node))
-            }
             if !isOrigin, try await node.hash(at: block.block.header.number) != block.block.hash {
                 return .success(.untold("it has a different block"))
             }

@@ -110,6 +110,9 @@ extension Follower {
 
     // MARK: History
 
+    /// Kaia has no rollbacks, so an invalid block still conflicts with another one of its height.
+    private var rejectedKaiaHeader: KaiaHeader? { (audit as? KaiaAudit)?.rejected?.header }
+
     /// Asks the other nodes for the last block that was checked.
     func compareHistories() async throws(Setback) {
         for (index, source) in sources.enumerated() {
@@ -127,13 +130,13 @@ extension Follower {
     /// Finds the first block of which the node tells another one than was checked here.
     ///
     /// - Returns: Whether there is one.
-    private func compareHistory(with source: BlockSource) async throws(Setback) -> Bool {
+    func compareHistory(with source: BlockSource, upTo limit: Height = .max) async throws(Setback) -> Bool {
         do throws(StorageError) {
             try audit.flush()
         } catch {
             throw .disk(error)
         }
-        var last = min(store.writtenHeight, audit.next - 1)
+        var last = min(rejectedKaiaHeader?.number ?? store.writtenHeight, audit.next - 1, limit)
         if source !== self.source {
             // One that is behind is asked for its own last block.
             last = min(last, try await asking(source) { source throws(RemoteFailure) in try await source.head() })
@@ -152,7 +155,7 @@ extension Follower {
         }
         guard let (ours, _) = try await difference(from: source, at: high) else { return false }
         let finding: Discrepancy = .init(historyAt: high, checked: ours, toldNow: theirs, by: source.node.name)
-        report(try await addingConflict(to: finding, source))
+        if let audit = audit as? KaiaAudit { try await judgeFork(finding, audit, source.node) } else { report(finding) }
         return true
     }
 
@@ -185,7 +188,7 @@ extension Follower {
         }
         let ours: Hash32?
         do throws(StorageError) {
-            ours = try store.hash(at: height)
+            ours = height == rejectedKaiaHeader?.number ? rejectedKaiaHeader?.hash : try store.hash(at: height)
         } catch {
             throw .disk(error)
         }

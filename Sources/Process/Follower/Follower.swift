@@ -25,7 +25,7 @@ public actor Follower {
     private var unreliable: Set<Int> = []
     /// By node, its latest block that cannot be verified.
     private var unverifiable: [ObjectIdentifier: Doubt] = [:]
-    private var findings: [Discrepancy] = []
+    private(set) var findings: [Discrepancy] = []
     private var known: Set<Discrepancy> = []
     /// Set when a block cannot be verified, which ends the audit.
     var doubt: Doubt?
@@ -115,6 +115,10 @@ public actor Follower {
                     current = usual
                 }
                 let interrupted = audit.next
+                // This must precede a change of the node that blocks come from.
+                if audit is KaiaAudit {
+                    do throws(Setback) { try await compareAnswers() } catch { try await settle(error) }
+                }
                 try await settle(error)
                 // A Kaia block also comes here when it only needed a node's answers, and it may be the last one.
                 if case .block = error, audit is KaiaAudit {
@@ -215,7 +219,7 @@ public actor Follower {
                 throw .node(source, error as? RemoteFailure ?? RemoteFailure(.silent, "\(error)"))
             }
             for block in blocks where !Task.isCancelled { try take(block, isNewest: block.height == target) }
-            await compareAnswers()
+            try await compareAnswers()
             progress = FollowProgress(
                 height: audit.next - 1, executed: store.height, written: store.writtenHeight, head: head,
                 firstState: audit.firstState)

@@ -4,9 +4,6 @@ import Storage
 
 // Who is to blame for a flaw of a Klaytn or Kaia block. Validators are blamed only for what they have signed.
 extension Follower {
-    /// The number of later blocks whose seals can vouch for a block with invalid seals.
-    private static let descendantsMax: Height = 16
-
     func judge(_ prepared: PreparedBlock, _ block: KaiaBlock, _ audit: KaiaAudit, _ source: BlockSource)
         async throws(Setback)
     {
@@ -20,23 +17,35 @@ extension Follower {
         }
         for flaw in audit.watch.flaws(of: block) {
             if let cause = flaw.doubt { throw .node(source, RemoteFailure(.unverifiable, "\(flaw.reason); \(cause)")) }
-            guard flaw.kind == .rules else {
-                report(Discrepancy(flaw, of: block.header, servedBy: node.name))
-                // An invented block must not enter the history, where its votes would change the council.
-                if flaw.kind == .seals, await !Self.isVouchedFor(block.header, audit.watch, node) {
-                    return turnToNextNode()
-                }
-                continue
-            }
-            let guilty: [Address] = flaw.isEnforced ? audit.quorum(of: prepared) ?? [] : []
-            var finding: Discrepancy = .init(flaw, of: prepared, sealedBy: guilty, toldBy: node.name)
-            if !guilty.isEmpty {
-                finding.bundle = try bundle(prepared, against: flaw)
-                try stop(at: prepared)
-            }
-            report(finding)
+            if try report(flaw, of: block, audit.watch, audit, node) { try stop(at: prepared) }
+            guard flaw.kind == .seals else { continue }
+            // An invented block must not enter the history, where its votes would change the council.
+            let signers: Set<Address> = await KaiaBranch(block.header, from: node).signers(
+                among: audit.watch.council.members)
+            if signers.count < audit.watch.quorum(for: block.header) { return turnToNextNode() }
         }
         try await concede(prepared, source)
+        try await compareKaiaNodes(audit)
+    }
+
+    /// - Returns: Whether validators are to blame.
+    func report(_ flaw: BlockFlaw, of block: KaiaBlock, _ watch: KaiaWatch, _ audit: KaiaAudit, _ node: RemoteNode)
+        throws(Setback) -> Bool
+    {
+        let header: KaiaHeader = block.header
+        guard flaw.kind == .rules else {
+            report(Discrepancy(flaw, of: header, servedBy: node.name))
+            return false
+        }
+        let guilty: [Address] = flaw.isEnforced ? watch.sealers(of: header) ?? [] : []
+        var finding: Discrepancy = .init(flaw, of: PreparedBlock(block), sealedBy: guilty, toldBy: node.name)
+        do throws(StorageError) {
+            if !guilty.isEmpty { finding.bundle = try audit.bundle([header], quorum: watch.quorum(for: header)) }
+        } catch {
+            throw .disk(error)
+        }
+        report(finding)
+        return !guilty.isEmpty
     }
 
     /// One node's word must not make a quorum for its block if another node's block has an equal or better claim.
@@ -71,47 +80,6 @@ extension Follower {
             if !isDoubtful(advised) { return advised }
         }
         return nil
-    }
-
-    /// Whether a quorum of the present council has sealed the block or its descendants.
-    private static func isVouchedFor(_ header: KaiaHeader, _ watch: KaiaWatch, _ node: RemoteNode) async -> Bool {
-        var (tip, signers) = (header.hash, header.committers(among: watch.council.members))
-        for child in await node.kaiaHeaders(header.number + 1...header.number + descendantsMax)
-        where child.parentHash == tip {
-            (tip, signers) = (child.hash, signers.union(child.committers(among: watch.council.members)))
-        }
-        return signers.count >= watch.quorum(for: header)
-    }
-
-    /// Turns a finding about a node's history into one about the council, if that history is sealed too.
-    func addingConflict(to finding: Discrepancy, _ source: BlockSource) async throws(Setback) -> Discrepancy {
-        guard let audit = audit as? KaiaAudit,
-            let rival = await source.node.kaiaHeaders(finding.height...finding.height).first,
-            rival.hash == finding.block
-        else { return finding }
-        var finding: Discrepancy = finding
-        do throws(StorageError) {
-            guard let conflict = try audit.conflict(with: rival) else { return finding }
-            (finding.rule, finding.guilty, finding.bundle) = (KaiaBundle.conflictRule, conflict.guilty, conflict.bundle)
-        } catch {
-            throw .disk(error)
-        }
-        finding.sentence =
-            "The council sealed two blocks at height \(finding.height): \(finding.expected), and \(finding.found), "
-            + "which \(finding.node) returned."
-        return finding
-    }
-
-    /// Checks another node's transactions and receipts of a verified block.
-    static func compareKaiaBlock(
-        _ hash: Hash32, at height: Height, with node: RemoteNode
-    ) async throws(RemoteFailure) -> AnswerComparison.Outcome {
-        guard let block = try await node.kaiaBlocks(height..<height + 1).first, block.header.hash == hash else {
-            return .untold("it has a different block")
-        }
-        guard case .failure(let flaw) = block.content else { return .same }
-        if let doubt = flaw.doubt { return .untold(doubt) }
-        throw RemoteFailure(.malformed, flaw.reason)
     }
 }
 

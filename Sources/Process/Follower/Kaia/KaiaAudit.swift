@@ -7,6 +7,8 @@ import Validation
 
 /// Audits a Klaytn or Kaia chain without executing it. Only the headers are stored, each with its council.
 final class KaiaAudit: ChainAudit {
+    typealias Record = (header: KaiaHeader, members: Set<Address>, quorum: Int)
+
     private let network: KaiaNetwork
     let store: ForeignStore
     private(set) var watch: KaiaWatch
@@ -14,6 +16,10 @@ final class KaiaAudit: ChainAudit {
     /// The first block that passed only with a node's answers, or 0.
     private var firstTrusting: Height = 0
     var isStopped: Bool = false
+    /// The invalid block at which storing has stopped.
+    private(set) var rejected: Record?
+    /// The blocks of the current batch, each with the watch that judged it, until the other nodes have been asked.
+    var uncompared: [(header: KaiaHeader, watch: KaiaWatch)] = []
 
     init(_ network: KaiaNetwork, _ store: ForeignStore) throws(StorageError) {
         (self.network, self.store, watch) = (network, store, network.start)
@@ -73,6 +79,8 @@ final class KaiaAudit: ChainAudit {
                 validators: members)
         }
         tally.count(transactions: (try? block.content?.get())?.transactionCount ?? 0, private: 0, seals)
+        if isStopped, rejected == nil { rejected = (header, watch.council.members, watch.quorum(for: header)) }
+        uncompared.append((header, watch))
         watch.advance(to: header)
         return BlockConsequences(receipts: [], changes: StateChanges())
     }
@@ -93,23 +101,26 @@ final class KaiaAudit: ChainAudit {
     // MARK: Evidence
 
     func bundle(_ prepared: PreparedBlock, against flaw: BlockFlaw) throws(StorageError) -> Bytes? {
-        guard !isStopped, let header = prepared.kaia?.header else { return nil }
+        guard let header = prepared.kaia?.header else { return nil }
         return try bundle([header], quorum: watch.quorum(for: header))
     }
 
-    /// Nil unless quorums have sealed both `rival` and the verified block of its height.
-    func conflict(with rival: KaiaHeader) throws(StorageError) -> (guilty: [Address], bundle: Bytes?)? {
-        guard rival.number > network.start.parent.number, rival.number <= store.height else { return nil }
-        let (ours, members, quorum) = try stored(at: rival.number)
-        let (first, second) = (ours.committers(among: members), rival.committers(among: members))
-        guard ours.parentHash == rival.parentHash, ours.hash != rival.hash, min(first.count, second.count) >= quorum
-        else { return nil }
-        return (first.intersection(second).sorted(), try bundle([ours, rival], quorum: quorum))
+    /// Nil above the first invalid block, where nothing is stored.
+    func record(at height: Height) throws(StorageError) -> Record? {
+        if height == rejected?.header.number { return rejected }
+        return height > network.start.parent.number && height <= store.height ? try stored(at: height) : nil
+    }
+
+    /// The starting block or a stored one.
+    func header(at height: Height) throws(StorageError) -> KaiaHeader? {
+        height == network.start.parent.number ? network.start.parent : try record(at: height)?.header
     }
 
     /// The bundle with the whole history, else the one with only the parent; nil if neither proves anything offline.
-    private func bundle(_ accused: [KaiaHeader], quorum: Int) throws(StorageError) -> Bytes? {
+    func bundle(_ accused: [KaiaHeader], quorum: Int) throws(StorageError) -> Bytes? {
         let (height, start) = (accused[0].number, network.start.parent)
+        guard height - 1 <= store.height else { return nil }
+        try flush()
         let hasHistory: Bool = start.number == 0 && height <= KaiaBundle.ancestorsMax
         for oldest in hasHistory ? [0, height - 1] : [height - 1] {
             let ancestors: [KaiaHeader] = try (oldest..<height).map { number throws(StorageError) in
@@ -123,14 +134,13 @@ final class KaiaAudit: ChainAudit {
         return nil
     }
 
-    private func stored(at height: Height) throws(StorageError) -> (header: KaiaHeader, members: [Address], quorum: Int)
-    {
+    private func stored(at height: Height) throws(StorageError) -> Record {
         guard let row = try store.block(at: height) else { throw .unknownHeight(height, head: store.height) }
         return try decoding("block \(height)") {
             var rest: RLPDecoder = .init(row.rest)
             return (
                 try KaiaHeader(rlp: row.header).replacing(extraData: row.seals ?? []),
-                try rest.array(of: Address.self, max: row.rest.count), Int(clamping: try rest.uint64())
+                Set(try rest.array(of: Address.self, max: row.rest.count)), Int(clamping: try rest.uint64())
             )
         }
     }

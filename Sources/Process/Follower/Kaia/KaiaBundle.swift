@@ -1,10 +1,11 @@
 package import Primitives
 
-/// Evidence that validators of a Klaytn or Kaia network sealed an invalid header, or two headers with the same parent.
+/// Evidence that validators of a Klaytn or Kaia network sealed an invalid header, or two branches with the same parent.
 package struct KaiaBundle: Sendable {
     let chainID: UInt64
     /// All headers from block 0, which prove the council and the parameters, or else only the parent.
     let ancestors: [KaiaHeader]
+    /// The invalid header, or one branch after the other.
     let accused: [KaiaHeader]
     /// The author's claim, which is used only if the ancestors do not start at block 0.
     let quorum: Int
@@ -17,7 +18,7 @@ package struct KaiaBundle: Sendable {
         package let height: Height
         package let hash, parent: Hash32
         package let rule, reason: String
-        /// Those who sealed every accused header.
+        /// Those who sealed the invalid header, or both branches at one height.
         package let signers: [Address]
         /// Whether the bundle shows that the sealers were a quorum of this network's council.
         package let provesCouncil: Bool
@@ -30,9 +31,12 @@ package struct KaiaBundle: Sendable {
     }
 
     package func verify(of genesis: KaiaGenesis) throws(BundleRejection) -> Verdict {
-        guard let first = ancestors.first, let parent = ancestors.last, let header = accused.last,
-            zip(ancestors, ancestors.dropFirst()).allSatisfy(Self.precedes),
-            accused.allSatisfy({ Self.precedes(parent, $0) })
+        let branches: [KaiaBranch] = accused.filter { $0.number == accused[0].number }.map { KaiaBranch($0, accused) }
+        guard let first = ancestors.first, let parent = ancestors.last, let header = branches.last?.headers[0],
+            zip(ancestors, ancestors.dropFirst()).allSatisfy(KaiaBranch.precedes),
+            branches.allSatisfy({ KaiaBranch.precedes(parent, $0.headers[0]) }),
+            branches.flatMap(\.headers).count == accused.count,
+            accused.count == 1 || (branches.count == 2 && accused[0].hash != header.hash)
         else { throw .malformed(.invalidValue(at: 0, "the headers do not form a chain")) }
         let start: KaiaWatch? =
             first.number == 0
@@ -47,16 +51,18 @@ package struct KaiaBundle: Sendable {
             guard watch.sealers(of: ancestor) != nil else { throw .unsealed }
             watch.advance(to: ancestor)
         }
-        var signers: Set<Address> = Set(header.committers.compactMap(\.self))
-        for header in accused {
-            // The seals of an altered header recover to random addresses, which its own list cannot contain.
-            let sealers: Set<Address> = header.committers(
-                among: provesCouncil ? watch.council.members : Set(header.listed))
-            guard sealers.count >= (provesCouncil ? watch.quorum(for: header) : max(1, quorum)) else { throw .unsealed }
-            signers.formIntersection(sealers)
+        // The seals of an altered header recover to random addresses, which its own list cannot contain.
+        func members(_ branch: KaiaBranch) -> Set<Address> {
+            provesCouncil ? watch.council.members : Set(branch.headers.flatMap { $0.committers(among: $0.listed) })
         }
-        var (rule, reason) = (Self.conflictRule, "the block \(accused[0].hash) was sealed on the same parent")
-        if accused[0].hash == header.hash {
+        let needed: Int = provesCouncil ? watch.quorum(for: header) : max(1, quorum)
+        guard branches.allSatisfy({ $0.signers(among: members($0)).count >= needed }) else { throw .unsealed }
+        let (one, other) = (branches[0], branches[branches.count - 1])
+        let signers: Set<Address> = one.doubleSigners(with: other, among: members(one).intersection(members(other)))
+        var (rule, reason) = (
+            Self.conflictRule, "so was the history from \(accused[0].hash), which has the same parent"
+        )
+        if accused.count == 1 {
             guard let flaw = watch.ruleFlaw(of: header) else { throw .validHeader }
             if let cause = flaw.doubt ?? genesis.caveat(at: header.number) {
                 throw .doubtful(Doubt(at: header.number, flaw.reason, cause: cause))
@@ -67,10 +73,6 @@ package struct KaiaBundle: Sendable {
             height: header.number, hash: header.hash, parent: parent.hash, rule: rule, reason: reason,
             signers: signers.sorted(),
             provesCouncil: provesCouncil)
-    }
-
-    private static func precedes(_ parent: KaiaHeader, _ child: KaiaHeader) -> Bool {
-        child.parentHash == parent.hash && child.number == parent.number + 1
     }
 }
 
@@ -90,7 +92,7 @@ extension KaiaBundle: RLPEncodable, RLPDecodable {
         guard try list.bytes() == Self.format else { throw .invalidValue(at: 0, "an unknown bundle format") }
         chainID = try list.uint64()
         ancestors = try list.array(of: KaiaHeader.self, max: Self.ancestorsMax)
-        accused = try list.array(of: KaiaHeader.self, max: 2)
+        accused = try list.array(of: KaiaHeader.self, max: 2 * Int(KaiaBranch.descendantsMax + 1))
         quorum = Int(clamping: try list.uint64())
         try list.finish()
     }

@@ -27,8 +27,18 @@ extension RemoteNode {
 
     /// Those of the headers that the node returns intact.
     func kaiaHeaders(_ heights: ClosedRange<Height>) async -> [KaiaHeader] {
-        zip(heights, await ask(heights.map { blockCall($0, full: false) })).compactMap {
-            try? KaiaHeader(json: $1.get(), at: $0)
+        await kaiaHeaderAnswers(Array(heights)).compactMap { try? $0.get().header }
+    }
+
+    /// For each height, the block without its content.
+    func kaiaHeaderAnswers(_ heights: [Height]) async -> [Result<KaiaBlock, RemoteFailure>] {
+        zip(heights, await ask(heights.map { blockCall($0, full: false) })).map { height, answer in
+            Result { () throws(RemoteFailure) in
+                let json: JSONValue = try answer.get()
+                return KaiaBlock(
+                    header: try KaiaHeader(json: json, at: height), content: nil, caveat: KaiaHeader.caveat(about: json)
+                )
+            }
         }
     }
 

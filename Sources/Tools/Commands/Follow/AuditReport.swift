@@ -53,7 +53,10 @@ struct AuditReport {
             if isExecuted { lines += ["", "\(tally.lostRounds.counted("round")) ended without a block"] }
             lines += [""] + validators
         }
-        lines += Self.list(subject.unchecked, "not checked:")
+        let skipped: [String] =
+            isExecuted || compares == .all
+            ? [] : ["other nodes' copies of most transactions and receipts; see --compare"]
+        lines += Self.list(subject.unchecked + skipped, "not checked:")
         lines += Self.list(subject.trusted + end.trusted + end.untold, "taken on trust:")
         lines += Self.list(subject.caveats, "caveats:")
         if last != nil { lines += Self.list(end.silent, "never compared:") }

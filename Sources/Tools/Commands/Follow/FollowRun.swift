@@ -222,7 +222,9 @@ actor FollowRun {
     /// - Returns: What it is as JSON; nil where it was told before.
     private func tell(_ finding: Discrepancy) -> Bytes? {
         log.error("\(finding.sentence)")
-        let file = finding.bundle.map { _ in bundlePath(at: finding.height) }
+        // One height can have an invalid block and several conflicts.
+        let conflictPath: String = "\(folder)/conflict-\(finding.height)-\(finding.block.hex.prefix(10)).bundle"
+        let file = finding.bundle.map { _ in finding.kind == .history ? conflictPath : bundlePath(at: finding.height) }
         guard told.insert(finding.key).inserted else { return nil }
         var stored: Discrepancy = finding
         stored.bundlePath = file
