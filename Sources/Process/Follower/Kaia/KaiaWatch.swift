@@ -158,8 +158,10 @@ struct KaiaWatch: Sendable {
         let (header, content): (KaiaHeader, KaiaBlock.Content)
         do { (header, content) = (block.header, try fetched.get()) } catch { return error }
         if let kind = parameters.number(.rootKind), !content.rootKinds.contains(where: { $0.rawValue == kind }) {
-            return Self.flaw("deriveShaImpl", "\(kind)", "\(content.rootKinds[0].rawValue)")
-                .doubted(parameterDoubt ?? "the nodes run with another deriveShaImpl than the genesis has")
+            return Self.flaw(
+                "deriveShaImpl", "\(kind)", content.rootKinds.map { "\($0.rawValue)" }.joined(separator: " or ")
+            )
+            .doubted(parameterDoubt ?? "the nodes run with another deriveShaImpl than the genesis has")
         }
         var flaw: BlockFlaw?
         if content.gasUsed != header.value(.gasUsed) {

@@ -79,7 +79,8 @@ struct AuditReport {
         if let doubt = end.doubt { return lines + [doubt.description] }
         guard findings.isEmpty else { return lines }
         guard end.height > start else { return lines + ["nothing was checked"] }
-        return lines + [isWhole && isExecuted && last != nil ? "everything agrees" : "what was checked agrees"]
+        guard isWhole else { return lines + ["no mismatch was found, but not everything could be verified"] }
+        return lines + [isExecuted && last != nil ? "everything agrees" : "what was checked agrees"]
     }
 
     /// Which blocks were executed, where it is not all of them.

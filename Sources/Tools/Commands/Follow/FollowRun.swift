@@ -75,12 +75,19 @@ actor FollowRun {
         (self.events, self.sink) = (events, sink)
         let board = board
         let thread = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
-        follower = try Follower(
-            subject.network, from: nodes, keeping: path, options, on: thread.executor,
-            migrating: { Console.complain("\($0)\n") }
-        ) { event in
-            board.take(event)
-            sink.yield(event)
+        do {
+            follower = try Follower(
+                subject.network, from: nodes, keeping: path, options, on: thread.executor,
+                migrating: { Console.complain("\($0)\n") }
+            ) { event in
+                board.take(event)
+                sink.yield(event)
+            }
+        } catch {
+            guard case .otherChain = error, !subject.network.isExecuted else { throw error }
+            throw TestnetError.operation(
+                "cannot resume the audit in \(self.folder)",
+                reason: "it started from another block; repeat its --from and --genesis, or choose another --dir")
         }
     }
 
