@@ -40,18 +40,25 @@ class AuditCase(unittest.TestCase):
         self.genesis.write_text(json.dumps(nodes[0].genesis), encoding="utf-8")
         end = [] if until == 0 else ["--until", until or len(nodes[0].blocks) - 1]
         with contextlib.ExitStack() as stack:
-            urls = [stack.enter_context(node.serving()) for node in nodes]
+            urls = self.urls = [stack.enter_context(node.serving()) for node in nodes]
             run = self.run_program("follow", *urls, "--genesis", self.genesis, "--dir", self.audit, "--listen", "none", *end, *options)
-        self.report, path = run.stdout, self.audit / "findings.jsonl"
+        self.report, self.log, path = run.stdout, run.stderr, self.audit / "findings.jsonl"
         self.findings = [json.loads(line) for line in path.read_bytes().splitlines()] if path.exists() else []
         return run.returncode, [
             (found["height"], found["kind"], found["rule"], sorted(map(ADDRESSES.index, found["guilty"]))) for found in self.findings]
 
-    def verify(self):
-        return self.run_program("verify-fault", self.findings[0]["bundle"], "--genesis", self.genesis, "--json")
+    def expect_in_both_orders(self, expected, honest, other, **arguments):
+        """Only a conflict may name the honest node. Findings are compared in sorted order."""
+        for nodes in [(honest, other), (other, honest)]:
+            code, found = self.follow(*nodes, **arguments)
+            self.assertEqual(expected, (code, sorted(found)))
+            self.assertNotIn(self.urls[nodes.index(honest)], [found["node"] for found in self.findings if found["rule"] != "conflict"])
 
-    def expect_proof(self, proves_council=True):
-        verdict, finding = json.loads(self.verify().stdout), self.findings[0]
+    def verify(self, index=0):
+        return self.run_program("verify-fault", self.findings[index]["bundle"], "--genesis", self.genesis, "--json")
+
+    def expect_proof(self, proves_council=True, index=0):
+        verdict, finding = json.loads(self.verify(index).stdout), self.findings[index]
         self.assertEqual(
             (True, finding["rule"], finding["guilty"], proves_council),
             (verdict["success"], verdict["rule"], [signer.lower() for signer in verdict["signers"]], verdict["councilProven"]))
@@ -168,7 +175,28 @@ class GeneratedTests(AuditCase):
         block = honest.add(gas=21000)
         liar = copy.deepcopy(honest)
         liar.answers["klay_getTransactionReceipt", block["transactionsRoot"]]["gasUsed"] = "0x1"
-        self.assertEqual((1, [(1, "answer", "block", [])]), self.follow(honest, liar))
+        self.expect_in_both_orders((1, [(1, "answer", "receiptsRoot", [])]), honest, liar)
+
+    def test_fields_that_no_root_covers_are_checked(self):
+        node, expected = Node.new(), []
+        shared = {"type": "TxTypeCancel", "senderTxHash": text(bytes(32)), "blockHash": None, "blockNumber": -1, "transactionIndex": "0x1"}
+        for part, changes in {
+            "transaction": shared,
+            "receipt": {**shared, "gasPrice": "0x2", "typeInt": 9, "signatures": [], "contractAddress": ADDRESSES[0], "to": None},
+            "log": {"removed": True, "logIndex": "0x1", "transactionHash": None, "blockHash": text(bytes(32))},
+        }.items():
+            for key, value in changes.items():
+                root = keccak(rlp.encode([1, 1, bytes(256), [[bytes(20), [], b""]]]))
+                transaction = node.add(gas=1, receiptsRoot=text(root))["transactions"][0]
+                transaction.update(type="TxTypeValueTransfer", senderTxHash=transaction["hash"])
+                receipt = node.answers["klay_getTransactionReceipt", transaction["hash"]]
+                receipt["logs"] = [{"address": text(bytes(20)), "data": "0x"}]
+                {"transaction": transaction, "receipt": receipt, "log": receipt["logs"][0]}[part][key] = value
+                expected.append(key)
+        self.follow(node)
+        for key, finding in zip(expected, self.findings, strict=True):
+            self.assertEqual("answer", finding["kind"])
+            self.assertIn(f"{key}:", finding["found"])
 
     def test_an_altered_header_is_blamed_on_the_node(self):
         node = Node.new()
@@ -224,6 +252,87 @@ class GeneratedTests(AuditCase):
             self.assertIn(b"firetower_validated_height 1", response.read())
 
 
+class TwoNodeTests(AuditCase):
+    def setUp(self):
+        super().setUp()
+        self.honest = Node.new()
+        self.honest.answers.update(klay_getCouncil=ADDRESSES[:4], klay_getParams={"istanbul.committeesize": 22})
+        self.pin = ["--from", f"1:{self.honest.add()['hash']}"]
+        self.other = copy.deepcopy(self.honest)
+        self.honest.add()
+        self.honest.add([0, 1, 3])
+
+    def expect(self, expected, **arguments):
+        self.expect_in_both_orders(expected, self.honest, self.other, **arguments)
+
+    def test_removed_seals_do_not_hide_a_conflict(self):
+        self.other.add([1], proposer=1)
+        self.other.add([1, 2, 3])
+        # Validator 2 has sealed both histories, but at different heights.
+        for until in [2, 3]:
+            self.expect((1, [(2, "history", "conflict", [1, 3]), (2, "seals", "quorum", [])]), until=until)
+            self.expect_proof(index=1)
+        path = pathlib.Path(self.findings[1]["bundle"])
+        bundle = rlp.decode(path.read_bytes())
+        del bundle[3][1]
+        path.write_bytes(rlp.encode(bundle))
+        self.assertEqual(1, self.verify(1).returncode)
+
+    def test_a_broken_rule_does_not_hide_a_conflict(self):
+        self.other.add([1, 2, 3], timestamp="0x1")
+        self.expect((1, [(2, "history", "conflict", [1, 2]), (2, "rules", "timestamp", [1, 2, 3])]), until=2)
+        self.expect_proof(index=0)
+        self.expect_proof(index=1)
+
+    def test_a_conflict_of_one_block_below_the_head(self):
+        self.other.add([1, 2, 3], proposer=1)
+        self.other.blocks.append(self.honest.blocks[3])
+        self.expect((1, [(2, "history", "conflict", [1, 2]), (3, "answer", "parentHash", [])]), options=["--timeout", "1s"])
+
+    def test_the_seals_of_each_node_are_checked(self):
+        self.other.add([])
+        self.other.add([1, 2, 3])
+        self.expect((1, [(2, "seals", "quorum", [])]))
+
+    def test_a_false_council_cannot_frame_the_honest_node(self):
+        for _ in range(2):
+            self.other.add([4, 5, 6], proposer=5)
+        for council, expected in [(ADDRESSES[4:], (1, [(2, "history", "history", [])])), (ADDRESSES, DOUBT)]:
+            self.other.answers["klay_getCouncil"] = council
+            self.expect(expected, options=self.pin)
+
+    def test_a_false_council_of_an_earlier_run_cannot_either(self):
+        self.other.answers["klay_getCouncil"] = ADDRESSES
+        self.other.add([2, 3, 4, 5, 6], proposer=5)
+        self.assertEqual(AGREES, self.follow(self.other, options=self.pin))
+        self.assertEqual(DOUBT, self.follow(self.honest, options=self.pin, resumes=True))
+
+    def test_a_false_committee_size_does_not_seal_another_block(self):
+        self.other.add([1], proposer=1)
+        for height, expected in [("0x2", (1, [(2, "history", "history", [])])), ("0x1", DOUBT)]:
+            self.other.answers["klay_getParams", height] = {"istanbul.committeesize": 1}
+            self.expect(expected, options=self.pin, until=2)
+
+    def test_values_that_do_not_fit_do_not_stop_the_audit(self):
+        for answers in [{"klay_getCouncil": ADDRESSES[:2]}, {"klay_getParams": {"governance.deriveshaimpl": 0}}]:
+            self.other = copy.deepcopy(self.honest)
+            self.other.answers.update(answers)
+            self.expect(AGREES, options=self.pin)
+
+    def test_an_altered_starting_block_is_blamed_on_the_node(self):
+        self.other.blocks[1]["stateRoot"] = text(bytes(32))
+        self.expect((1, [(1, "answer", "block", [])]), options=self.pin, until=3)
+
+    def test_an_incomplete_audit_names_the_cause(self):
+        self.expect(DOUBT, options=["--compare", "all"], until=3)
+        self.assertNotIn("agrees", self.report)
+        self.assertEqual(DOUBT, self.follow(self.honest, options=self.pin, resumes=True))
+        self.assertIn("--from", self.log)
+        self.honest.genesis["config"]["deriveShaImpl"] = 0
+        self.assertEqual(DOUBT, self.follow(self.honest))
+        self.assertIn("1 or 2", self.report)
+
+
 def recorded(folder):
     with gzip.open(folder / "rpc.jsonl.gz") as lines:
         calls = [call for call in map(json.loads, lines) if "result" in call]
@@ -274,7 +383,8 @@ class RecordedTests(AuditCase):
         other.blocks[40]["stateRoot"] = text(keccak(raw(other.blocks[40]["stateRoot"])))
         for committers, rule, guilty in [([1, 4, 5], "history", []), ([1, 2, 3], "conflict", [1, 2])]:
             seal(other.blocks[40], committers, proposer=1)
-            self.assertEqual((1, [(40, "history", rule, guilty)]), self.follow(honest, other))
+            seals = [] if guilty else [(40, "seals", "seal", [])]
+            self.assertEqual((1, [*seals, (40, "history", rule, guilty)]), self.follow(honest, other))
         self.expect_proof()
         self.genesis = WEIGHTED / "genesis.json"
         self.assertEqual(1, self.verify().returncode)
