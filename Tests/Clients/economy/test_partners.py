@@ -89,7 +89,7 @@ class Partners(unittest.TestCase):
         for name in ("cn1", "rn1"):
             payments = network.json("contributions", "--node", name)["groups"][1]["payments"]
             self.assertEqual({one["service"]: int(one["amount"]) for one in payments}, paid)
-        self.assertIn(int(self.node.ask("council_flushState"), 16), range(EPOCH, self.eth.block_number + 1))
+        self.assertIn(int(self.node.ask("testnet_flushState"), 16), range(EPOCH, self.eth.block_number + 1))
         network.run("rollback", before)
         budget, paid = self.end_epoch()
         self.assertEqual(paid, {game: (budget - refund) * 3 // 4, shop: (budget - refund) // 4, own: refund})

@@ -5,7 +5,6 @@ package import JSON
 package enum NetworkMethod: String, CatalogMethod {
     case channel_nodes
     case council_certificate, council_children, council_contracts, council_decision, council_followParent
-    case council_flushState
     case council_genesis, council_health, council_heightRecords, council_history, council_links, council_members
     case council_nodeHealth, council_notices, council_parent, council_position, council_proposer, council_publicKey
     case council_relay, council_roster, council_roundSummary, council_scores, council_sealedBlock, council_status
@@ -25,7 +24,8 @@ package enum NetworkMethod: String, CatalogMethod {
     case subbridge_getLatestAnchoredBlockNumber, subbridge_getParentOperatorAddr
     case testing_buildBlockV1
     case testnet_buildBlock, testnet_callOff, testnet_cheatCodes, testnet_clockSkew, testnet_command, testnet_drill
-    case testnet_dropTransactions, testnet_dryRun, testnet_dumpState, testnet_explain, testnet_goOn, testnet_inject
+    case testnet_dropTransactions, testnet_dryRun, testnet_dumpState, testnet_explain, testnet_flushState, testnet_goOn,
+        testnet_inject
     case testnet_injectionRecords, testnet_injectionStatus, testnet_injections, testnet_listFaults, testnet_network
     case testnet_proposeBlock, testnet_repeatCheatCodes, testnet_setClockSkew, testnet_setLinks
     case testnet_snapshotContent, testnet_storeLinks, testnet_suspendForReplacement, testnet_wait, testnet_waitForEvent
@@ -40,7 +40,6 @@ package enum NetworkMethod: String, CatalogMethod {
             .council_waitForChange:
             .init(.read)
         // It delays the next block, so it needs the token.
-        case .council_flushState: .init(.control)
         // The calls that it carries have effects of their own, which the relay and the gateway check.
         case .council_relay: .init(.read, flags: [.notRelayed])
         case .governance_myVotes, .governance_votes, .istanbul_candidates, .istanbul_getDemotedValidators,
@@ -56,7 +55,8 @@ package enum NetworkMethod: String, CatalogMethod {
             .testnet_waitForEvent:
             .init(.read)
         case .debug_setHead, .testing_buildBlockV1, .testnet_buildBlock, .testnet_callOff, .testnet_cheatCodes,
-            .testnet_drill, .testnet_dropTransactions, .testnet_dumpState, .testnet_goOn, .testnet_inject,
+            .testnet_drill, .testnet_dropTransactions, .testnet_dumpState, .testnet_flushState, .testnet_goOn,
+            .testnet_inject,
             .testnet_repeatCheatCodes, .testnet_setClockSkew, .testnet_setLinks, .testnet_storeLinks,
             .testnet_suspendForReplacement:
             .init(.control)

@@ -35,7 +35,7 @@ package enum CoordinationAPI {
         .optional("cursor", .quantityArgument), timeout, result: "quantity", .quantity)
 
     package static let flushState: MethodDeclaration<Void, UInt64> = .init(
-        NetworkMethod.council_flushState,
+        NetworkMethod.testnet_flushState,
         "Writes the state that this node holds in memory to its database, and returns the height of that state.",
         result: "quantity", .quantity)
 
