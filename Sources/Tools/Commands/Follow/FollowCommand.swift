@@ -40,7 +40,8 @@ struct FollowCommand: AsyncParsableCommand {
     @Option(
         name: .customLong("from"),
         help: ArgumentHelp(
-            "Klaytn and Kaia only: trust this block, and audit those after it.", valueName: "height[:hash]"))
+            "Klaytn and Kaia only: trust this block, and audit those after it. HEIGHT:HASH also pins its hash.",
+            valueName: "height"))
     var start: TrustedBlock?
 
     @Option(
