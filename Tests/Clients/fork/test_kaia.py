@@ -123,7 +123,9 @@ class KaiaOrigin(WithCache):
 
     def test_a_fork_and_a_cache_without_keys_keep_their_rules(self):
         options = (*SMALL, "--chain-id", CHAIN, "--fork-url", f"{self.proxy.url}@3")
-        network, _ = self.up(*options, "--gas-limit", 30_000_000, "--like", "anvil", "--fork-as-ethereum")
+        manifest = self.folder / "plain.json"
+        manifest.write_text(json.dumps({"fork": {"url": self.proxy.url, "asEthereum": True}}))
+        network, _ = self.up(*options, "--gas-limit", 30_000_000, "--like", "anvil", "--manifest", manifest)
         run("down", "--dir", network)
         rpc = self.up(*options)[1]["cn1"]
         self.assertTrue(send(rpc, transfer(2, OLD)))

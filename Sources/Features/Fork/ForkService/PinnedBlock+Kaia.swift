@@ -9,7 +9,7 @@ import Validation
 // Recognizes Kaia, Klaytn and their service chains.
 extension PinnedBlock {
     static let kaiaAdvice: String =
-        "Use a URL that serves klay_ or kaia_ methods, or create a fork without account keys with --fork-as-ethereum"
+        "Use a URL that serves klay_ or kaia_ methods, or set fork.asEthereum in the manifest to do without account keys"
 
     private static let kaiaChains: Set<UInt64> = [8_217, 1_001]
     /// These may have Kaia's chain id and blocks without its methods.
@@ -43,7 +43,7 @@ extension PinnedBlock {
             return true
         }
         // A provider that serves only eth_ can still be forked, with a warning.
-        guard error.cause == .unsupported || (error.isAnswer && isDevelopmentNode) else {
+        guard [.unsupported, .unauthorized].contains(error.cause) || (error.isAnswer && isDevelopmentNode) else {
             throw OriginUnavailable(
                 "cannot tell whether the origin has Kaia's account keys: \(client.failure(request.method, error)). \(Self.kaiaAdvice)"
             )
