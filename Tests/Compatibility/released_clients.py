@@ -45,6 +45,11 @@ EXPECTED_DIFFERENCES = [
     Difference(
         "anvil-exact", r"test_it_is_only_for_a_new_network_in_anvils_place.*TimeoutExpired.*'hardhat', '--exact'",
         "It refused --exact with --like hardhat, so no network had Hardhat's base fee and snapshots."),
+    Difference(
+        "access-control",
+        r"AssertionError: (Items in the second set but not the first:\n('(anvil_getBlob\w+|personal_ecRecover|personal_listAccounts)'\n){4}\n"
+        r"|-32602 not found in \(4100, -32601\) : anvil_getBlobByHash\n)",
+        "Four methods that only read needed the token, although other methods return the same blobs and accounts to anybody."),
 ]
 
 
