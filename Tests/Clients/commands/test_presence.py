@@ -35,8 +35,10 @@ class Presence(unittest.TestCase):
             network.run("prepare", "--kubernetes", "objects.yaml")
             for chain, service in ([], "firetower"), (["--child", "shop"], "firetower-shop"):
                 self.assertEqual(network.json("status", "--check", *chain, code=2)[0]["health"]["status"], "unknown")
-                for words in ["status", "--check"], ["mine"], ["wait"], ["fund", FRIEND, "1"], ["faults"]:
+                for words in ["status", "--check"], ["wait"], ["fund", FRIEND, "1"], ["faults"]:
                     self.assertIn(f"port-forward service/{service} ", failure(network, *words, *chain), words)
+                # Mining always starts at the root chain.
+                self.assertIn("port-forward service/firetower ", failure(network, "mine", *chain))
             self.assertEqual(self.reset_on_a_terminal(network, b"\n"), 1)
             self.assertTrue((network.folder / "cn1/key").exists())
             self.assertNotIn("objects.yaml", network.run("reset"))
