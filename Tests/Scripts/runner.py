@@ -152,7 +152,7 @@ class SchedulerTests(unittest.TestCase):
         self.assertEqual([ran_no_test(swift), ran_no_test(["✔ Test b() passed after 0.001 seconds.", *swift])], [True, False])
 
     def test_only_our_own_variable_makes_third_party_data_mandatory(self):
-        command = [sys.executable, "-m", "pytest", str(REPOSITORY / "Tests/Clients/follow"), "--program", sys.executable]
+        command = [sys.executable, "-m", "pytest", str(REPOSITORY / "Tests/Clients/follow/test_recordings.py"), "--program", sys.executable]
         for required, summary in {"": "0 failed, 1 skipped", "1": "1 failed"}.items():
             variables = {"CI": "true", "FIRETOWER_FIXTURES": "/nowhere/fixtures", "FIRETOWER_REQUIRE_FIXTURES": required}
             _, output = self.run_parts(Part("a", Lane.TIMED, command, environment=variables))
