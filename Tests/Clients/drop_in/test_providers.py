@@ -368,12 +368,6 @@ class Providers(unittest.TestCase):
         with mock.patch.dict(os.environ, HTTPS_PROXY=proxy.url):
             self.assertIn("certificate", self.complaint("https://origin.invalid"))
 
-    def test_all_proxy_serves_a_scheme_without_its_own_variable(self):
-        direct, proxy = self.provider(), self.provider()
-        with mock.patch.dict(os.environ, ALL_PROXY=proxy.url, HTTP_PROXY="", http_proxy=""):
-            rpc = self.fork(direct.url.replace("127.0.0.1", "127.1"))
-        self.assertEqual((slot_of(rpc, 5), direct.seen), (15, []))
-
     def test_an_unsupported_proxy_is_ignored_with_a_warning(self):
         # 127.1 resolves to 127.0.0.1, but is not among the spellings that are exempt from proxies.
         url, proxy = self.provider().url.replace("127.0.0.1", "127.1"), self.provider()

@@ -21,7 +21,7 @@ struct HTTPProxy: Hashable, Sendable {
         guard !server.isLoopback, !exceptions.contains(where: { Self.covers(String($0), server.endpoint) }),
             let (name, url) = variable(server.isSecure ? "https_proxy" : "http_proxy") ?? variable("all_proxy")
         else { return nil }
-        guard let address = try? RPCAddress(parsing: url), !address.isSecure else {
+        guard name.lowercased() != "all_proxy", let address = try? RPCAddress(parsing: url), !address.isSecure else {
             Self.warn(ignoring: name)
             return nil
         }
@@ -33,7 +33,7 @@ struct HTTPProxy: Hashable, Sendable {
         guard ignored.withLock({ $0.insert(variable).inserted }) else { return }
         let text: String =
             "Warning: \(variable) is ignored, and the provider is contacted directly. Only a proxy such as "
-            + "http://host:3128 in HTTP_PROXY, HTTPS_PROXY or ALL_PROXY is supported.\n"
+            + "http://host:3128 in HTTP_PROXY or HTTPS_PROXY is supported.\n"
         _ = Syscall.writeAll(Bytes(text.utf8), to: STDERR_FILENO)
     }
 
