@@ -313,6 +313,18 @@ class TwoNodeTests(AuditCase):
             self.other.answers["klay_getParams", height] = {"istanbul.committeesize": 1}
             self.expect(expected, options=self.pin, until=2)
 
+    def test_a_missing_answer_does_not_count_against_a_small_committee(self):
+        honest, liar = (Node.new(policy=2, istanbulCompatibleBlock=0) for _ in range(2))
+        for node in honest, liar:
+            seal(node.blocks[0], [], listed=range(7))
+            node.genesis["extraData"] = node.blocks[0]["extraData"]
+        honest.add([0], listed=range(2))
+        liar.add([4, 5, 6], proposer=4, listed=range(3, 7))
+        liar.answers["klay_getCommittee"] = ADDRESSES[3:]
+        self.expect_in_both_orders(DOUBT, honest, liar)
+        self.assertEqual(AGREES, self.follow(liar))
+        self.assertEqual(DOUBT, self.follow(honest, resumes=True))
+
     def test_values_that_do_not_fit_do_not_stop_the_audit(self):
         for answers in [{"klay_getCouncil": ADDRESSES[:2]}, {"klay_getParams": {"governance.deriveshaimpl": 0}}]:
             self.other = copy.deepcopy(self.honest)

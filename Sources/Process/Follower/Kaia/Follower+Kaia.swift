@@ -55,9 +55,8 @@ extension Follower {
             guard let rival = await other.node.kaiaHeaders(header.number...header.number).first,
                 rival.parentHash == header.parentHash, rival.hash != header.hash
             else { continue }
-            // If the node gives no values, its block is judged by ours.
-            let theirs: KaiaWatch? = try? await Self.resolvingDoubts(about: KaiaBlock(rival), watch, other.node)
-            guard (theirs ?? watch).sealers(of: rival) != nil else { continue }
+            // Its node is not asked, so that a missing answer cannot count against it.
+            guard watch.sealers(of: rival) != nil || watch.sealFlaw(of: rival)?.doubt != nil else { continue }
             let reason: String =
                 "its quorum depends on the answers of \(source.node.name), and \(other.node.name) has another block"
             throw .node(source, RemoteFailure(.unverifiable, reason))

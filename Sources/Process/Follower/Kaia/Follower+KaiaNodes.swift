@@ -89,9 +89,11 @@ extension Follower {
         do throws(StorageError) {
             try audit.flush()
             let stored: KaiaAudit.Record? = try audit.record(at: height)
-            guard let record = known ?? stored, let header, header.hash == finding.block,
-                header.parentHash == record.header.parentHash
-            else { return report(finding) }
+            guard let record = known ?? stored else { return report(finding) }
+            guard let header else { return reportUnlessUndecided(finding, against: record, audit) }
+            guard header.hash == finding.block, header.parentHash == record.header.parentHash else {
+                return report(finding)
+            }
             let rival: KaiaBranch = await .init(header, from: node)
             if rival.signers(among: record.members).count >= record.quorum {
                 return report(try await conflict(finding, between: record, and: rival, audit))
@@ -99,7 +101,8 @@ extension Follower {
             // Both histories have the parent, so its list does not depend on any node's word.
             let listed: Set<Address> = Set(try audit.header(at: height - 1)?.listed ?? [])
             guard network.start > 0, rival.signers(among: listed).count >= KaiaCouncil.quorum(of: listed.count) else {
-                return report(finding)
+                guard !rival.signers(among: record.members).isEmpty else { return report(finding) }
+                return reportUnlessUndecided(finding, against: record, audit)
             }
             doubt = Doubt(
                 at: height, "\(node.name) has another block, sealed by the validators that its parent lists",
@@ -107,6 +110,17 @@ extension Follower {
         } catch {
             throw .disk(error)
         }
+    }
+
+    /// A block that only a committee of unproven size has sealed does not refute another node's block.
+    private func reportUnlessUndecided(_ finding: Discrepancy, against record: KaiaAudit.Record, _ audit: KaiaAudit) {
+        let seals: Int = record.header.committers(among: record.members).count
+        guard seals < KaiaCouncil.quorum(of: record.members.count), let cause = audit.watch.committeeDoubt else {
+            return report(finding)
+        }
+        doubt = Doubt(
+            at: finding.height, "\(finding.node) has another block, and the seals do not decide between the two",
+            cause: cause)
     }
 
     private func conflict(

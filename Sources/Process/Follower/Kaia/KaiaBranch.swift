@@ -1,6 +1,6 @@
 import Primitives
 
-/// A header and its next descendants. A node can remove seals, but whoever seals a descendant accepts the header too.
+/// A header and its next descendants. A node can remove seals, but a seal on a descendant also confirms the header.
 struct KaiaBranch {
     let headers: [KaiaHeader]
 

@@ -75,7 +75,7 @@ struct KaiaWatch: Sendable {
         return isChanging ? "a parameter changes here, and versions apply changes one block apart" : nil
     }
 
-    private var committeeDoubt: String? {
+    var committeeDoubt: String? {
         guard voted.number(.policy) == 2, genesis.isActive("istanbul", at: next) else { return parameterDoubt }
         return "the quorum depends on the validators' stakes, which only the state has"
     }
