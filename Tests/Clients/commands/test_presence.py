@@ -55,6 +55,20 @@ class Presence(unittest.TestCase):
             path.write_text(json.dumps(record))
             network.run("status", "--check")
 
+    def test_a_child_whose_names_do_not_resolve_yet_is_not_down(self):
+        with Network(council=1, rangers=0) as network:
+            network.run("up", "--child", "shop", "--validators", "1", "--rangers", "0", "--base-port", "0")
+            with Machines(network):
+                path = network.directory / "cn1/cn1/roster.json"
+                roster = json.loads(path.read_text())
+                roster["supervisor"] = {"kind": "kubernetes"}
+                # The resolver rejects so long a label without asking a name server.
+                for host, code in ("127.0.0.1", 1), ("x" * 64, 2):
+                    member = roster["chains"][1]["nodes"][0]
+                    member["rpc"] = member["rpc"].replace("127.0.0.1", host)
+                    path.write_text(json.dumps(roster))
+                    Remote(network, network.url).json("status", "--check", "--child", "shop", code=code)
+
     def test_a_node_at_another_address_differs_from_a_stopped_one(self):
         with Network(council=2, rangers=0) as network, Machines(network) as machines:
             remote, node = Remote(network, network.url), network.nodes["cn1"]

@@ -32,13 +32,15 @@ enum PresenceProbe: Sendable {
         for (index, tasks) in asked.enumerated() {
             var probes: [PresenceProbe] = []
             for task in tasks { probes.append(await task.value) }
+            let isChainSilent: Bool = !probes.contains(where: \.hasResponded)
             func presence(_ probe: PresenceProbe, of address: Address) -> NodePresence {
                 switch (probe, supervisor) {
                 case (.responded, _): .running
                 // Outside a cluster, a failure shows only that no port is forwarded.
                 case (_, .kubernetes) where hasDirectory: .unreachable
-                // Unlike that of a container, a machine's name does not end with its process.
-                case (.unresolved, .other) where !probes.contains(where: \.hasResponded): .unreachable
+                // A machine's name does not end with its process, and a cluster's DNS may still deny a new chain's names.
+                case (.unresolved, .other) where isChainSilent, (.unresolved, .kubernetes) where isChainSilent:
+                    .unreachable
                 default: probe.presence(of: address, among: probes)
                 }
             }
