@@ -12,6 +12,14 @@ extension Node {
         settings.tokenKey == nil || table[number].map { $0.isAuthorized || $0.isCouncil } == true
     }
 
+    /// Why the network would ignore this node's cheat codes. A peer in its roster is taken to list this node too.
+    package var tokenObjection: String? {
+        func ignoresUs(_ peer: Peer) -> Bool { peer.hasOtherToken && !peer.isAuthorized }
+        guard isRanger, table.peers.contains(where: ignoresUs), table.peers.filter(\.isCouncil).allSatisfy(ignoresUs)
+        else { return nil }
+        return "the network accepts cheat codes only from nodes with its rpcToken: add that to this node's config.json"
+    }
+
     package func permits(_ message: Message, from number: PeerNumber) -> Bool { trusts(number) || isOpen(message) }
 
     /// Whether any peer may send this. The switches have no default, so that each new message must be classified.
@@ -50,7 +58,8 @@ extension Node {
 
     /// A wrong proof is not penalized, because nodes get a new token one after the other.
     mutating func receive(tokenProof proof: Hash32, from peer: Peer) {
-        if settings.tokenKey?.accepts(proof, from: peer.address, to: address) == true { authorize(peer.number) }
+        let isValid: Bool = settings.tokenKey?.accepts(proof, from: peer.address, to: address) == true
+        if isValid { authorize(peer.number) } else { table.update(peer.number) { $0.hasOtherToken = true } }
     }
 
     mutating func authorize(_ number: PeerNumber) { table.update(number) { $0.isAuthorized = true } }

@@ -24,6 +24,7 @@ extension Host {
             return .failure(
                 FaultRefusal("this node is catching up with the chain: use another node, or `firetower wait`"))
         }
+        if !changes.isEmpty, let reason = node.tokenObjection { return .failure(FaultRefusal(reason)) }
         if let reason = await objection(to: changes) { return .failure(FaultRefusal(reason)) }
         guard
             await self.changes.wait(

@@ -22,7 +22,8 @@ struct HostOverrides: OverrideService {
     func submit(_ changes: [Override.Change]) async throws(RPCError) -> [UInt64] {
         let (ids, confirmed, eraID) = try await host.submit(changes).orRPCError()
         let expected: [Address] = await coordinator.roster.map(\.address) + host.peers.map(\.address)
-        if !Set(expected).isSubset(of: confirmed + [host.publicKey.address]) {
+        // A node without a roster and without peers may have told no validator.
+        if (expected.isEmpty && !changes.isEmpty) || !Set(expected).isSubset(of: confirmed + [host.publicKey.address]) {
             _ = try await coordinator.run(.cheatCode(eraID: eraID)).confirmed(
                 "the cheat code is in effect on this node")
         }

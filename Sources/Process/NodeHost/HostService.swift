@@ -21,6 +21,16 @@ struct HostService: NodeService {
     var sidecars: (any SidecarService)? { host }
 
     func submit(_ transactions: [SentTransaction]) async -> [Result<Hash32, TransactionRefusal>] {
+        let isPrivileged: [Bool] = transactions.map { $0.privilege != nil }
+        guard isPrivileged.contains(true), let reason = await host.moment({ $0.tokenObjection }).answer else {
+            return await admit(transactions)
+        }
+        return outcomes(
+            refused: isPrivileged.map { $0 ? TransactionRefusal(reason) : nil },
+            others: await admit(zip(transactions, isPrivileged).filter { !$0.1 }.map(\.0)))
+    }
+
+    private func admit(_ transactions: [SentTransaction]) async -> [Result<Hash32, TransactionRefusal>] {
         let unreadable = TransactionRefusal("the state cannot be read")
         while true {
             let rollbackCount = board.rollbacks.count
