@@ -20,7 +20,7 @@ extension Node {
     /// Our votes of those heights may be forgotten.
     func isSettled(_ height: Height) -> Bool { eras.latest.map { height <= $0.height } ?? false }
 
-    func isOfOurEra(_ peer: Peer) -> Bool { peer.era == eras.identity.genesis }
+    package func isOfOurEra(_ peer: Peer) -> Bool { peer.era == eras.identity.genesis }
 
     /// Whether a proven fault is one of this era: of another, it stops nobody.
     func isOfOurEra(_ fault: ProvenFault) -> Bool {
@@ -97,10 +97,12 @@ extension Node {
         let known: Set<Decision> = areAll ? Set(eras.decisions) : []
         for decision in decisions where !known.contains(decision) {
             guard isTrusted(decision) else {
+                let key: String =
+                    genesis.rules.tree?.recoveryKey.map { ". The genesis names the key \($0.bytes.hex)" } ?? ""
                 return note(
                     .remark(
                         "a peer rolled back to block \(decision.recovery.height), but no key that this node trusts "
-                            + "signed the recovery record: see \"deciders\" in this node's configuration"))
+                            + "signed the recovery record: see \"deciders\" in this node's configuration\(key)"))
             }
         }
         for decision in decisions { next.begin(decision) }

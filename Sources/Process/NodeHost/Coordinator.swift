@@ -156,7 +156,12 @@ final class Coordinator: BarrierService {
                         ? report : PositionReport(.behind("another node has its port"))
                 })
         }
-        for peer in await host.peers where !roster.contains(where: { $0.address == peer.address }) {
+        // An outside ranger that has not accepted a rollback would delay every later operation.
+        let awaitsAll: Bool = roster.isEmpty || goal == .connectedBarrier
+        let peers: [Peer] = await host.moment { node in
+            node.peers.filter { awaitsAll || $0.isCouncil || node.isOfOurEra($0) }
+        }.answer
+        for peer in peers where !roster.contains(where: { $0.address == peer.address }) {
             guard let hello = peer.hello else { continue }
             contacts.append(
                 Contact(hello.name, .node(peer.address, endpoint: "")) {
