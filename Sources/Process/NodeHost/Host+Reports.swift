@@ -2,6 +2,7 @@ import Chain
 import Consensus
 import Crypto
 import EthRPC
+import FaultProofs
 import Incidents
 import Misconduct
 import Node
@@ -61,6 +62,7 @@ extension Host {
             keyClashes: node.keyClashes)
         report.headAgeMilliseconds = node.millisecondsSinceHead
         report.tokenFingerprint = node.tokenFingerprint
+        report.ignoredFault = ignoredFault.map { StopReport($0, head: node.tail.height) }
         report.wallClockMilliseconds = wallClockMilliseconds
         report.disturbances = linkDisturbances + byzantine.disturbances(skew: clockSkew)
         if let silence = node.votingSilence {
@@ -72,6 +74,15 @@ extension Host {
         (report.unavailableBlobs, report.isFetchingBlobs) = (node.unavailableBlobs, node.isFetchingBlobs)
         report.clock.rolledBackAt = report.eras?.latest.map { $0.decidedAt / 1_000 }
         return report
+    }
+
+    /// What would have halted this node if it were honest.
+    private var ignoredFault: Standstill? {
+        guard node.standstill == nil, !node.isRollingBack, let height = firstInvalidHeight else { return nil }
+        return board.faults.entries.map(\.record).filter {
+            $0.fault.height == height && $0.fault.recovery == node.eras.recovery(at: height)
+        }
+        .compactMap { Standstill($0.id, $0.fault) }.max { $0.guilty.count < $1.guilty.count }
     }
 
     var scores: [ValidatorScore] { node.scores }

@@ -116,13 +116,18 @@ struct ConditionWords {
 
     /// The gravest of what is wrong.
     var cause: ChainCondition.Cause? {
+        guard statuses.ignoredFault == nil else { return .fault }
         let causes = groups.map(\.hindrance.cause)
         let order: [ChainCondition.Cause] = [.fault, .halted, .votesLost, .partition, .processes]
         return order.first { causes.contains($0) }
     }
 
     /// One sentence for each hindrance, with what to do.
-    var hindrances: [String] { groups.map { sentence($0.hindrance, $0.names) } }
+    var hindrances: [String] {
+        let sentences: [String] = groups.map { sentence($0.hindrance, $0.names) }
+        guard let (node, fault) = statuses.ignoredFault else { return sentences }
+        return ["\(node.name) has a proof that \(WatchFrame.cut(fault.reason, 200))."] + sentences
+    }
 
     private func sentence(_ hindrance: Hindrance, _ names: [String]) -> String {
         let who = names.joined(separator: ", ")

@@ -85,6 +85,9 @@ package struct NetworkChecks {
                 .chainFault, .critical, subject: subject, "halted at \($0.lastGoodHeight): \($0.reason)",
                 advice: $0.advice)
         }
+        if let fault = statuses.ignoredFault?.report {
+            findings.append(HealthFinding(.chainFault, .critical, subject: subject, fault.reason, advice: fault.advice))
+        }
         if !condition.goesOn, !mayBeCutOff {
             findings.append(
                 HealthFinding(

@@ -52,17 +52,16 @@ public struct NetworkRollback: Sendable {
 
     /// Why nodes have stopped. Of several faults, the lowest counts.
     ///
-    /// - Returns: Nil if no node has stopped.
+    /// - Returns: Nil if no node has stopped, and none has a proof against a block of its chain.
     /// - Throws: If none of those that respond has stopped, and those may all have signed an invalid block.
     public func fault() async throws(TestnetError) -> Fault? {
         let reader: StatusReader = StatusReader(network)
         let statuses: [NodeStatus] = await reader.read()
         reader.close()
         let stopped = statuses.compactMap { status in status.stopped.map { (status.node, $0) } }
-        guard let (node, stop) = stopped.min(by: { $0.1.lastGoodHeight < $1.1.lastGoodHeight }) else {
-            try requireWitness(among: statuses)
-            return nil
-        }
+        if stopped.isEmpty { try requireWitness(among: statuses) }
+        let lowest: (NodeRecord, StopReport)? = stopped.min { $0.1.lastGoodHeight < $1.1.lastGoodHeight }
+        guard let (node, stop) = lowest ?? statuses.ignoredFault.map({ ($0.node, $0.report) }) else { return nil }
         let chain: ChainClient = network.chainClient(of: node)
         return try await onChain { () throws(ChainError) in
             Fault(

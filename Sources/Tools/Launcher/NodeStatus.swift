@@ -139,6 +139,16 @@ public struct NodeStatus: Sendable {
 }
 
 extension [NodeStatus] {
+    /// A proven invalid block at which none of these nodes has halted, and a node that has the proof.
+    var ignoredFault: (node: NodeRecord, report: StopReport)? {
+        guard allSatisfy({ $0.stopped == nil }) else { return nil }
+        // A rollback may have discarded the block that a partitioned node still builds on.
+        let era: UInt64? = compactMap { $0.watch?.clock.rolledBackAt }.max()
+        return filter { $0.watch?.clock.rolledBackAt == era }
+            .compactMap { status in status.watch?.ignoredFault.map { (node: status.node, report: $0) } }
+            .min { $0.report.height < $1.report.height }
+    }
+
     /// The latest round that any validator is in.
     var deciding: (height: Height, report: RoundReport)? {
         compactMap(\.rounds).compactMap { summary in summary.rounds.last.map { (summary.height, $0) } }

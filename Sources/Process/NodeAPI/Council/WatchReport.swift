@@ -19,6 +19,7 @@ public struct WatchReport: Sendable {
     package var unavailableBlobs: [UnavailableBlobs] = []
     package var disturbances: [ActiveDisturbance] = []
     package var tokenFingerprint: Bytes?
+    package var ignoredFault: StopReport?
     /// For the node's own health check; it is not in the document.
     package var isFetchingBlobs: Bool = false
     /// The node's Unix time, including an injected skew. It is for the metrics, and is not in the document.
@@ -52,6 +53,9 @@ public struct WatchReport: Sendable {
         fields.optional(
             "tokenFingerprint", \.tokenFingerprint, .data,
             "The same for all nodes of a chain that have the same rpcToken, and empty for a node without one.")
+        fields.optional(
+            "ignoredFault", \.ignoredFault, StopReport.format,
+            "A block that is proven invalid, and that this validator builds on because it has colluded in sealing it.")
     }
 
     private static let disturbanceFormat: JSONFormat<ActiveDisturbance> = .object("Disturbance", blank: .init(.fault)) {
