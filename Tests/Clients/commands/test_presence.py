@@ -44,6 +44,14 @@ class Presence(unittest.TestCase):
             self.assertNotIn("objects.yaml", network.run("reset"))
             self.assertFalse(network.folder.exists())
 
+    def test_a_paused_network_is_resumed_and_a_stopped_one_is_started(self):
+        with Network(council=1, rangers=0) as network:
+            network.run("pause", "cn1")
+            for command in "wait", "faults", "heal":
+                self.assertIn("resume cn1", failure(network, command))
+            network.run("down")
+            self.assertNotIn("resume", failure(network, "wait"))
+
     def test_a_forwarded_port_may_lead_to_any_node(self):
         with Network(council=1, rangers=1) as network, Machines(network):
             network.run("prepare", "--kubernetes", "objects.yaml")

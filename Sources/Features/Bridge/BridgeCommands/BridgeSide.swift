@@ -30,7 +30,7 @@ struct BridgeSide: Sendable {
         guard let node = network.reachableNodes.first else {
             let nodes: [NodeRecord] = network.record.nodes
             throw .failed(
-                "the \(role.rawValue) chain \(network.mayRun(nodes) ? "cannot be reached" : "is not running")",
+                "the \(role.rawValue) chain \(network.unavailability(of: nodes))",
                 reason: network.remedy(for: nodes))
         }
         (self.role, self.network, url) = (role, network, node.url)

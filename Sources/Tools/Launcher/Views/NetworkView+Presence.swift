@@ -56,18 +56,27 @@ extension NetworkView {
     }
 
     /// Completes "no ranger …" for nodes of which none can be asked.
-    package func absence(of nodes: [NodeRecord]) -> String { mayRun(nodes) ? "can be reached" : "is running" }
+    package func absence(of nodes: [NodeRecord]) -> String {
+        mayRun(nodes) || firstPaused(of: nodes) != nil ? "can be reached" : "is running"
+    }
+
+    /// Completes "the chain …" for nodes of which none can be asked.
+    package func unavailability(of nodes: [NodeRecord]) -> String {
+        mayRun(nodes) ? "cannot be reached" : firstPaused(of: nodes) == nil ? "is not running" : "is paused"
+    }
+
+    private func firstPaused(of nodes: [NodeRecord]) -> NodeRecord? { nodes.first { presence(of: $0) == .paused } }
 
     /// What to do about these nodes, as an imperative clause.
-    package func remedy(for nodes: [NodeRecord]) -> String {
-        mayRun(nodes) ? reachAdvice : "start the nodes with \(command("up"))"
+    package func remedy(for nodes: [NodeRecord], calling name: String = "the nodes") -> String {
+        guard !mayRun(nodes) else { return reachAdvice }
+        return firstPaused(of: nodes).map { remedy(for: $0) } ?? "start \(name) with \(command("up"))"
     }
 
     /// The error if none of the nodes can be asked.
     package func unavailable(_ subject: String = "the network", _ nodes: [NodeRecord]? = nil) -> TestnetError {
-        mayRun(nodes ?? record.nodes)
-            ? .operation("\(subject) cannot be reached", reason: reachAdvice)
-            : .operation("\(subject) is not running", reason: "start it with \(command("up"))")
+        let nodes: [NodeRecord] = nodes ?? record.nodes
+        return .operation("\(subject) \(unavailability(of: nodes))", reason: remedy(for: nodes, calling: "it"))
     }
 
     /// Whether any of these nodes is not known to be stopped or paused.

@@ -56,7 +56,7 @@ package struct ChildObservation: Sendable {
             check.findings.append(
                 finding(
                     .childDown, "no node of the child chain \(name) responds",
-                    advice: "To start it, run `firetower up --child \(name)`."))
+                    advice: "If it is stopped, run `firetower up --child \(name)`."))
         case .responding(let name, let report?):
             if let worst = report.problems.first {
                 check.findings.append(
