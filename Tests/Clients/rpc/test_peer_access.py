@@ -1,7 +1,7 @@
 """Tests that `rpcToken` covers the peer port (docs/guides/access.md)."""
 
 import json
-import subprocess
+import re
 import unittest
 
 from support.access import TOKEN, own_key, privileged_transactions, restart_with, transfer
@@ -18,18 +18,27 @@ class PeerAccess(unittest.TestCase):
         self.network = self.enterContext(Network(council=1, rangers=1, rpcToken=TOKEN))
         self.validator = Client(self.network.url, TOKEN)
 
-    def join(self, **settings):
-        """Starts a ranger that is in no roster, and connects it to both nodes."""
+    def join(self, has_roster=False, **settings):
+        """Starts a ranger that the network's roster lacks, and connects it to both nodes."""
         network, rpc = self.network, f"127.0.0.1:{free_port()}"
         network.run("prepare", "--dir", "other", "--validators", 1, "--rangers", 0)
         nodes = json.loads((network.folder / "network.json").read_text("utf-8"))["nodes"]
+        if has_roster:
+            # It then takes itself for a member and passes its cheat codes on, but it reaches only the peer ports.
+            roster = json.loads((network.directory / "other/cn1/roster.json").read_text("utf-8"))
+            members = roster["chains"][0]["nodes"]
+            members[0] |= {"name": "guest", "role": "ranger", "rpc": rpc}
+            members += [node | {"rpc": f"127.0.0.1:{free_port()}"} for node in nodes]
+            (network.directory / "roster.json").write_text(json.dumps(roster), "utf-8")
         settings |= {
             "name": "guest", "role": "ranger", "key": "other/cn1/key", "genesis": ".testnet/genesis.json", "data": "guest",
             "rpc": rpc, "listen": f"127.0.0.1:{free_port()}", "peers": [node["listen"] for node in nodes],
             "allowFaultInjection": False,
         }
         (network.directory / "guest.json").write_text(json.dumps(settings), "utf-8")
-        process = self.enterContext(network.start("run", "--config", "guest.json", stdout=subprocess.DEVNULL))
+        log = self.enterContext((network.directory / "guest.log").open("w"))
+        process = self.enterContext(network.start("run", "--config", "guest.json", stdout=log))
+        self.guest_process = process
         self.addCleanup(process.kill)
         guest = Client(f"http://{rpc}", settings.get("rpcToken"))
 
@@ -49,17 +58,17 @@ class PeerAccess(unittest.TestCase):
         self.assertEqual(mined(guest, sent), mined(self.validator, sent))
 
     def test_a_stranger_sends_only_ordinary_transactions(self):
-        guest, hashes = self.join(), []
+        guest, hashes = self.join(has_roster=True), []
         for raw in privileged_transactions(self.network):
             hashes.append(guest("eth_sendRawTransaction", raw))
             # They share a nonce. The guest gossips each before it drops it.
-            guest("anvil_dropAllTransactions")
+            guest("testnet_dropTransactions", {})
         self.pay_through(guest)
         for sent in hashes:
             self.assertEqual(self.network.everywhere("eth_getTransactionByHash", sent), {"null"})
 
     def test_a_stranger_follows_cheat_codes_but_its_own_have_no_effect(self):
-        guest, start = self.join(), self.validator.head("timestamp")
+        guest, start = self.join(has_roster=True), self.validator.head("timestamp")
         self.validator("anvil_setBalance", FRIEND, "0x1")
         self.assertEqual(guest("eth_getBalance", FRIEND, "latest"), "0x1")
         answers = [guest.answer("anvil_setBalance", FRIEND, hex(KLAY)), guest.answer("evm_increaseTime", YEAR)]
@@ -67,6 +76,42 @@ class PeerAccess(unittest.TestCase):
         self.assertEqual(self.network.everywhere("eth_getBalance", FRIEND, "latest"), {'"0x1"'})
         self.assertLess(self.validator.head("timestamp"), start + YEAR)
         self.assertEqual([answer["error"]["data"] for answer in answers], ["incomplete"] * 2)
+
+    def test_a_ranger_without_the_token_refuses_cheat_codes(self):
+        guest = self.join()
+        self.pay_through(guest)
+        self.assertIn("rpcToken", guest.answer("anvil_setBalance", FRIEND, "0x7")["error"]["message"])
+        self.assertEqual(guest("eth_getBalance", FRIEND, "latest"), "0x0")
+        for raw in privileged_transactions(self.network):
+            self.assertIn("rpcToken", guest.answer("eth_sendRawTransaction", raw)["error"]["message"])
+
+    def test_a_cheat_code_is_incomplete_on_a_ranger_without_peers(self):
+        guest = self.join(rpcToken=TOKEN)
+        self.network.run("down")
+        wait_until("the guest to be alone", lambda: guest("net_peerCount") == "0x0")
+        self.assertEqual(guest.answer("anvil_setBalance", FRIEND, "0x7")["error"]["data"], "incomplete")
+
+    def test_the_proof_of_an_outside_ranger_counts_and_it_can_follow_the_recovery(self):
+        network = self.network
+        self.join()
+        network.run("remove", "rn1")
+        self.assertFalse(network.json("recover", "--keep-validators")["recovered"])
+        self.validator("evm_setIntervalMining", 1)
+        network.run("inject", "wrong-state-root", "--level", "S")
+        wait_until("the proof", lambda: any(fault["sealed"] for fault in self.validator("ranger_getFaults")))
+        for options in [], ["--rpc-url", network.url]:
+            findings = network.json("status", "--check", *options, code=1)[0]["health"]["findings"]
+            self.assertIn("chain.fault", [finding["code"] for finding in findings])
+        self.assertTrue(network.json("recover", "--keep-validators")["recovered"])
+        network.run("status", "--check")
+
+        log = network.directory / "guest.log"
+        key = wait_until("the recovery key", lambda: re.search(r"deciders.*(0x\w{128})", log.read_text("utf-8")))[1]
+        self.guest_process.terminate()
+        self.guest_process.wait()
+        guest = self.join(deciders=[key])
+        network.wait()
+        self.pay_through(guest)
 
     def test_a_ranger_with_the_token_needs_no_roster(self):
         guest = self.join(rpcToken=TOKEN)
