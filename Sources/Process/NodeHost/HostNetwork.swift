@@ -7,7 +7,7 @@ import Primitives
 /// Hands what happens on the network to the host, on whose loop it happens.
 final class HostNetwork: NetworkEvents {
     private let host: Host
-    /// Its roster lists the peers that need no proof of the token. Nil if the node has no token or no roster.
+    /// Its roster lists the peers that need no proof of the token. Nil if the node has no roster.
     private let members: (any LaunchedNetwork)?
 
     init(host: Host, members: (any LaunchedNetwork)?) {

@@ -151,7 +151,7 @@ package struct RunningNode: Sendable {
             overrideJournal: overrideJournal(of: disk, on: journalLoop, log), crew: crew, patience: disk.patience,
             board: board, gate: WorkGate(settings), replayFile: ReplayFile(in: settings.dataDirectory),
             injections: InjectionJournal(in: settings.dataDirectory), sidecarStore: disk.sidecars, log: log)
-        let events = HostNetwork(host: host, members: settings.rpcToken == nil ? nil : neighbours)
+        let events = HostNetwork(host: host, members: neighbours)
         var configuration = NetworkConfiguration(
             key: key, genesisHash: chain.genesis.hash, listen: settings.listen)
         // The network asks on the loop that is the host's.
