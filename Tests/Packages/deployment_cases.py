@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from deployments import Deployment
-from engine import PROGRAM, run
+from engine import PROGRAM, attempt, run
 from steps import awaited, call
 
 LOG_LINES_MAX: int = 15
@@ -122,6 +122,7 @@ class DeploymentCase(CommandCase, ABC):
 
     def test_an_added_validator_signs_blocks(self) -> None:
         self.network.deploy(validators=4)
+        self.expect_healthy()
         self.network.deploy(validators=5)
         self.assertEqual(self.council(), {"cn1", "cn2", "cn3", "cn4"})
         self.firetower("add validator cn5")
@@ -150,11 +151,14 @@ class DeploymentCase(CommandCase, ABC):
         Path("manifest.json").write_text(json.dumps(manifest))
         self.firetower("prepare --manifest manifest.json")
         self.network.deploy(validators=1)
+        self.expect_healthy()
         self.firetower("up --child shop", code=1)
         for child in ("shop", "shop/till"):
             self.firetower(f"prepare --child {child} --validators 1 --rangers 1")
             self.network.deploy(validators=1)
-            self.firetower(f"status --check --child {child}")
+            # A new pod connects, and relays its first message, only after the others' names have begun to resolve.
+            check = [PROGRAM, "status", "--check", "--child", child, *self.selection]
+            awaited(f"{child} is healthy", lambda: attempt(*check).returncode == 0)
 
         self.firetower("channel up", code=1)
         self.firetower("plasma up", code=1)
