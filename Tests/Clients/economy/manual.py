@@ -31,8 +31,9 @@ SHOWN = {
 INSTALLED = ("tools.md", "tutorial-bapp.md", "gateway.md", "custom-faults.md")
 # Their Python needs a new network of its own, on which the transcripts run it.
 TRANSCRIBED = ("partners.md", "blobs.md")
-# Methods of other servers and other kinds of networks, by the page that names them.
+# Methods of other servers, of other kinds of networks and of examples, by the page that names them.
 FOREIGN = {
+    "contributing.md": {"council_lag"},
     "follow.md": {"debug_dumpBlock"},
     "coordination.md": {"gateway_position"},
     "gateway.md": {"gateway_feeSpike", "gateway_log", "gateway_reorg", "gateway_setFaults"},
