@@ -54,7 +54,8 @@ def pay_many(host: str, port: int, count: int) -> None:
                 connection, response = key.data
                 part = connection.recv(4096)
                 response += part
-                if part and not response.endswith(b'"target":"bob"}'):
+                head, _, body = response.partition(b"\r\n\r\n")
+                if part and b"content-length: %d" % len(body) not in head.split(b"\r\n"):
                     continue
                 if not part or not response.startswith(b"HTTP/1.1 200"):
                     raise Failure(f"a payment has failed: {response.decode()}")
