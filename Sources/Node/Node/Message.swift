@@ -44,6 +44,8 @@ public indirect enum Message: Sendable, Hashable {
     case sidecars(SidecarMessage)
     /// Follows the greeting of a node that has an `rpcToken`: see `TokenKey`.
     case tokenProof(Hash32)
+    /// Answers the hello of a peer that the sender's roster lacks, if the sender has an `rpcToken`.
+    case tokenRequired
 
     public static let transactionsMax = 4_096
     public static let blocksMax = 64
@@ -96,7 +98,7 @@ extension Message {
     /// Whether it changes how later messages on its connection are treated, so that no injected fault may lose it.
     public var isVital: Bool {
         switch self {
-        case .decisions, .tokenProof: true
+        case .decisions, .tokenProof, .tokenRequired: true
         default: false
         }
     }
@@ -116,7 +118,7 @@ extension Message {
         case .peers: 10
         case .votes: 11
         case .getAccessList: 12
-        case .accessList, .evidence, .announced, .getCertificate, .sidecars, .tokenProof: 13
+        case .accessList, .evidence, .announced, .getCertificate, .sidecars, .tokenProof, .tokenRequired: 13
         case .decisions: 14
         case .getDecisions: 15
         case .overrides: 16
@@ -175,6 +177,9 @@ extension Message {
         case .tokenProof(let proof):
             list.append(MessageTag.tokenProof.block)
             list.append(proof)
+        case .tokenRequired:
+            list.append(MessageTag.tokenRequired.block)
+            list.append(Bytes())
         case .getDecisions: break
         case .overrides(let batch): list.append(batch)
         case .overridesReceived(let serial, let height):
@@ -250,8 +255,14 @@ extension Message {
         case MessageTag.certificateRequest.block: try .getCertificate(list.uint64())
         case MessageTag.sidecars.block: try .sidecars(SidecarMessage(rlp: list.bytes(max: accessListBytesMax)))
         case MessageTag.tokenProof.block: try .tokenProof(list.hash())
+        case MessageTag.tokenRequired.block: try tokenRequirement(from: &list)
         case let block: try .accessList(block: block, list: list.bytes(max: accessListBytesMax))
         }
+    }
+
+    private static func tokenRequirement(from list: inout RLPDecoder) throws(RLPError) -> Message {
+        _ = try list.bytes(max: 0)
+        return .tokenRequired
     }
 
     private static func envelopes(from list: inout RLPDecoder) throws -> [Bytes] {

@@ -12,6 +12,7 @@ package enum MessageTag: UInt64, CaseIterable, Sendable {
     case snapshotHold = 6
     case sidecars = 7
     case tokenProof = 8
+    case tokenRequired = 9
 
     /// What the message has in place of a block's hash.
     package var block: Hash32 { Hash32(0, 0, 0, rawValue) }

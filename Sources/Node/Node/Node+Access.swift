@@ -14,7 +14,7 @@ extension Node {
 
     /// Why the network would ignore this node's cheat codes. A peer in its roster is taken to list this node too.
     package var tokenObjection: String? {
-        func ignoresUs(_ peer: Peer) -> Bool { peer.hasOtherToken && !peer.isAuthorized }
+        func ignoresUs(_ peer: Peer) -> Bool { peer.requiresToken && !peer.isAuthorized }
         guard isRanger, table.peers.contains(where: ignoresUs), table.peers.filter(\.isCouncil).allSatisfy(ignoresUs)
         else { return nil }
         return "the network accepts cheat codes only from nodes with its rpcToken: add that to this node's config.json"
@@ -30,7 +30,9 @@ extension Node {
             .sidecars(.request):
             true
         // What the sender says about itself.
-        case .hello, .tokenProof, .peers, .announced, .overridesReceived, .evidence(.offer), .sidecars(.absent): true
+        case .hello, .tokenProof, .tokenRequired, .peers, .announced, .overridesReceived, .evidence(.offer),
+            .sidecars(.absent):
+            true
         // Signatures or hashes authenticate the content. A rollback needs those of a decider or a quorum.
         case .sealed, .blocks, .votes, .fault, .decisions, .evidence(.proof), .sidecars(.response): true
         // Their handlers accept them only from validators, with or without a token.
@@ -46,7 +48,7 @@ extension Node {
             case nil, .positionRequest, .positionResponse: true
             case .injectionRetry, .snapshotHold: false
             // The decoder turns these into the cases above.
-            case .evidence, .announcement, .certificateRequest, .sidecars, .tokenProof: false
+            case .evidence, .announcement, .certificateRequest, .sidecars, .tokenProof, .tokenRequired: false
             }
         }
     }
@@ -56,10 +58,14 @@ extension Node {
         send(.tokenProof(key.proof(from: address, to: peer.address)), to: [peer.number])
     }
 
+    /// Only this node knows whether its roster lists the peer.
+    mutating func requireToken(of peer: Peer) {
+        if settings.tokenKey != nil, !peer.isAuthorized { send(.tokenRequired, to: [peer.number]) }
+    }
+
     /// A wrong proof is not penalized, because nodes get a new token one after the other.
     mutating func receive(tokenProof proof: Hash32, from peer: Peer) {
-        let isValid: Bool = settings.tokenKey?.accepts(proof, from: peer.address, to: address) == true
-        if isValid { authorize(peer.number) } else { table.update(peer.number) { $0.hasOtherToken = true } }
+        if settings.tokenKey?.accepts(proof, from: peer.address, to: address) == true { authorize(peer.number) }
     }
 
     mutating func authorize(_ number: PeerNumber) { table.update(number) { $0.isAuthorized = true } }

@@ -83,7 +83,10 @@ extension Node {
             ranger.participation.addAnnouncement(of: height, by: peer.address)
         }
         switch message {
-        case .hello(let hello): greet(hello, from: peer)
+        case .hello(let hello):
+            if peer.hello == nil { requireToken(of: peer) }
+            greet(hello, from: peer)
+        case .tokenRequired: table.update(number) { $0.requiresToken = true }
         case .tokenProof(let proof): receive(tokenProof: proof, from: peer)
         case .transactions(let envelopes): receive(transactions: envelopes, from: number)
         case .proposal(let proposal): fromCouncil(.proposal(proposal), peer)

@@ -30,7 +30,7 @@ extension Node {
     /// Whether this message means something here, whatever era its sender is in.
     func isHeard(_ message: Message, from peer: Peer) -> Bool {
         switch message {
-        case .hello, .tokenProof, .decisions, .getDecisions, .getPeers, .peers, .sidecars: true
+        case .hello, .tokenProof, .tokenRequired, .decisions, .getDecisions, .getPeers, .peers, .sidecars: true
         default: !runState.isRollingBack && isOfOurEra(peer)
         }
     }

@@ -33,8 +33,8 @@ public struct Peer: Sendable {
     var untrustedBlocks = 0
     /// Whether it is in the roster, or has proven that it has the token.
     var isAuthorized: Bool = false
-    /// Whether it has a token that this node lacks.
-    var hasOtherToken: Bool = false
+    /// Whether it has a token, and a roster without this node.
+    var requiresToken: Bool = false
     /// Whether the log already says that its cheat codes are ignored.
     var wasRefused: Bool = false
     var name: String { hello?.name ?? address.short }

@@ -53,6 +53,7 @@ extension Message {
         case .sidecars(.response(let transaction, _)): 23 ^ transaction.word0
         case .sidecars(.absent(let transaction, let height)): 24 ^ transaction.word0 ^ height << 8
         case .tokenProof(let proof): 25 ^ proof.word0
+        case .tokenRequired: 26
         case .evidence(let evidence): 19 ^ UInt64(evidence.rlp.count) << 8
         case .overrides(let batch): 17 ^ batch.serial << 8 ^ UInt64(batch.overrides.count) << 48
         case .overridesReceived(let serial, let height): 18 ^ serial << 8 ^ height << 32

@@ -17,24 +17,24 @@ class PeerAccess(unittest.TestCase):
     def setUp(self):
         self.network = self.enterContext(Network(council=1, rangers=1, rpcToken=TOKEN))
         self.validator = Client(self.network.url, TOKEN)
+        self.nodes = json.loads((self.network.folder / "network.json").read_text("utf-8"))["nodes"]
 
     def join(self, has_roster=False, **settings):
-        """Starts a ranger that the network's roster lacks, and connects it to both nodes."""
+        """Starts a node by hand. By default, it is a ranger that the network's roster lacks, connected to both nodes."""
         network, rpc = self.network, f"127.0.0.1:{free_port()}"
         network.run("prepare", "--dir", "other", "--validators", 1, "--rangers", 0)
-        nodes = json.loads((network.folder / "network.json").read_text("utf-8"))["nodes"]
         if has_roster:
             # It then takes itself for a member and passes its cheat codes on, but it reaches only the peer ports.
             roster = json.loads((network.directory / "other/cn1/roster.json").read_text("utf-8"))
             members = roster["chains"][0]["nodes"]
             members[0] |= {"name": "guest", "role": "ranger", "rpc": rpc}
-            members += [node | {"rpc": f"127.0.0.1:{free_port()}"} for node in nodes]
+            members += [node | {"rpc": f"127.0.0.1:{free_port()}"} for node in self.nodes]
             (network.directory / "roster.json").write_text(json.dumps(roster), "utf-8")
-        settings |= {
+        settings = {
             "name": "guest", "role": "ranger", "key": "other/cn1/key", "genesis": ".testnet/genesis.json", "data": "guest",
-            "rpc": rpc, "listen": f"127.0.0.1:{free_port()}", "peers": [node["listen"] for node in nodes],
+            "rpc": rpc, "listen": f"127.0.0.1:{free_port()}", "peers": [node["listen"] for node in self.nodes],
             "allowFaultInjection": False,
-        }
+        } | settings
         (network.directory / "guest.json").write_text(json.dumps(settings), "utf-8")
         log = self.enterContext((network.directory / "guest.log").open("w"))
         process = self.enterContext(network.start("run", "--config", "guest.json", stdout=log))
@@ -45,7 +45,7 @@ class PeerAccess(unittest.TestCase):
         def is_connected():
             self.assertIsNone(process.poll())
             try:
-                return len(guest("council_status")["peers"]) == len(nodes)
+                return len(guest("council_status")["peers"]) == len(settings["peers"])
             except OSError:
                 return False
 
@@ -109,7 +109,7 @@ class PeerAccess(unittest.TestCase):
         key = wait_until("the recovery key", lambda: re.search(r"deciders.*(0x\w{128})", log.read_text("utf-8")))[1]
         self.guest_process.terminate()
         self.guest_process.wait()
-        guest = self.join(deciders=[key])
+        guest = self.join(deciders=[key], peers=[self.nodes[0]["listen"]])
         network.wait()
         self.pay_through(guest)
 
@@ -122,6 +122,13 @@ class PeerAccess(unittest.TestCase):
     def test_a_ranger_in_the_roster_needs_no_proof(self):
         restart_with(self.network, "rn1", remove=["rpcToken"])
         self.network.clients[1]("anvil_setBalance", FRIEND, "0x1")
+        self.assertEqual(self.validator("eth_getBalance", FRIEND, "latest"), "0x1")
+
+    def test_a_listed_ranger_needs_no_roster_of_its_own(self):
+        self.network.run("stop", "rn1")
+        guest = self.join(key=".testnet/rn1/key", peers=[self.nodes[0]["listen"]])
+        self.pay_through(guest)
+        guest("anvil_setBalance", FRIEND, "0x1")
         self.assertEqual(self.validator("eth_getBalance", FRIEND, "latest"), "0x1")
 
     def test_status_names_the_nodes_without_the_current_token(self):

@@ -45,7 +45,7 @@ import Testing
             BlobStatement(for: vote.vote, entries: []), validator: vote.validator, signature: vote.signature)
         let others: [Message] = [
             .fault(fault), .decisions([try rollback(signedBy: [99])], areAll: true), .getDecisions,
-            .overridesReceived(serial: 1, height: 0), .tokenProof(.zero), .evidence(.offer([fault.id])),
+            .overridesReceived(serial: 1, height: 0), .tokenProof(.zero), .tokenRequired, .evidence(.offer([fault.id])),
             .evidence(.request(wanted: [], known: [])), .evidence(.proof(fault, CouncilHistory(steps: []))),
             .evidence(.unannouncedOverride(block: .zero)), .evidence(.attestation(attestation)),
             .sidecars(.request(transaction: .zero)), .sidecars(.response(transaction: .zero, .constant(1))),
