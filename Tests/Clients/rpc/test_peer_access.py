@@ -13,6 +13,10 @@ from support.ports import free_port
 YEAR = 365 * 86_400
 
 
+def reports_fault(node):
+    return "chain.fault" in [finding["code"] for finding in node("council_health")["findings"]]
+
+
 class PeerAccess(unittest.TestCase):
     def setUp(self):
         self.network = self.enterContext(Network(council=1, rangers=1, rpcToken=TOKEN))
@@ -102,6 +106,7 @@ class PeerAccess(unittest.TestCase):
         for options in [], ["--rpc-url", network.url]:
             findings = network.json("status", "--check", *options, code=1)[0]["health"]["findings"]
             self.assertIn("chain.fault", [finding["code"] for finding in findings])
+        wait_until("the validator's verdict", lambda: reports_fault(self.validator))
         self.assertTrue(network.json("recover", "--keep-validators")["recovered"])
         network.run("status", "--check")
 
@@ -112,6 +117,17 @@ class PeerAccess(unittest.TestCase):
         guest = self.join(deciders=[key], peers=[self.nodes[0]["listen"]])
         network.wait()
         self.pay_through(guest)
+
+    def test_a_colluder_without_a_roster_reports_the_proven_fault(self):
+        self.network.run("stop", "cn1")
+        colluder = self.join(
+            role="council", key=".testnet/cn1/key", data=".testnet/cn1/data", peers=[self.nodes[1]["listen"]],
+            allowFaultInjection=True, rpcToken=TOKEN)
+        colluder("evm_setIntervalMining", 1)
+        self.assertFalse(reports_fault(colluder))
+        colluder("testnet_inject", {"fault": "wrong-state-root", "level": "sealed", "height": "+3"})
+        wait_until("the proof", lambda: any(fault["sealed"] for fault in colluder("ranger_getFaults")))
+        self.assertTrue(reports_fault(colluder))
 
     def test_a_ranger_with_the_token_needs_no_roster(self):
         guest = self.join(rpcToken=TOKEN)

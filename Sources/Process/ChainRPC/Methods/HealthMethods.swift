@@ -18,11 +18,20 @@ extension RPCContext {
     /// The verdict on the network. A node that does not know the addresses of the others has only its own checks.
     func healthReport() async -> HealthReport {
         guard let networkHealth else {
-            return await HealthReport(nodeChecks() + HealthCheck.conduct(of: conduct(), named: \.hex))
+            return await HealthReport(nodeChecks() + ignoredFault() + HealthCheck.conduct(of: conduct(), named: \.hex))
         }
         if let report = await networkHealth() { return report }
         let reason: String = "this node cannot query the nodes at the JSON-RPC addresses in its roster"
-        return HealthReport(await nodeChecks() + [HealthCheck(HealthCheck.nodes, inconclusive: reason)])
+        return await HealthReport(
+            nodeChecks() + ignoredFault() + [HealthCheck(HealthCheck.nodes, inconclusive: reason)])
+    }
+
+    /// This is not among the node's checks, because the network's know whether a rollback has discarded the block.
+    private func ignoredFault() async -> [HealthCheck] {
+        guard let fault = await node.watchReport().ignoredFault else { return [] }
+        let subject: String = HealthFinding.subject(chain: profile.chainID)
+        let finding = HealthFinding(.chainFault, .critical, subject: subject, fault.reason, advice: fault.advice)
+        return [HealthCheck(HealthCheck.chain, [finding])]
     }
 
     /// The node's own checks and those of its features.
