@@ -72,17 +72,18 @@ extension ByzantineNode {
     /// Whether `block` was built beside what consensus asked for; if so, it is put to use. nil: it could not be built.
     mutating func isForMisconduct(_ block: ValidatedBlock?, height: Height, round: UInt64) -> Bool {
         guard let kind = ExtraBlock(rawValue: round) else {
-            let isEdited: Bool = stage?.spoiling != nil
+            let edit: Injection? = stage?.spoiling
             noteSpoiled(block)
-            guard isEdited, height == node.tail.height + 1, let block = block?.block,
-                block.number != height || block.header.parentHash != node.tail.hash
-            else { return false }
-            // The honest node would not propose a block for another place in the chain.
+            guard let edit, height == node.tail.height + 1, let block = block?.block else { return false }
+            // The honest node would not propose a block for another place in the chain, or for a round that has ended.
+            let isLate: Bool = node.consensus.round > round && maySendLate(edit)
+            guard isLate || block.number != height || block.header.parentHash != node.tail.hash else { return false }
             var vote: Vote = .proposal(of: block, round: round)
             vote.height = height
+            // Validators pass on only the proposals that they reject in their round.
             say(
                 .proposal(Proposal(vote: signed(vote), block: block, roundChanges: [], prepares: [])),
-                to: councilNumbers(nil))
+                to: councilNumbers(nil) + (isLate ? rangerNumbers : []))
             show(.built(nil, height: height, round: round))
             return true
         }
@@ -99,6 +100,15 @@ extension ByzantineNode {
         case .drill: circulate(block)
         }
         return true
+    }
+
+    /// Whether its proposal can still be proven invalid after its round, and no attempt is left to send one in time.
+    ///
+    /// A later round would need its round changes, and a withheld blob the proposer's statement.
+    private func maySendLate(_ edit: Injection) -> Bool {
+        guard edit.level == .proposal, edit.round == 0, orders.report(of: edit)?.retriesLeft == 0 else { return false }
+        guard let file = edit.custom else { return edit.fault.isProvable && !edit.fault.withholdsBlob }
+        return file.expectedRule.map { $0 != "none" } ?? false
     }
 
     private mutating func noteSpoiled(_ block: ValidatedBlock?) {

@@ -20,16 +20,37 @@ struct InjectionScenarioTests {
         .init(.afterwards(), disruption, expecting: expectations)
     }
 
-    private func run(_ steps: [Scenario.Step], council: Int = 4, seed: UInt64 = 1) throws -> (
-        run: LabRun, result: Assessment
-    ) {
+    private func run(
+        _ steps: [Scenario.Step], council: Int = 4, seed: UInt64 = 1, transferTime: Duration = .zero
+    ) throws -> (run: LabRun, result: Assessment) {
         var run = try LabRun(
             Scenario(
                 name: "test", summary: "", fault: nil, level: nil, council: council, rangers: 1,
                 blockTime: .milliseconds(200),
                 seed: seed, steps: steps))
+        var setting = run.world.scenario
+        setting.transferTime = transferTime
+        run.world = World(setting)
+        run.world.keepsProofs = true
         let result = run.runSteps()
         return (run, result)
+    }
+
+    /// Injects an invalid proposal with a transfer, whose execution outlasts a round.
+    private func slowProposal(
+        _ fault: String, edits: [String: String]? = nil, at moment: Scenario.Moment
+    ) throws -> (verdict: InjectionVerdict, missedAttempts: Int, accused: Set<Address>, culprits: [Address]) {
+        var step = Scenario.Step(moment, .inject(fault: fault, level: .proposal, by: .node("cn2")), expecting: [])
+        step.edits = edits?.merging(["transactions.0.insert": "transfer"]) { $1 }
+        let run = try run([step, .init(.height(80), .nothing, expecting: [Self.progress])], transferTime: .seconds(3))
+            .run
+        let outcome = try #require(run.seen.outcome(of: run.seen.acts[0]))
+        let proofs = run.seen.flags.map(\.summary)
+        #expect(run.world.oracle.violation == nil)
+        return (
+            outcome.verdict(given: proofs), outcome.missedAttempts.count, Set(proofs.flatMap(\.guilty)),
+            outcome.culprits
+        )
     }
 
     @Test(arguments: ["cn1", "cn2", "cn3", "cn4"])
@@ -85,6 +106,22 @@ struct InjectionScenarioTests {
         #expect(outcome.missedAttempts.map(\.injection.height) == (isFlexible ? [4] : []))
         #expect(outcome.verdict(given: run.seen.flags.map(\.summary)) == (isFlexible ? .proven : .missed))
         #expect(result.isGreen == isFlexible, "\(result.reasons)")
+    }
+
+    @Test(arguments: [true, false], [true, false])
+    func `the last attempt sends a block that was built too late for its round`(isFile: Bool, isFlexible: Bool) throws {
+        let result = try slowProposal(
+            isFile ? "custom" : "wrong-fee-payer",
+            edits: isFile ? ["header.gasUsed": "+1", "expect.rule": "gasUsed"] : nil,
+            at: isFlexible ? .afterwards() : .height(5))
+        #expect(result.verdict == .proven)
+        #expect(result.missedAttempts == (isFlexible ? 3 : 0))
+        #expect(result.culprits.count == 1 && result.accused == Set(result.culprits))
+    }
+
+    @Test func `a late block is not sent if only a rejection could show its fault`() throws {
+        let result = try slowProposal("custom", edits: ["extension.timestampMilliseconds": "+60000"], at: .height(5))
+        #expect(result.verdict == .missed && result.accused.isEmpty)
     }
 
     @Test func `a rollback keeps the rejections of the heights below it`() throws {
