@@ -10,6 +10,7 @@ import proofs
 import votes
 from follower import Follower
 from formats import (
+    COMMIT,
     MIB,
     ZERO_HASH,
     Header,
@@ -47,7 +48,8 @@ def sample_verdict(genesis, proof):
 
 
 def fault_of(fields):
-    return proofs.Fault(fields["kind"], fields["rule"], fields["height"], [from_hex(one) for one in fields["guilty"]])
+    # `--json` prints an integer of 2**63 or more as a decimal string.
+    return proofs.Fault(fields["kind"], fields["rule"], int(fields["height"]), [from_hex(one) for one in fields["guilty"]])
 
 
 class Comparison:
@@ -145,8 +147,19 @@ def check_honest_chain(transactions, mutations, seed, blobs):
         near = list(comparison.forger.near_proofs(kept))
         assert [comparison.verdict(proof) != INVALID for proof in near].count(True) == 6
         comparison.compare_mutations(near + sorted(built, key=len)[:len(near)], mutations)
+        check_extreme_heights(comparison)
         check_malformed_tries(comparison, decode(built[-1]))
         check_lying_node(comparison, comparison.busy_heights()[0])
+
+
+def check_extreme_heights(comparison):
+    """A validator can sign a vote for any height."""
+    era = comparison.follower.eras[-1]
+    culprit = era.committee(era.first_height, ZERO_HASH)[0].address
+    for height in (2**63 - 1, 2**63, 2**64 - 1):
+        pair = [comparison.forger.vote(era, culprit, COMMIT, height, 0, block, []) for block in (b"a" * 32, b"b" * 32)]
+        fault = comparison.verdict(encode([2, proofs.PAIR, *pair, era.record]))
+        assert (fault.height, fault.guilty) == (height, [culprit])
 
 
 def check_malformed_tries(comparison, proof):
