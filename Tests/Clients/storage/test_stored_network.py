@@ -1,11 +1,16 @@
-"""Resumes networks that the latest two releases stored. The Swift suite "A stored network" has those of earlier versions."""
+"""Resumes networks that the latest three releases stored. The Swift suite "A stored network" has those of earlier versions."""
 
 import gzip
 import json
 import unittest
 
+from support.blob_transactions import Sidecar
+from support.client import block
 from support.network import Network
 from support.paths import STORES
+
+# The blob in block 3 of the latest release's network.
+BLOB = Sidecar.of(0)
 
 
 def restricted(found, recorded):
@@ -17,20 +22,27 @@ def restricted(found, recorded):
     return found
 
 
-class Case(unittest.TestCase):
-    def resume(self, release, answers):
-        """Returns the network, and a transaction that it has sealed since."""
-        [recording] = json.loads(gzip.decompress((STORES / release / "expected.json.gz").read_bytes())).values()
-        network = self.enterContext(Network(council=4, rangers=1))
-        network.replace_with_stored(release)
-        validator, *_, ranger = network.clients
-        self.assertEqual(len(recording["answers"]), answers)
-        for node in (validator, ranger):
-            for call in recording["answers"]:
-                self.assertEqual(restricted(node(call["method"], *call["params"]), call["result"]), call["result"], call["params"])
-        self.assertLessEqual(set(recording["faults"]), {fault["id"] for fault in ranger("ranger_getFaults")})
+def stored(release, name):
+    return json.loads((STORES / release / name).read_text(encoding="utf-8"))
 
-        off_chain = json.loads((STORES / release / "off-chain.json").read_text(encoding="utf-8"))
+
+class Case(unittest.TestCase):
+    def resume(self, release, answers, rangers=1):
+        """Starts the network. `answers` is the number of calls in each recording."""
+        self.release = release
+        self.network = self.enterContext(Network(council=4, rangers=rangers))
+        self.network.replace_with_stored(release)
+        self.validator, self.ranger = (self.network.clients[index] for index in (0, 4))
+        # The recordings are filed under their ports. If there is only one, it is valid for both nodes.
+        recordings = json.loads(gzip.decompress((STORES / release / "expected.json.gz").read_bytes()))
+        for node, port in ((self.validator, min(recordings)), (self.ranger, max(recordings))):
+            self.assertEqual(len(recordings[port]["answers"]), answers)
+            for call in recordings[port]["answers"]:
+                self.assertEqual(restricted(node(call["method"], *call["params"]), call["result"]), call["result"], call["params"])
+            self.assertLessEqual(set(recordings[port]["faults"]), {fault["id"] for fault in self.ranger("ranger_getFaults")})
+
+    def use_channels_and_coins(self):
+        network, off_chain = self.network, stored(self.release, "off-chain.json")
         self.assertCountEqual(off_chain["channels"], [
             [node["name"], channel["partner"], channel["net"], channel["deposit"]]
             for node in network.json("channel", "up") for channel in node["status"].get("channels", [])])
@@ -40,21 +52,59 @@ class Case(unittest.TestCase):
             [coin["id"], coin["wallet"], coin["amount"], coin["status"]] for coin in network.json("plasma", "coins")])
         self.assertEqual(network.json("plasma", "exit", "bob", "--all")["amount"], str(4 * 10**18))
 
-        sent = validator.pay()
-        self.assertEqual(network.nodes["rn1"].receipt(sent)["status"], 1)
-        return network, sent
+    def seal_a_transaction(self):
+        sent = self.validator.pay()
+        self.assertEqual(self.network.nodes["rn1"].receipt(sent)["status"], 1)
+        return sent
+
+    def restore_snapshot(self, height):
+        """Restores `early`, which was saved at this height."""
+        sent, saved = self.seal_a_transaction(), block(self.ranger, height)["hash"]
+        self.network.run("snapshot", "restore", "early", "--base-port", self.network.url.rpartition(":")[2])
+        self.assertEqual(block(self.ranger, height)["hash"], saved)
+        self.assertIsNone(self.ranger("eth_getTransactionReceipt", sent))
 
 
 class LatestRelease(Case):
-    def test_blocks_faults_channels_and_coins_are_kept(self):
+    def injections(self):
+        return [[one["id"], one["name"], one["verdict"]] for one in self.network.json("inject", "--status")]
+
+    def check_blob(self):
+        [versioned_hash] = self.ranger("eth_getBlockByNumber", hex(3), True)["transactions"][0]["blobVersionedHashes"]
+        self.assertEqual([versioned_hash], BLOB.hashes)
+        for node in self.network.clients:
+            self.assertTrue(node("anvil_getBlobByHash", versioned_hash) == BLOB.blobs[0], node.url)
+
+    def check_recovery(self):
+        for node in self.network.clients:
+            self.assertEqual([node("council_decision", hex(height)) is not None for height in (7, 8)], [False, True])
+
+    def test_blocks_faults_injections_a_blob_channels_coins_and_a_snapshot_are_kept(self):
+        self.resume("c70c1216", answers=150, rangers=2)
+        # A restarted ranger has no observations, so censorship that was observed has only occurred (docs/reference/injections.md).
+        injections = [
+            [number, name, "occurred" if verdict == "observed" else verdict]
+            for number, name, verdict in stored(self.release, "injections.json")]
+        self.assertCountEqual(self.injections(), injections)
+        self.check_blob()
+        self.check_recovery()
+        self.use_channels_and_coins()
+
+        # The snapshot was saved after the recovery, and before the censorship.
+        self.restore_snapshot(height=8)
+        self.assertCountEqual(self.injections(), [one for one in injections if one[1] != "censorship"])
+        self.check_blob()
+        self.check_recovery()
+        self.seal_a_transaction()
+
+
+class EarlierReleases(Case):
+    def test_52e008e_keeps_blocks_faults_channels_and_coins(self):
         self.resume("52e008e", answers=206)
+        self.use_channels_and_coins()
+        self.seal_a_transaction()
 
-
-class PreviousRelease(Case):
-    def test_blocks_faults_channels_coins_and_a_snapshot_are_kept(self):
-        network, sent = self.resume("5d1ee48", answers=262)
-        ranger = network.clients[-1]
-        saved = ranger("eth_getBlockByNumber", hex(76), False)["hash"]
-        network.run("snapshot", "restore", "early", "--base-port", network.url.rpartition(":")[2])
-        self.assertEqual(ranger("eth_getBlockByNumber", hex(76), False)["hash"], saved)
-        self.assertIsNone(ranger("eth_getTransactionReceipt", sent))
+    def test_5d1ee48_keeps_blocks_faults_channels_coins_and_a_snapshot(self):
+        self.resume("5d1ee48", answers=262)
+        self.use_channels_and_coins()
+        self.restore_snapshot(height=76)
