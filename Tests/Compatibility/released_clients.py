@@ -23,7 +23,7 @@ sys.path.insert(0, str(REPOSITORY / "Tests/Clients"))
 
 from support import fixtures  # noqa: E402
 
-RELEASE = "52e008ef"
+RELEASE = "c70c1216"
 PRINT_COMMAND = """
 import json, pathlib, sys, plan
 [part] = [part for part in plan.Plan(pathlib.Path(sys.argv[1])).selection([sys.argv[2]]) if part.name == sys.argv[2]]
@@ -39,18 +39,7 @@ class Difference(NamedTuple):
     wrong_result: str
 
 
-EXPECTED_DIFFERENCES = [
-    Difference("anvil-loading", r"test_status_says_what_a_load_has_left_out.*not ahead of the running chain",
-               "anvil_loadState dropped a dump's receipts and logs, although the running chain had only empty blocks"),
-    Difference(
-        "anvil-exact", r"test_it_is_only_for_a_new_network_in_anvils_place.*TimeoutExpired.*'hardhat', '--exact'",
-        "It refused --exact with --like hardhat, so no network had Hardhat's base fee and snapshots."),
-    Difference(
-        "access-control",
-        r"AssertionError: (Items in the second set but not the first:\n('(anvil_getBlob\w+|personal_ecRecover|personal_listAccounts)'\n){4}\n"
-        r"|-32602 not found in \(4100, -32601\) : anvil_getBlobByHash\n)",
-        "Four methods that only read needed the token, although other methods return the same blobs and accounts to anybody."),
-]
+EXPECTED_DIFFERENCES: list[Difference] = []
 
 
 def failures(code, output):
