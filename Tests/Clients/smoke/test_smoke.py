@@ -7,7 +7,6 @@ import urllib.request
 from web3 import Web3
 
 from nodes import Node
-from support.bridge_case import TOKEN
 from support.client import Client, wait_until
 from support.constants import DEV0, KLAY
 from support.court_programs import ECHO
@@ -15,7 +14,10 @@ from support.gateways import gateway
 from support.network import Network
 from support.paths import REPOSITORY
 from support.sharded import REGISTRY, ShardedNetwork
-from support.vyper_contracts import compiled, deploy
+from support.vyper_contracts import deploy
+
+# Stored, because the default run does not install Vyper. test_token.py compares it with the compiler's output.
+TOKEN = json.loads((REPOSITORY / "Tests/Clients/smoke/token.json").read_bytes())
 
 
 def account(number):
@@ -24,7 +26,7 @@ def account(number):
 
 
 def deploy_token(node):
-    return deploy(node, compiled(TOKEN), "Gold", "GOLD", 0, 1_000)
+    return deploy(node, TOKEN, "Gold", "GOLD", 0, 1_000)
 
 
 class MinedOnRequest(unittest.TestCase):
