@@ -5,6 +5,8 @@
 . "$(dirname "${BASH_SOURCE[0]}")/swift.sh"
 # shellcheck source=scripts/build.sh
 . "$(dirname "${BASH_SOURCE[0]}")/build.sh"
+# shellcheck source=scripts/python.sh
+. "$(dirname "${BASH_SOURCE[0]}")/python.sh"
 
 say() { printf 'firetower: %s\n' "$*" >&2; }
 die() { say "$*"; exit 1; }
@@ -95,40 +97,13 @@ prepare() {
     require_swift
 }
 
-# Puts the packages of a requirements file into .venv, unless they are there. Fails with the reason on standard
-# output.
-prepare_python() {
-    local wanted=$1
-    # One record a file: the packages of all of them live side by side.
-    local installed=.venv/installed-${wanted//\//-}
-    # Another Python than the one that made .venv finds none of its packages.
-    if cmp -s "$wanted" "$installed" && .venv/bin/python -c 'import pip' 2>/dev/null; then return; fi
-    if ! command -v python3 >/dev/null 2>&1; then echo "python3 is not installed"; return 1; fi
-    if [ ! -x .venv/bin/python ] || ! .venv/bin/python -m pip --version >/dev/null 2>&1; then
-        rm -rf .venv
-        if ! python3 -m venv .venv >/dev/null 2>&1; then
-            # Debian and Ubuntu split it off.
-            if command -v apt-get >/dev/null 2>&1; then (install_packages python3-venv) || true; fi
-            rm -rf .venv
-            if ! python3 -m venv .venv >&2; then echo "python3 cannot create .venv"; return 1; fi
-        fi
-    fi
-    say "installing $wanted into .venv (pip)"
-    if ! .venv/bin/python -m pip install --quiet --disable-pip-version-check -r "$wanted" >&2; then
-        echo "pip cannot install $wanted"
-        return 1
-    fi
-    cp "$wanted" "$installed"
-}
-
-# Installs the missing ones among these programs: chromium, eslint, tsc, ip, podman, postgres, wasm-ld, ensurepip (for
-# venv), or a package's name.
+# Installs the missing ones among these programs: chromium, eslint, tsc, ip, podman, postgres, python, wasm-ld,
+# or a package's name.
 install_programs() {
     local name package missing=()
     for name; do
         case $name in
         chromium) [ "$(uname -s)" != Linux ] || has_command google-chrome || has_command chromium || missing+=(chromium) ;;
-        ensurepip) python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3-venv) ;;
         ip) has_command ip || missing+=(iproute2) ;;
         nft) has_command nft || missing+=(nftables) ;;
         podman)
@@ -138,6 +113,7 @@ install_programs() {
             done
             ;;
         postgres) has_command postgres || compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || missing+=(postgresql) ;;
+        python) require_python ;;
         tsc) has_command tsc || missing+=(node-typescript) ;;
         wasm-ld) has_command wasm-ld || missing+=(lld) ;;
         *) has_command "$name" || missing+=("$name") ;;
@@ -154,12 +130,15 @@ install_programs() {
 
 has_command() { command -v "$1" >/dev/null 2>&1; }
 
-# Installs programs (as install_programs does) and pip requirements files (*.txt).
+# Installs programs (as install_programs does) and pip requirements files (*.txt). Sets `venv` to the virtual environment
+# that has the packages.
 install_dependencies() {
-    local name reason programs=()
-    for name; do [[ $name = *.txt ]] || programs+=("$name"); done
-    [ "${#programs[@]}" -eq 0 ] || install_programs "${programs[@]}"
+    local name programs=() files=()
     for name; do
-        [[ $name != *.txt ]] || reason=$(prepare_python "$name") || die "$reason"
+        if [[ $name = *.txt ]]; then files+=("$name"); else programs+=("$name"); fi
     done
+    [ "${#programs[@]}" -eq 0 ] || install_programs "${programs[@]}"
+    [ "${#files[@]}" -gt 0 ] || return 0
+    select_python "${files[@]}"
+    for name in "${files[@]}"; do install_requirements "$python" "$venv" "$name"; done
 }

@@ -70,8 +70,10 @@ def check_out(tree):
     subprocess.run(["tar", "-x", "-C", tree], input=subprocess.check_output([*git, "archive", RELEASE]), check=True)
     # The Python package is under test, like the program.
     shutil.rmtree(tree / "packaging/python")
-    for path in ("packaging/python", ".venv"):
-        (tree / path).symlink_to(REPOSITORY / path)
+    (tree / "packaging/python").symlink_to(REPOSITORY / "packaging/python")
+    # This environment is not .venv if the scripts' packages need an older Python.
+    (tree / ".venv").symlink_to(sys.prefix)
+    os.environ["FIRETOWER_PYTHON"] = sys.executable
 
 
 def run(part, tree):

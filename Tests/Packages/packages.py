@@ -11,6 +11,7 @@ import platform
 import re
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 
@@ -145,6 +146,7 @@ class Packages(UserSession):
         # Python and pip's configuration may be readable only by this user.
         tutorial.run(self.wheel, self.user_folder(), lambda *command: alone(*command, is_user=False))
 
+    @unittest.skipIf(sys.version_info >= (3, 13), "ethereum-execution needs coincurve 20, which has no wheel after Python 3.12")
     def test_the_python_ranger_works_with_the_wheel(self):
         tutorial.run(self.wheel, self.user_folder(), lambda *command: alone(*command, is_user=False), tutorial.RANGER_PAGE)
 

@@ -12,6 +12,7 @@ SETTINGS = [
     ".eslintrc.json", "mypy.ini", "ruff.toml", "scripts/lib.sh", "scripts/lint", "scripts/lint-requirements.txt",
     "scripts/swift.sh",
     "scripts/build.sh",
+    "scripts/python.sh",
 ]
 PAGE = "Sources/Process/Page/Files"
 UNTYPED_PYTHON = "def double(number):\n    return 2 * number\n"

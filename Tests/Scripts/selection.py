@@ -14,8 +14,8 @@ sys.path.insert(0, str(REPOSITORY / "scripts/testing"))
 
 import plan  # noqa: E402
 import run  # noqa: E402
-from catalog import CLIENT_PACKAGES, Catalog, DeclarationError  # noqa: E402
-from changes import ChangeError, Impact, changed_files  # noqa: E402
+from catalog import CLIENT_PACKAGES, VYPER_PACKAGES, Catalog, DeclarationError  # noqa: E402
+from changes import ChangeError, Impact, changed_files, files_of, text_of  # noqa: E402
 from costs import Cost, divide  # noqa: E402
 from scheduler import Lane  # noqa: E402
 from swift_parts import CORE_MODULES, PROCESS_MODULES, PROCESS_SHARDS, SOCKET_MODULES, is_swift  # noqa: E402
@@ -53,6 +53,17 @@ class PlanTests(unittest.TestCase):
         for part in parts:
             if not part.skip_reason:
                 self.assertCountEqual([installed[name] for name in part.needs if name in installed], part.installs)
+
+    def test_a_part_that_imports_vyper_installs_it(self):
+        for part in CATALOG.parts.values():
+            # The default run cannot have it, and imports it only on a call that the smoke tests do not make.
+            if part.tier != "default" and any(re.search(r"^ *(from|import) vyper", text_of(file), re.MULTILINE) for file in files_of(part)):
+                self.assertIn(VYPER_PACKAGES, part.installs, part.name)
+
+    def test_every_limit_on_pythons_version_reaches_a_part(self):
+        files = [file for file in (REPOSITORY / "Tests/Clients").rglob("*.txt") if "# Newest Python: " in file.read_text("utf-8")]
+        declared = {REPOSITORY / name for part in CATALOG.parts.values() for name in [*part.installs, *part.pins]}
+        self.assertEqual(set(files) - declared, set())
 
     def test_every_python_requirement_is_pinned(self):
         files = [file for folder in ("Tests", "scripts", "packaging") for file in (REPOSITORY / folder).rglob("*requirements.txt")]

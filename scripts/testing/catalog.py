@@ -10,6 +10,8 @@ import tomllib
 REPOSITORY: Path = Path(__file__).resolve().parents[2]
 CLIENTS: Path = Path("Tests/Clients")
 CLIENT_PACKAGES: str = "Tests/Clients/requirements.txt"
+EXTRA_PACKAGES: str = "Tests/Clients/extra-requirements.txt"
+VYPER_PACKAGES: str = "Tests/Clients/vyper-requirements.txt"
 TIERS: list[str] = ["default", "more", "all", "by-name"]
 REQUIREMENTS: set[str] = {"debian", "root"}
 
@@ -55,7 +57,11 @@ class Declaration:
     inputs: Sequence[str] = ()
     # What must be built first: "program", "packages", or a test tool.
     builds: Sequence[str] = ("program",)
+    # Programs and pip requirements files. A part in Tests/Clients also gets CLIENT_PACKAGES and, unless it is in the default
+    # run, EXTRA_PACKAGES.
     installs: Sequence[str] = ()
+    # Requirements files that the part installs by itself. Like those in `installs`, they can limit its Python's version.
+    pins: Sequence[str] = ()
     requires: Sequence[str] = ()
     # False if it only computes.
     deadlines: bool = True
@@ -98,7 +104,8 @@ class Catalog:
             part = self._declare(name, Declaration, keys | {"name": name, "folder": folder})
             check(part)
             if folder.parent == CLIENTS:
-                part = replace(part, also=[*tables.get("features", {}), *part.also], installs=[CLIENT_PACKAGES, *part.installs])
+                packages = [CLIENT_PACKAGES] if part.tier == "default" else [CLIENT_PACKAGES, EXTRA_PACKAGES]
+                part = replace(part, also=[*tables.get("features", {}), *part.also], installs=[*packages, *part.installs])
             self.parts[name] = part
             if part.released:
                 self.parts[f"released-{name}"] = released(part)
@@ -128,4 +135,6 @@ def check(part: Declaration) -> None:
 def released(part: Declaration) -> Declaration:
     return replace(
         part, name=f"released-{part.name}", folder=Path("Tests/Compatibility"), tests=(), inputs=(), tier="all",
-        command=["{python}", "Tests/Compatibility/released_clients.py", part.name], also=["released-clients"])
+        command=["{python}", "Tests/Compatibility/released_clients.py", part.name], also=["released-clients"],
+        # The release's script may import a package that today's script no longer needs.
+        installs=list(dict.fromkeys([CLIENT_PACKAGES, EXTRA_PACKAGES, VYPER_PACKAGES, *part.installs])))

@@ -16,7 +16,7 @@ DASHBOARD: list[str] = ["Sources/Process/Page/Files/*", "Sources/Features/*/Dash
 # Neither the program nor its build contains these.
 OUTSIDE_PROGRAM: list[str] = ["Tests/*", "docs/*", "README.md", "LICENSE", "docker/*", ".*", "mypy.ini", "ruff.toml"]
 PYTEST_SETTINGS: list[str] = [f"{CLIENTS}/conftest.py", f"{CLIENTS}/pytest.ini"]
-PYTHON_PATH: list[Path] = [CLIENTS, Path("packaging/python"), Path("scripts/testing")]
+PYTHON_PATH: list[Path] = [CLIENTS, Path("packaging/python"), Path("samples/shop"), Path("scripts/testing")]
 
 
 class ChangeError(Exception):
@@ -121,7 +121,7 @@ class Impact:
         parts = self._catalog.parts.values()
         direct = {
             part.name for part in parts
-            if matches(path, [*part.inputs, *part.installs, f"{part.folder}/parts.toml"]) or Path(path) in self._files[part.name]}
+            if matches(path, [*part.inputs, *part.installs, *part.pins, f"{part.folder}/parts.toml"]) or Path(path) in self._files[part.name]}
         if path in PYTEST_SETTINGS:
             return direct | {part.name for part in parts if part.tests}
         if matches(path, DASHBOARD):

@@ -27,6 +27,7 @@ run_fuzz() {
         shift 2
     done
     trap remove_fuzz_run EXIT
+    [ -z "$oracle" ] || install_dependencies Tests/Programs/Fuzz/requirements.txt
     build_product fuzz
     fuzz_directory=$(mktemp -d)
     if [ -n "$oracle" ]; then
@@ -69,11 +70,9 @@ fuzz_failed() {
 
 # The same cases on somebody else's EVM: revm has Cancun, the executable specification what we have.
 compare_fuzz() {
-    local reason
-    reason=$(prepare_python Tests/Programs/Fuzz/requirements.txt) || die "cannot install the reference implementation: $reason"
     local rules=(--fork Cancun)
     [ "$1" = revm ] || rules=(--fork Osaka --gas-max 100000)
     .build/scripts/release/fuzz --seed "$2" --emit "$3" "${rules[@]}" >"$fuzz_directory/cases"
     say "comparing $(counted "$3" case) from seed $2 with $1"
-    .venv/bin/python Tests/Programs/Fuzz/compare.py "$fuzz_directory/cases" --with "$1"
+    "${venv:?}/bin/python" Tests/Programs/Fuzz/compare.py "$fuzz_directory/cases" --with "$1"
 }

@@ -10,10 +10,12 @@ from pathlib import Path
 import swift_parts
 from catalog import Catalog, Declaration
 from costs import UNKNOWN, Cost, divide, read_costs
+from pythons import NoSuitablePythonError, Python, python_for
 from scheduler import Lane, Part
 from swift_parts import STEPS, is_swift
 
-PYTHON: str = ".venv/bin/python"
+# In a command, until the part's Python is known.
+PYTHON: str = "{python}"
 # CI runs one of so many shares of the parts that only `all` has.
 SHARES: int = 12
 # The test tools that `all` builds with optimization.
@@ -34,6 +36,9 @@ class Plan:
         """
         self.catalog: Catalog = Catalog()
         self._costs: dict[str, Cost] = read_costs()
+        self._directory: Path = directory
+        # The directories that parts have first on their PATH, for `python3`. Some tests hide the repository.
+        self._launchers: dict[Path, Python] = {}
         self._program: str = str(directory / "node")
         self._dist: str = str(directory / "dist")
         self._is_full: bool = is_full
@@ -76,6 +81,11 @@ class Plan:
         swift = swift_parts.selection([entry for entry in entries if is_swift(entry)])
         return self._with_needs(swift + [self._part(entry) for entry in entries if not is_swift(entry)])
 
+    def write_launchers(self) -> None:
+        """Call this before the parts run."""
+        for directory, python in self._launchers.items():
+            python.write_launcher(directory)
+
     def _expanded(self, names: Sequence[str]) -> list[str]:
         entries = []
         for name in names:
@@ -104,6 +114,7 @@ class Plan:
             name, Lane.TIMED if declared.deadlines else Lane.CPU, command,
             needs=[f"build-{build if build in own_builds else 'tests'}" for build in declared.builds],
             targets=[build for build in declared.builds if build not in own_builds], installs=declared.installs,
+            pins=declared.pins,
             environment={key: value.format_map(values) for key, value in declared.environment.items()},
             uses_swiftpm=declared.swiftpm, is_large=declared.large, skip_reason=unmet_requirement(declared))
 
@@ -119,9 +130,28 @@ class Plan:
         needed = {name for part in tests for name in part.needs}
         targets = [] if builds_all else sorted({name for part in tests for name in part.targets})
         parts = [part for part in self._builds(targets) if part.name in needed] + tests
-        installs = sorted({name for part in parts if not part.skip_reason for name in part.installs})
-        parts = [replace(part, needs=[*part.needs, *(installation(name).name for name in part.installs)]) for part in parts]
-        return [*map(installation, installs), *parts]
+        installations: dict[str, Part] = {}
+        parts = [part if part.skip_reason else self._with_python(part, installations) for part in parts]
+        return [*(installations[name] for name in sorted(installations)), *parts]
+
+    def _with_python(self, part: Part, installations: dict[str, Part]) -> Part:
+        """Gives the part a Python that has its packages, or skips it. Adds the installations that it needs."""
+        try:
+            python = python_for(*(name for name in part.installs if name.endswith(".txt")), *part.pins)
+        except NoSuitablePythonError as error:
+            return replace(part, skip_reason=str(error))
+        needed = {one.name: one for one in (installation(name, python) for name in part.installs)}
+        installations.update(needed)
+        environment = dict(part.environment)
+        if part.lane is not Lane.SETUP:
+            # Otherwise a script that the part starts would take the part's `python3` for the main one, and replace .venv.
+            environment["FIRETOWER_PYTHON"] = python_for().executable
+            if not python.is_python3:
+                launcher = self._directory / f"python{python.version}"
+                self._launchers[launcher] = python
+                environment["PATH"] = f"{launcher}{os.pathsep}{os.environ['PATH']}"
+        command = [f"{python.venv}/bin/python" if word == PYTHON else word for word in part.command]
+        return replace(part, command=command, environment=environment, needs=[*part.needs, *needed])
 
     def _builds(self, targets: Sequence[str]) -> list[Part]:
         provide = "provide_release" if self._is_full else "provide_quick"
@@ -137,10 +167,13 @@ class Plan:
         return [replace(part, uses_swiftpm=True) for part in builds]
 
 
-def installation(dependency: str) -> Part:
+def installation(dependency: str, python: Python) -> Part:
     """Each dependency has a part of its own, so that a failed installation skips only the parts that need it."""
     name = re.sub(r"[/-]requirements\.txt$", "", dependency).rpartition("/")[2].lower()
-    return Part(f"install-{name}", Lane.INSTALL, [STEPS, "install_dependencies", "ensurepip", dependency])
+    if not dependency.endswith(".txt"):
+        return Part(f"install-{name}", Lane.INSTALL, [STEPS, "install_programs", dependency])
+    suffix = "" if python == python_for() else f"-{python.version}"
+    return Part(f"install-{name}{suffix}", Lane.INSTALL, [STEPS, "install_requirements", python.executable, python.venv, dependency])
 
 
 def unless_debian() -> str | None:

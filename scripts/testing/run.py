@@ -14,6 +14,7 @@ from catalog import DeclarationError
 from changes import ChangeError, Impact, changed_files, output_of
 from costs import UNKNOWN, read_costs, write_costs
 from plan import SHARES, Plan, UnknownNameError
+from pythons import PythonError
 from scheduler import STOP_SIGNALS, Lane, Part, Scheduler
 from swift_parts import STEPS, without_subsets
 
@@ -50,7 +51,7 @@ def interrupt(number: int, _: FrameType | None) -> None:
 def install_in_foreground(parts: list[Part]) -> None:
     """sudo may ask for a password, which a part cannot read."""
     programs = {name for part in parts if not part.skip_reason for name in part.installs if not name.endswith(".txt")}
-    if subprocess.run([STEPS, "install_programs", "ensurepip", *sorted(programs)], check=False).returncode != 0:
+    if subprocess.run([STEPS, "install_programs", *sorted(programs)], check=False).returncode != 0:
         sys.exit(1)
 
 
@@ -134,6 +135,7 @@ def run(names: list[str], directory: Path) -> bool:
     parts, advice = choose(plan, names)
     if os.geteuid() != 0:
         install_in_foreground(parts)
+    plan.write_launchers()
     LOGS.mkdir(parents=True, exist_ok=True)
     scheduler = Scheduler(parts, slots(is_optimized="all" in names), LOGS, stops_at_failure="changed" in names)
     passed = scheduler.run()
@@ -159,7 +161,7 @@ def main() -> None:
         sys.exit(0 if run(sys.argv[1:], directory) else 1)
     except UnknownNameError as error:
         sys.exit(f"firetower: there is no feature or part named {error}; `scripts/test list` prints them")
-    except (ChangeError, DeclarationError) as error:
+    except (ChangeError, DeclarationError, PythonError) as error:
         sys.exit(f"firetower: {error}")
     finally:
         kill_leftovers(directory)

@@ -47,8 +47,10 @@ class Part:
     command: Sequence[str]
     # The parts that must pass first.
     needs: Sequence[str] = ()
-    # Programs and pip requirements files, for `install_dependencies` in lib.sh.
+    # Programs and pip requirements files.
     installs: Sequence[str] = ()
+    # Requirements files that it installs by itself.
+    pins: Sequence[str] = ()
     # The test modules and test tools that `build-tests` must compile for it.
     targets: Sequence[str] = ()
     # SwiftPM locks .build, so only one such part runs at a time. Parts with deadlines wait for all of them.

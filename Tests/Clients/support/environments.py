@@ -1,15 +1,18 @@
-"""Virtual environments in .venv/tools for other projects' programs, whose dependencies exclude ours."""
+"""Virtual environments in the folder `tools` of ours, such as .venv/tools, for other projects' programs, whose dependencies exclude ours."""
 
 import os
+import re
 import subprocess
 import sys
 import time
+import unittest
 import venv
+from pathlib import Path
 
 from support.lazy_nodes import expect
 from support.paths import REPOSITORY
 
-ENVIRONMENTS = REPOSITORY / ".venv/tools"
+ENVIRONMENTS = (REPOSITORY / ".venv" if sys.prefix == sys.base_prefix else Path(sys.prefix)) / "tools"
 # A program has this long, in seconds.
 TIMEOUT = 600
 # Most of pip's time would go into compiling modules that are never imported. Python compiles the others on first use.
@@ -30,6 +33,10 @@ def execute(*words, folder=None, variables=None):
 
 def environment(pins):
     """The Python that has the packages in the file `pins`. It is created again if that file or our own Python changes."""
+    # scripts/test chooses a Python that fits, if the part lists the file as one of its `pins`.
+    limit = re.search(r"^# Newest Python: 3\.(\d+) (.*)", pins.read_text(encoding="utf-8"), re.MULTILINE)
+    if limit and sys.version_info.minor > int(limit[1]):
+        raise unittest.SkipTest(f"{pins.name} needs Python 3.{limit[1]} or older {limit[2]}")
     home = ENVIRONMENTS / pins.stem
     python, record = home / "bin/python", home / "installed"
     wanted = f"{sys.version}\n{pins.read_text(encoding='utf-8')}"
