@@ -864,7 +864,7 @@ func program(
 
 /// Tests with their vectors: `Fixtures` comes by itself.
 func tests(_ name: String, uses dependencies: [Target.Dependency]) -> Target {
-    .testTarget(name: name, dependencies: dependencies + ["Fixtures"], swiftSettings: .strict + .wholeModule)
+    .testTarget(name: name, dependencies: dependencies + ["Fixtures"], swiftSettings: .strict)
 }
 
 /// Modules that stand in one folder, each in a folder of its own name.
@@ -885,24 +885,17 @@ func features(_ modules: [Target]) -> [Target] {
 
 extension [SwiftSetting] {
     /// What a module is compiled with for the sake of speed, its own or the build's.
+    ///
+    /// The compilation mode is not set here, because Swift Build fails if a module's options change it. The scripts
+    /// compile whole modules (scripts/build.sh).
     static func tuning(of module: String) -> Self {
-        // Limbs that are written one by one and read as a vector have to wait for the cache, and whether LLVM joins them
-        // depends on the code around. Looking for such chances is also a tenth of the build.
         var (always, debug, release): ([String], [String], [String]) = ([], [], [])
-        always += ["-Xllvm", "-slp-schedule-budget=0", "-Xllvm", "-slp-threshold=9999"]
         // Tests spend most of their time in these few, which seldom change. Their assertions stay.
         let hot: [String] = [
             "Primitives", "Journals", "Permutations", "Accelerated", "Crypto", "Trie", "Curves", "JSON", "ABI", "EVM",
             "Wasm", "HTTPHeads", "KZG",
         ]
         if hot.contains(module) { debug += ["-O", "-assert-config", "Debug"] }
-        // These two passes over the interpreter would be half of the module's build.
-        if module == "Wasm" {
-            debug += ["-Xllvm", "-sil-disable-pass=early-redundant-load-elimination,redundant-load-elimination"]
-        }
-        // Each function begins a line of the cache, so its loops lie the same way wherever the linker puts it.
-        if ["Primitives", "Accelerated", "EVM"].contains(module) { release += ["-Xllvm", "-align-all-functions=6"] }
-        if module == "EVM" { release += ["-Xllvm", "-combiner-store-merging=false"] }
         // These wait for nodes or people, and optimizing would make their build four times as long.
         let waiting = ["Configuration", "ClientProfiles", "Lab", "Scenarios", "Launcher", "LabRunner", "Examples"]
         // These handle thousands of messages a second.
@@ -917,27 +910,39 @@ extension [SwiftSetting] {
         // Little time is spent in these, and less code is compiled sooner.
         let small = ["ChainAccess", "ChainClient", "ChainRPC", "Follower", "Misconduct", "NodeHost", "OffChain"] + busy
         if small.contains(module) || module.hasSuffix("Agents") { release += ["-Osize"] }
-        // Swift 6.3.1 drops the hop back to the caller's actor at the end of a specialized async function, so that the actor
-        // continues on another thread (see swiftlang/swift#88687).
-        release += ["-Xllvm", "-sil-disable-pass=optimize-hop-to-executor"]
         // Clang applies these only if the target is x86-64. `#if arch` would test the machine that runs the build.
         if module == "Accelerated" {
             always += ["-mbmi", "-mbmi2", "-mavx2"].flatMap { ["-Xcc", "-Xarch_x86_64", "-Xcc", $0] }
             always += ["-Xcc", "-Qunused-arguments"]
         }
-        return [
-            .unsafeFlags(always + debug, .when(configuration: .debug)),
-            .unsafeFlags(always + release, .when(configuration: .release)),
-        ] + wholeModule
+        return flags(debug: always + debug, release: always + release) + internalOptions(of: module)
     }
 
-    /// Compiling a module as a whole takes half as long as compiling it file by file, and lets generics be specialized.
-    /// Emitting its interface in a separate job would check its declarations twice.
-    static var wholeModule: Self {
-        let flags: [String] = [
-            "-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2", "-no-emit-module-separately-wmo",
-        ]
-        return [.unsafeFlags(flags, .when(configuration: .debug))]
+    /// Options of the optimizers of Swift 6.3. A compiler rejects those that it does not know, so others get none.
+    static func internalOptions(of module: String) -> Self {
+        #if compiler(<6.4)
+            // Limbs that are written one by one and read as a vector have to wait for the cache, and whether LLVM joins
+            // them depends on the code around. Looking for such chances is also a tenth of the build.
+            let always: [String] = ["-slp-schedule-budget=0", "-slp-threshold=9999"]
+            var (debug, release): ([String], [String]) = (always, always)
+            // These two passes over the interpreter would be half of the module's build.
+            if module == "Wasm" {
+                debug += ["-sil-disable-pass=early-redundant-load-elimination,redundant-load-elimination"]
+            }
+            // Each function begins a line of the cache, so its loops lie the same way wherever the linker puts it.
+            if ["Primitives", "Accelerated", "EVM"].contains(module) { release += ["-align-all-functions=6"] }
+            if module == "EVM" { release += ["-combiner-store-merging=false"] }
+            // Swift 6.3.1 drops the hop back to the caller's actor at the end of a specialized async function, so that
+            // the actor continues on another thread. Swift 6.4 does not have this bug (swiftlang/swift#89693).
+            release += ["-sil-disable-pass=optimize-hop-to-executor"]
+            return flags(debug: debug.flatMap { ["-Xllvm", $0] }, release: release.flatMap { ["-Xllvm", $0] })
+        #else
+            return []
+        #endif
+    }
+
+    static func flags(debug: [String], release: [String]) -> Self {
+        [.unsafeFlags(debug, .when(configuration: .debug)), .unsafeFlags(release, .when(configuration: .release))]
     }
 
     static var strict: Self {
