@@ -7,6 +7,8 @@ scratch_path=.build/scripts
 quick_program=$scratch_path/debug/node
 node_program=$scratch_path/release/node
 build_log=.build/build.log
+# Since Swift 6.4, the default is Swift Build, which has other paths and rejects the options of the quick build.
+swiftpm_options=(--scratch-path "$scratch_path" --build-system native)
 embedded_files=.build/embedded
 program_sources=(Package.swift Plugins Sources configs contracts samples scripts/build.sh scripts/quick-swiftc)
 
@@ -22,21 +24,25 @@ build_tests() { FIRETOWER_TEST_TARGETS="$*" record_build "$quick_program" build_
 # Runs `swift test` on the output of build_tests.
 run_built_tests() {
     FIRETOWER_EMBEDDED_FILES=$embedded_files \
-        swift test --scratch-path "$scratch_path" --skip-build --enable-swift-testing --disable-xctest "$@"
+        swift test "${swiftpm_options[@]}" --skip-build --enable-swift-testing --disable-xctest "$@"
 }
 
 # build_debug PRODUCT|tests. All calls share their options, because other options would compile everything again.
 build_debug() {
     local flag options=(--disable-index-store)
-    # `wholeModule` of Package.swift, for the libraries too.
-    local flags=(-whole-module-optimization -disable-batch-mode -num-threads 2 -no-emit-module-separately-wmo)
-    # Unoptimized, these two take over a third of a node's CPU time. `tuning` in Package.swift lists our own modules.
-    # On macOS, SwiftPM finds parts of the toolchain by the compiler's path, so the compiler stays as it is there.
-    if [ "$(uname -s)" = Linux ] && [ -z "${SWIFT_EXEC:-}" ]; then
-        local -x SWIFT_EXEC=$PWD/scripts/quick-swiftc
-        flags+=(-DOPTIMIZE_NIOCore -DOPTIMIZE_NIOPosix)
+    require_swift
+    if accepts_internal_options; then
+        # Compiling a module as a whole takes half as long as compiling it file by file, and lets generics be specialized.
+        # Emitting its interface in a separate job would check its declarations twice.
+        local flags=(-whole-module-optimization -disable-batch-mode -num-threads 2 -no-emit-module-separately-wmo)
+        # Unoptimized, these two take over a third of a node's CPU time. `tuning` in Package.swift lists our own modules.
+        # On macOS, SwiftPM finds parts of the toolchain by the compiler's path, so the compiler stays as it is there.
+        if [ "$(uname -s)" = Linux ] && [ -z "${SWIFT_EXEC:-}" ]; then
+            local -x SWIFT_EXEC=$PWD/scripts/quick-swiftc
+            flags+=(-DOPTIMIZE_NIOCore -DOPTIMIZE_NIOPosix)
+        fi
+        for flag in "${flags[@]}"; do options+=(-Xswiftc "$flag"); done
     fi
-    for flag in "${flags[@]}"; do options+=(-Xswiftc "$flag"); done
     swift_build debug "$1" "${options[@]}"
 }
 
@@ -45,8 +51,12 @@ build_product() {
     # Nothing is loaded into the program later, and its exports would keep 2 MB of names and unused code in it.
     # At a fixed address it needs no relocations, which would be a tenth of each node's start.
     [ "$(uname -s)" = Darwin ] || set -- "$@" --static-swift-stdlib -Xlinker --no-export-dynamic -Xlinker --no-pie
-    # The search for vector instructions that Package.swift turns off for our modules is off for the libraries too.
-    swift_build release "$@" -Xswiftc -Xllvm -Xswiftc -slp-schedule-budget=0 -Xswiftc -Xllvm -Xswiftc -slp-threshold=9999
+    require_swift
+    if accepts_internal_options; then
+        # The search for vector instructions that Package.swift turns off for our modules is off for the libraries too.
+        set -- "$@" -Xswiftc -Xllvm -Xswiftc -slp-schedule-budget=0 -Xswiftc -Xllvm -Xswiftc -slp-threshold=9999
+    fi
+    swift_build release "$@"
 }
 
 # find_sources [TEST...]: the program's source files, without what editors and Python leave beside them.
@@ -80,7 +90,6 @@ swift_build() {
     local options=(-c "$configuration" --disable-build-manifest-caching -debug-info-format none "${@:3}")
     if [ "$product" = tests ]; then options+=(--build-tests); else options+=(--product "$product"); fi
     if [ "$configuration" = debug ]; then title="quick build of $product"; else title="optimized build of $product"; fi
-    require_swift
     mkdir -p .build
     : >"$log"
     if [ -t 2 ]; then
@@ -98,7 +107,11 @@ swift_build() {
     [ "$status" -eq 0 ] || cat "$log" >&2
     warnings=$(awk '/^\/.*:[0-9]+:[0-9]+: .*warning: / && !seen[$0]++ { count++ } END { print count + 0 }' "$log")
     mv "$log" "$build_log"
-    [ "$status" -eq 0 ] || die "$title: failed with exit code $status; the output above is also in $PWD/$build_log"
+    if [ "$status" -ne 0 ]; then
+        say "$title: failed with exit code $status; the output above is also in $PWD/$build_log"
+        advise_after_failed_build
+        exit 1
+    fi
     say "$title: done in $(minutes_and_seconds $((SECONDS - start)))"
     [ "$warnings" -eq 0 ] || say "*** $(counted "$warnings" "compiler warning"), see $PWD/$build_log ***"
 }
@@ -113,7 +126,7 @@ run_swiftpm() {
     local heap=glibc.malloc.tcache_count=4096:glibc.malloc.top_pad=67108864
     heap+=:glibc.malloc.trim_threshold=268435456:glibc.malloc.hugetlb=1
     # The tests turn backtraces off, but a crash of the toolchain needs one.
-    env -u SWIFT_BACKTRACE GLIBC_TUNABLES="${GLIBC_TUNABLES:-$heap}" swift build --scratch-path "$scratch_path" "$@"
+    env -u SWIFT_BACKTRACE GLIBC_TUNABLES="${GLIBC_TUNABLES:-$heap}" swift build "${swiftpm_options[@]}" "$@"
 }
 
 minutes_and_seconds() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }

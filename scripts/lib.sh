@@ -54,14 +54,33 @@ install_libraries() {
         return
     fi
     local missing
+    require_supported_system
+    require_recent_libraries
     mapfile -t missing < <(firetower_missing_packages | sed '/^$/d')
-    [ "${#missing[@]}" -eq 0 ] || install_packages "${missing[@]}"
+    [ "${#missing[@]}" -gt 0 ] || return 0
+    install_packages "${missing[@]}"
+    require_recent_libraries
+}
+
+# Refuses, before anything is downloaded, a system for which swift.org has no toolchain. Users who have installed Swift
+# and the libraries on such a Linux themselves may try it.
+require_supported_system() {
+    ! swift_system >/dev/null || return 0
+    if [ "$(uname -s)" = Linux ] && [ -z "$(firetower_missing_packages)" ] && [ -n "$(usable_swift_version)" ]; then return; fi
+    die "Firetower needs macOS $macos_minimum, or Linux on x86-64 or arm64 with glibc 2.34 (2.35 on Debian and Ubuntu)," \
+        "found $(uname -s) on $(uname -m) with $(getconf GNU_LIBC_VERSION 2>/dev/null || echo 'no glibc')." \
+        "Swift $swift_wanted or newer is required. $swift_alternatives"
+}
+
+require_recent_libraries() {
     require_library openssl 3.0
     require_library sqlite3 3.37
 }
 
 # Says which library is older than what the sources use. Any libsecp256k1 and zlib that systems still carry will do.
 require_library() {
+    # A missing library is installed, and then checked.
+    has_command pkg-config && pkg-config --exists "$1" || return 0
     pkg-config --atleast-version="$2" "$1" ||
         die "$1 $(pkg-config --modversion "$1") is too old: $2 or newer is required"
 }

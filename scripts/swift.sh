@@ -1,8 +1,8 @@
-# The Swift toolchain: the one that is installed, else one fetched from swift.org into the user's own folder.
+# The Swift toolchain: the tested release, which is downloaded if necessary, or else the one that is installed.
 # Sourced by lib.sh, not run. $FIRETOWER_SWIFT_SERVER names a mirror of download.swift.org, with keys/all-keys.asc beside.
 # shellcheck shell=bash
 
-# What Package.swift asks for at least, and what is fetched where there is none.
+# The minimum version of Package.swift, and the tested release.
 swift_wanted=6.3
 swift_release=6.3.1
 # Who signs the releases, for every system: the "Swift 6.x Release Signing Key" of https://www.swift.org/keys.
@@ -12,49 +12,77 @@ swift_keys=${FIRETOWER_SWIFT_SERVER:-https://www.swift.org}/keys/all-keys.asc
 os_release=/etc/os-release
 swift_alternatives="See https://www.swift.org/install for other ways to install it, or build Firetower in a container:"
 swift_alternatives+=" docker build -f docker/Dockerfile -t firetower ."
+# The version that require_swift has chosen.
+swift_version=''
 
-# Makes sure that `swift` is there and new enough.
+# Chooses the toolchain, puts it first on the PATH, and sets swift_version. FIRETOWER_USE_INSTALLED_SWIFT=1 chooses the
+# installed one even if it is not the tested release.
 require_swift() {
-    if command -v swift >/dev/null 2>&1 && is_wanted_swift swift; then return; fi
-    [ "$(uname -s)" = Linux ] ||
-        die "Swift $swift_wanted or newer is required. Install Xcode or see" \
-            "https://www.swift.org/install, then run the command again"
-    local folder=~/.local/share/firetower system
+    [ -z "$swift_version" ] || return 0
+    local toolchain=~/.local/share/firetower/swift-$swift_release
     # A relative path does not count, says the XDG Base Directory Specification.
-    case ${XDG_DATA_HOME:-} in /*) folder=$XDG_DATA_HOME/firetower ;; esac
-    system=$(swift_system) ||
-        die "Swift $swift_wanted or newer is required, but its downloads need x86-64 or arm64 with glibc 2.34" \
-            "(2.35 on Debian and Ubuntu). $swift_alternatives"
-    local missing
+    case ${XDG_DATA_HOME:-} in /*) toolchain=$XDG_DATA_HOME/firetower/swift-$swift_release ;; esac
+    swift_version=$(usable_swift_version)
+    [ "$swift_version" != "$swift_release" ] || return 0
+    if [ "${FIRETOWER_USE_INSTALLED_SWIFT:-}" = 1 ] || ! swift_system >/dev/null; then
+        [ -n "$swift_version" ] ||
+            die "Swift $swift_wanted or newer is required, and was not found on the PATH. $swift_alternatives"
+    elif [ -d "$toolchain" ] || (download_swift "$toolchain"); then
+        export PATH=$toolchain/usr/bin:$PATH
+        swift_version=$swift_release
+        return
+    fi
+    [ -n "$swift_version" ] || exit 1
+    say "using the installed Swift $swift_version, which is untested; Firetower is tested with Swift $swift_release"
+    # The scripts that this one starts must not try the download again, or build with another compiler.
+    export FIRETOWER_USE_INSTALLED_SWIFT=1
+}
+
+# Prints the version of the `swift` on the PATH. Prints nothing if it is missing, too old, or OpenStack's command.
+usable_swift_version() {
+    local found
+    found=$(swift --version 2>/dev/null | sed -n 's/.*Swift version \([0-9][0-9]*\.[0-9][^ ]*\).*/\1/p') || return 0
+    if [ -n "$found" ] && is_at_least "$found" "$swift_wanted"; then echo "$found"; fi
+}
+
+# Whether the chosen compiler is known to accept the scripts' internal options, like `internalOptions` in Package.swift.
+accepts_internal_options() { [[ $swift_version. = "$swift_wanted"[.-]* ]]; }
+
+# Prints the versions that a failed build has used, and what else the user can try.
+advise_after_failed_build() {
+    if [ "$swift_version" = "$swift_release" ]; then
+        say "the compiler was Swift $swift_version, which is the tested release." \
+            "If the sources are unchanged, delete .build and try again. $swift_alternatives"
+    else
+        say "the compiler was Swift $swift_version, but Firetower is tested with Swift $swift_release." \
+            "On Linux, the scripts download that release if they can reach $swift_server and" \
+            "FIRETOWER_USE_INSTALLED_SWIFT is not set. $swift_alternatives"
+    fi
+}
+
+# Installs the tested release at TOOLCHAIN, or exits with the reason.
+download_swift() {
+    local toolchain=$1 folder missing
+    folder=$(dirname "$toolchain")
     missing=$(missing_toolchain_packages)
     # shellcheck disable=SC2086 # names without spaces
     [ -z "$missing" ] || install_packages $missing
-    local toolchain=$folder/swift-$swift_release
-    if [ ! -d "$toolchain" ]; then
-        mkdir -p "$folder" || die "cannot install Swift: cannot create the directory $folder"
-        # The lock ends with the parentheses, whatever ends them. Whoever waited finds the work done.
-        (
-            flock --nonblock 9 || { say "waiting for another process to finish installing Swift"; flock 9; }
-            [ -d "$toolchain" ] || install_swift "$system" "$toolchain"
-        ) 9>"$folder/lock" || exit 1
-    fi
-    export PATH=$toolchain/usr/bin:$PATH
+    mkdir -p "$folder" || die "cannot install Swift: cannot create the directory $folder"
+    # The lock ends with the parentheses, whatever ends them. Whoever waited finds the work done.
+    (
+        flock --nonblock 9 || { say "waiting for another process to finish installing Swift"; flock 9; }
+        [ -d "$toolchain" ] || install_swift "$(swift_system)" "$toolchain"
+    ) 9>"$folder/lock"
 }
 
-# Whether the command is Swift (OpenStack has one of that name too), and new enough.
-is_wanted_swift() {
-    local found
-    found=$("$1" --version 2>/dev/null | sed -n 's/.*Swift version \([0-9][0-9]*\.[0-9][0-9]*\).*/\1/p' | head -n 1)
-    [ -n "$found" ] && is_at_least "$found" "$swift_wanted"
-}
-
-# is_at_least FOUND MINIMUM: compares two versions of the form MAJOR.MINOR.
+# is_at_least FOUND MINIMUM: compares the major and minor numbers of two versions.
 is_at_least() { [ "$(printf '%s\n%s\n' "$2" "$1" | sort -t. -k1,1n -k2,2n | head -n 1)" = "$2" ]; }
 
 # The download that is nearest to this system, such as `ubuntu22.04-aarch64`. Fails if none can run here.
 # It goes by the distribution's family and glibc, so that a new release needs no entry.
 swift_system() (
     ID='' ID_LIKE='' system=''
+    [ "$(uname -s)" = Linux ] || return 1
     # shellcheck source=/dev/null
     [ ! -r "$os_release" ] || . "$os_release"
     glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null) || return 1
@@ -94,9 +122,9 @@ install_swift() {
     local name=swift-$swift_release-RELEASE
     local url=$swift_server/swift-$swift_release-release/${system//./}/$name/$name-$system.tar.gz
     local bytes
-    bytes=$(curl --fail --silent --show-error --location --head "$url" |
+    bytes=$(curl --fail --silent --show-error --location --connect-timeout 20 --max-time 60 --head "$url" |
         tr -d '\r' | awk 'tolower($1) == "content-length:" { bytes = $2 } END { print bytes }') ||
-        die "Swift $swift_wanted or newer is required, but $url cannot be downloaded"
+        die "cannot download Swift $swift_release from $url"
     [ "${bytes:-0}" -gt 0 ] || die "the server did not report the size of $url"
     # Packed and unpacked beside each other.
     local room
@@ -104,7 +132,8 @@ install_swift() {
     [ "$room" -ge $((bytes * 5)) ] ||
         die "installing Swift needs $(in_megabytes $((bytes * 5))) in $(dirname "$toolchain")," \
             "but only $(in_megabytes "$room") is free"
-    say "Swift $swift_wanted or newer is required: downloading $url ($(in_megabytes "$bytes")) into $toolchain"
+    say "Firetower is tested with Swift $swift_release: downloading $url ($(in_megabytes "$bytes")) into $toolchain"
+    [ -z "$swift_version" ] || say "to use the installed Swift $swift_version instead, set FIRETOWER_USE_INSTALLED_SWIFT=1"
     local resumed=false
     [ ! -s "$archive" ] || resumed=true
     until fetch "$url" "$archive" "$bytes" && is_signed "$archive" "$url.sig"; do

@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import tempfile
 import unittest
+from unittest import mock
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 MANIFEST = """// swift-tools-version: 6.3
@@ -100,6 +101,30 @@ class BuildTests(unittest.TestCase):
             self.assertEqual((run.returncode, run.stdout), (1, ""))
             self.assertIn("error: planted", run.stderr)
 
+    def install_newer_swift(self):
+        """Like Swift 6.4, it builds with Swift Build by default. Returns the file in which it records its arguments."""
+        (self.root / "bin").mkdir()
+        (self.root / "bin/swift").write_text(f"""#!/bin/sh
+            [ "$1" != --version ] || exec echo "Swift version 6.4 (swift-6.4-RELEASE)"
+            echo "$* $SWIFT_EXEC" >>"{self.root}/calls"
+            case "$*" in *--build-system*) ;; *) set -- "$@" --build-system swiftbuild ;; esac
+            exec "{shutil.which("swift")}" "$@"
+            """)
+        (self.root / "bin/swift").chmod(0o755)
+        self.enterContext(mock.patch.dict(os.environ, PATH=f"{self.root}/bin:{os.environ['PATH']}", FIRETOWER_USE_INSTALLED_SWIFT="1"))
+        return self.root / "calls"
+
+    def test_a_newer_swift_builds_without_internal_options_and_a_failure_names_both_versions(self):
+        calls = self.install_newer_swift()
+        self.expect("status", "quick status", builds=True)
+        self.expect("bench", "optimized bench", builds=True)
+        self.assertEqual(len(calls.read_text().splitlines()), 2)
+        self.assertNotRegex(calls.read_text(), "-Xswiftc|quick-swiftc")
+        self.source.write_text("#error planted\n")
+        run = self.run_script("status")
+        self.assertEqual(run.returncode, 1)
+        self.assertRegex(run.stderr.splitlines()[-1], r"6\.4\b.*6\.3\.1.*docker/Dockerfile")
+
     def test_progress_counts_each_linked_module_once(self):
         (self.root / "plan").write_text(
             '  "C.node-debug.exe":\n    tool: shell\n'
@@ -118,8 +143,8 @@ class BuildTests(unittest.TestCase):
         self.assertEqual(run.returncode, 1)
         self.assertIn("Sample.swift:2", run.stdout + run.stderr)
 
-    def manifest(self, **variables):
-        shutil.copy(REPOSITORY / "Package.swift", self.root)
+    def manifest(self, condition="compiler(<6.4)", **variables):
+        (self.root / "Package.swift").write_text((REPOSITORY / "Package.swift").read_text().replace("compiler(<6.4)", condition))
         return subprocess.check_output(["swift", "package", "dump-package"], cwd=self.root, env=os.environ | variables, text=True)
 
     def test_only_the_scripts_select_test_modules_and_replace_the_entry_point(self):
@@ -129,6 +154,17 @@ class BuildTests(unittest.TestCase):
 
         self.assertEqual(test_modules(FIRETOWER_EMBEDDED_FILES=".build/embedded"), {"TrieTests", "EntryPointAnchor"})
         self.assertEqual(test_modules() & {"ProcessTests", "EntryPointAnchor"}, {"ProcessTests"})
+
+    def test_only_swift_6_3_gets_internal_options_and_every_optimized_module_keeps_its_executor_hops(self):
+        self.assertNotRegex(self.manifest(condition="false"), "-Xllvm|-Xfrontend")
+        targets = json.loads(self.manifest(condition="true"))["targets"]
+        unprotected = {
+            target["name"] for target in targets if target["type"] in ("regular", "executable")
+            and not any("optimize-hop-to-executor" in str(one) and "release" in str(one["condition"]) for one in target["settings"])}
+        self.assertEqual(unprotected, {"CAllocationCount", "CTestDefaults"})
+
+    def test_the_manifest_leaves_the_compilation_mode_to_the_build_system(self):
+        self.assertNotRegex(self.manifest(), "whole-module|wmo|batch-mode")
 
     def test_warnings_are_errors_only_on_request(self):
         self.assertNotIn("treatAllWarnings", self.manifest(CI="true", FIRETOWER_WARNINGS_AS_ERRORS=""))

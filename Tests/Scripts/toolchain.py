@@ -136,28 +136,29 @@ class Toolchain(unittest.TestCase):
         self.installed = self.home / "firetower" / f"swift-{VERSION}"
         self.part = self.home / "firetower" / f"swift-{VERSION}.tar.gz"
         (self.home / "os-release").write_text('ID=debian\nVERSION_ID="12"\n')
-        self.getconf = "echo glibc 2.36"
+        self.getconf, self.kernel, self.machine = "echo glibc 2.36", "Linux", "x86_64"
         self.server = Server()
         self.addCleanup(self.server.server_close)
         self.addCleanup(self.server.shutdown)
         keys = self.stranger.public + self.signer.public
         self.server.files = {ARCHIVE: self.archive, ARCHIVE + ".sig": self.signature, KEYS: keys}
 
-    def start(self, then="swift --version"):
-        """A first command on a machine whose own Swift, if any, is too old."""
+    def start(self, then="swift --version", first="require_swift", **variables):
+        """A first command on a machine whose own Swift is too old, unless `install` has replaced it."""
         script = f"""
             set -euo pipefail
             . scripts/lib.sh
             swift_wanted=99.0 swift_release={VERSION} swift_signing_key={self.signer.fingerprint}
             os_release={self.home}/os-release
-            uname() {{ if [ "$1" = -m ]; then echo x86_64; else command uname "$@"; fi; }}
+            uname() {{ if [ "$1" = -m ]; then echo {self.machine}; else echo {self.kernel}; fi; }}
             getconf() {{ {self.getconf}; }}
             export PKG_CONFIG_PATH={self.home}
             missing_toolchain_packages() {{ :; }}
-            require_swift
+            {first}
             {then}
         """
         environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
+        environment |= {"PATH": f"{self.home}/bin:{os.environ['PATH']}", "FIRETOWER_USE_INSTALLED_SWIFT": ""} | variables
         environment["XDG_DATA_HOME"] = str(self.home)
         environment["FIRETOWER_SWIFT_SERVER"] = f"http://127.0.0.1:{self.server.server_port}"
         return subprocess.Popen(
@@ -189,6 +190,67 @@ class Toolchain(unittest.TestCase):
         self.assertIn(f"(4 MB) into {self.installed}", errors)
         self.expect_installed(self.start())
         self.assertEqual(self.fetched(), [None])
+
+    def install(self, version):
+        (self.home / "bin").mkdir(exist_ok=True)
+        (self.home / "bin/swift").write_text(SWIFT.replace(VERSION, version))
+        (self.home / "bin/swift").chmod(0o755)
+
+    def expect_own_swift(self, run, version, is_untested=True):
+        code, output, errors = self.finish(run)
+        self.assertEqual((code, output), (0, SWIFT.replace(VERSION, version).split('"')[1] + "\n"), errors)
+        self.assertEqual(version in errors and VERSION in errors, is_untested, errors)
+        self.assertFalse(self.installed.exists())
+
+    def test_an_installed_toolchain_of_the_tested_release_needs_no_download(self):
+        self.install(VERSION)
+        self.expect_own_swift(self.start(), VERSION, is_untested=False)
+        self.assertEqual(self.server.asked, [])
+
+    def test_the_tested_release_is_preferred_to_any_other_installed_one(self):
+        for version in ("99.1", "99.0.10", "99.0", "100.0-dev"):
+            self.install(version)
+            self.expect_installed(self.start())
+        self.assertEqual(self.fetched(), [None])
+
+    def test_the_installed_toolchain_is_used_if_the_download_fails(self):
+        self.install("99.1")
+        self.server.files[ARCHIVE + ".sig"] = self.stranger.sign(self.archive)
+        self.expect_own_swift(self.start(), "99.1")
+        del self.server.files[ARCHIVE]
+        self.expect_own_swift(self.start(), "99.1")
+
+    def test_a_script_and_those_that_it_starts_try_the_download_once(self):
+        self.install("99.1")
+        self.server.files[ARCHIVE + ".sig"] = self.stranger.sign(self.archive)
+        child = f". scripts/lib.sh; swift_wanted=99.0 swift_release={VERSION} os_release={self.home}/os-release; require_swift"
+        self.expect_own_swift(self.start(f"require_swift; bash -c '{child}; swift --version'"), "99.1")
+        self.assertEqual(self.fetched(), [None])
+
+    def test_the_installed_toolchain_is_used_on_request_and_on_macos(self):
+        self.install("99.1")
+        self.expect_own_swift(self.start(FIRETOWER_USE_INSTALLED_SWIFT="1"), "99.1")
+        self.kernel = "Darwin"
+        self.expect_own_swift(self.start(), "99.1")
+        self.install("98.9")
+        self.expect_refused(self.start(), "99.0")
+        self.assertEqual(self.server.asked, [])
+
+    def test_an_unsupported_system_is_refused_before_any_package_is_installed(self):
+        first = "firetower_missing_packages() { echo git; }; install_packages() { echo installed; }; install_libraries"
+        self.assertEqual(self.finish(self.start("", first))[:2], (0, "installed\n"))
+        self.install("99.1")
+        for system in [
+            ("Linux", "riscv64", "echo glibc 2.41"), ("Linux", "x86_64", "false"), ("Linux", "x86_64", "echo glibc 2.31"),
+            ("FreeBSD", "amd64", "false"), ("MINGW64_NT-10.0", "x86_64", "false"),
+        ]:
+            self.kernel, self.machine, self.getconf = system
+            self.expect_refused(self.start("", first), f"{self.kernel} on {self.machine}")
+
+    def test_another_linux_is_accepted_if_the_user_has_installed_everything(self):
+        self.machine = "riscv64"
+        self.install("99.1")
+        self.expect_own_swift(self.start(first="firetower_missing_packages() { :; }; prepare"), "99.1")
 
     def test_two_first_commands_at_once_fetch_it_once(self):
         self.server.delay = 0.5
@@ -340,7 +402,8 @@ class Toolchain(unittest.TestCase):
             ("ID=arch", "2.42", "ubi9"),
         ]:
             (self.home / "os-release").write_text(system)
-            script = f". scripts/lib.sh; os_release={self.home}/os-release; uname() {{ echo aarch64; }}; "
+            script = f". scripts/lib.sh; os_release={self.home}/os-release; "
+            script += 'uname() { if [ "$1" = -m ]; then echo aarch64; else echo Linux; fi; }; '
             script += f"getconf() {{ echo glibc {glibc}; }}; swift_system"
             found = subprocess.run(["bash", "-c", script], cwd=REPOSITORY, text=True, stdout=subprocess.PIPE, check=True)
             self.assertEqual(found.stdout, f"{name}-aarch64\n")
