@@ -5,17 +5,22 @@
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
+# The archives that the latest link_program has linked into the program.
+static_libraries=.build/inside
+
 # Builds the release program with these libraries inside, by their names for pkg-config; the others stay the system's.
-# Only linking differs from one call to the next, which takes seconds.
+# Only linking differs from one call to the next, which takes seconds. A missing archive is reported before Swift is
+# downloaded.
 link_program() {
     if [ "$(uname -s)" = Darwin ]; then build_release; return; fi
-    local folder=$PWD/.build/inside name libraries library
+    local folder=$PWD/$static_libraries name libraries library
     rm -rf "$folder"
     mkdir -p "$folder"
     for name in openssl sqlite3 zlib libsecp256k1; do
         libraries=$(pkg-config --libs-only-l "$name")
         if [[ " $* " = *" $name "* ]]; then
-            libraries=$(pkg-config --static --libs-only-l "$name")
+            # `-l:libNAME.a` is another spelling of an archive, which Ubuntu 26.04's OpenSSL uses.
+            libraries=$(pkg-config --static --libs-only-l "$name" | sed -E 's/-l:lib([^ ]+)\.a/-l\1/g')
             for library in $libraries; do put_inside "$folder" "${library#-l}"; done
         fi
         printf 'Name: %s\nDescription: as linked here\nVersion: %s\nLibs: -L%q %s\n' "$name" \
@@ -29,12 +34,27 @@ link_program() {
 
 # Lets the linker find the archive of a library before the shared one. The C library's own parts stay shared.
 put_inside() {
-    local folder=$1 name=$2 archive
+    local folder=$1 name=$2
     case $name in c | m | dl | pthread | rt) return ;; esac
-    archive=$(cc -print-file-name="lib$name.a")
-    [ -f "$archive" ] || die "cannot link statically: lib$name.a was not found on this system"
+    if ! has_archive "$name"; then
+        # Newer releases of Debian and Ubuntu build OpenSSL with these, but libssl-dev does not install them.
+        case $name in
+        jitterentropy) install_packages libjitterentropy3-dev ;;
+        zstd) install_packages libzstd-dev ;;
+        esac
+        has_archive "$name" || die "cannot link statically: lib$name.a was not found on this system"
+    fi
     # One library may be part of what several ask for.
-    ln -sf "$(realpath "$archive")" "$folder/lib$name.a"
+    ln -sf "$(realpath "$(archive_path "$name")")" "$folder/lib$name.a"
+}
+
+archive_path() { cc -print-file-name="lib$1.a"; }
+has_archive() { [ -f "$(archive_path "$1")" ]; }
+
+# Installs the libraries, and the C compiler that link_program uses before it needs Swift.
+prepare_linking() {
+    install_libraries
+    has_command cc || install_tool gcc
 }
 
 # Puts the program at a path, also over one that runs: whoever looks finds the old one or the new, never half of it.
