@@ -20,7 +20,9 @@ import tempfile
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 DOCKERFILE = REPOSITORY / "docker/Dockerfile"
-TOOLCHAIN, DEBIAN = (f"docker.io/library/{name}" for name in re.findall(r"^FROM (\S+)", DOCKERFILE.read_text(), re.MULTILINE))
+DEBIAN, TOOLCHAIN = (
+    f"docker.io/library/{name}" for name in re.findall(r"^(?:ARG BASE=|FROM )(\w\S*)", DOCKERFILE.read_text(), re.MULTILINE))
+SKIPPED = 77
 # Kept between runs: making Debian takes minutes.
 STORE = REPOSITORY / ".build/images"
 # What the registry's image has beside the toolchain and this program uses.
@@ -121,6 +123,9 @@ def main():
     arguments = parser.parse_args()
     if os.getuid() != 0:
         sys.exit("images: building and running the image requires root")
+    if subprocess.run(["unshare", "--mount", "true"], check=False).returncode != 0:
+        print("requires permission to create a mount namespace")
+        return SKIPPED
     with tempfile.TemporaryDirectory(prefix="firetower-images-") as folder:
         package = arguments.package
         if not arguments.compile and not package:
