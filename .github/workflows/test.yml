@@ -26,8 +26,9 @@ jobs:
     container:
       # Debian 12 also determines the versions of Python, ESLint and TypeScript.
       image: swift:6.3.1-bookworm
-      # Chromium needs more shared memory than the default.
-      options: --init --shm-size 1g
+      # Chromium needs more shared memory than the default. The manual's examples run in namespaces, and would be
+      # skipped in an unprivileged container.
+      options: --init --shm-size 1g --privileged
     timeout-minutes: 100
     env:
       # The third-party test data is not in the repository, so its tests are reported as skipped.

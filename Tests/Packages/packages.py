@@ -24,6 +24,7 @@ SWIFT = pathlib.Path(shutil.which("swift")).resolve().parents[1]
 # Where Swift stands among the system's own programs, only its libraries can be hidden.
 TOOLCHAIN = SWIFT / "lib/swift" if str(SWIFT) == "/usr" else SWIFT
 IS_ROOT = os.getuid() == 0
+SKIPPED = 77
 # Over the folders that users do not have lie empty ones, in a view of the file system that is this command's alone.
 HIDE = 'for folder in "$1" "$2"; do mount -t tmpfs none "$folder"; done; shift 2; exec "$@"'
 # The symbol versions of RHEL 9 and Amazon Linux 2023, and the glibc of the newest system that builds for them, Debian 12.
@@ -60,6 +61,12 @@ def alone(*command, is_user=True):
     hidden = ["unshare", "--mount", *([] if IS_ROOT else ["--map-root-user"]), "sh", "-c", HIDE, "sh"]
     user = [shutil.which("runuser"), "-u", "nobody", "--"] if IS_ROOT and is_user else []
     return [*hidden, str(REPOSITORY), str(TOOLCHAIN), *user, *map(str, command)]
+
+
+def exit_unless_isolation_works():
+    if subprocess.run(alone("true", is_user=False), check=False).returncode != 0:
+        print("requires permission to create a mount namespace")
+        sys.exit(SKIPPED)
 
 
 class UserSession(unittest.TestCase):
@@ -229,4 +236,5 @@ if __name__ == "__main__":
     # Most of pip's time goes into compiling modules that are never imported. Python compiles the others on first use.
     os.environ["PIP_COMPILE"] = "0"
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+    exit_unless_isolation_works()
     unittest.main()

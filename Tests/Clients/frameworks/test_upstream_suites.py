@@ -20,6 +20,7 @@ from typing import NamedTuple
 import pytest
 
 from nodes import Difference, expect
+from support import namespaces
 from support.environments import ENVIRONMENTS, VARIABLES, environment, execute
 from support.program import program_path
 
@@ -178,5 +179,6 @@ def check(name, program, arguments, home):
 
 @pytest.mark.parametrize("name", SUITES)
 def test_suite(name, option):
+    namespaces.skip_unless_allowed(*isolated(["true"]))
     with tempfile.TemporaryDirectory() as home:
         check(name, program_path(), shlex.split(option("suite_arguments", "")), pathlib.Path(home).resolve())
