@@ -2,6 +2,7 @@
 """Installs the npm package from its tarball in an empty directory, offline, and runs `node --test` and tsc there."""
 
 import argparse
+import json
 import os
 import pathlib
 import re
@@ -37,6 +38,9 @@ def check(tarball: pathlib.Path, directory: pathlib.Path, prefix: list[str]) -> 
     # The checkout, which may contain the tarball, can be hidden from the commands.
     copy = shutil.copy(tarball, project)
     run("npm", "install", "--prefix", ".", "--offline", "--no-audit", "--no-fund", "--no-update-notifier", str(copy))
+    # Without this field, npm would install the package on Alpine, where the program cannot start.
+    if json.loads((project / "node_modules/firetower/package.json").read_text(encoding="utf-8")).get("libc") != ["glibc"]:
+        sys.exit("npm.py: the package does not require glibc")
     shutil.copytree(SUITE, project, dirs_exist_ok=True)
     for name, page in PAGES.items():
         blocks = re.findall(r"^```js\n(.*?)^```$", page.read_text(encoding="utf-8"), re.DOTALL | re.MULTILINE)
@@ -62,8 +66,9 @@ def main() -> None:
             check(pack(options.program.resolve(), directory), directory, [])
         else:
             # Importing it requires the toolchain, which `alone` hides together with the checkout.
-            from packages import alone
+            from packages import alone, exit_unless_isolation_works
 
+            exit_unless_isolation_works()
             tarballs = sorted(options.package.glob("firetower-*.tgz"), key=os.path.getmtime)
             if not tarballs:
                 parser.error(f"{options.package} has no npm tarball")
