@@ -74,7 +74,8 @@ class TourTests(unittest.TestCase):
 
     def test_the_tour_of_the_readme_leaves_two_honest_validators(self):
         readme = (REPOSITORY / "README.md").read_text(encoding="utf-8")
-        printed = "".join(self.shell(code) for _, code in blocks(readme))
+        # The commands before the tour include the one that runs this test.
+        printed = "".join(self.shell(code) for _, code in blocks(readme.partition("\n## ")[2]))
         self.assertIn('"rule": "stateRoot"', printed)
         self.shell("firetower faults --expect wrong-state-root")
         self.expect_honest_council(validators=7, remaining=2)
