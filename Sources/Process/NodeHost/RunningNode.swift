@@ -47,7 +47,7 @@ enum StartError: Error, CustomStringConvertible {
 
 /// Everything that runs in one node's process, put together and taken apart in the right order.
 package struct RunningNode: Sendable {
-    package static let version = "0.3.0"
+    package static let version = "0.4.0"
 
     private let group: MultiThreadedEventLoopGroup
     private let host: Host

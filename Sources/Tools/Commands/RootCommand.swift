@@ -22,7 +22,7 @@ package struct RootCommand: AsyncParsableCommand {
         version: fullVersion,
         groupedSubcommands: coreGroups + featureGroups + [otherGroup])
 
-    /// The commit is SemVer build metadata, so that the whole still parses as a version: `0.3.0+5d1ee48c`.
+    /// The commit is SemVer build metadata, so that the whole still parses as a version: `0.4.0+5d1ee48c`.
     package static let fullVersion: String = RunningNode.version + (embeddedCommit().map { "+\($0)" } ?? "")
 
     private static var coreGroups: [CommandGroup] {
