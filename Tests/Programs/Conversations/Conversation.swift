@@ -14,10 +14,13 @@ struct Conversation {
     /// The answers need only have the form that the specification gives them.
     let isForm: Bool
     let exchanges: [Exchange]
+    /// Whether the file mentions the field `blockTimestamp`.
+    let hasBlockTimestamp: Bool
 
     /// Reads a file of lines: `//` comments, `>> ` requests and `<< ` answers.
     init(name: String, _ content: Data) throws {
         self.name = name
+        hasBlockTimestamp = content.range(of: Data(#""blockTimestamp""#.utf8)) != nil
         var exchanges: [Exchange] = []
         var request: Bytes?
         var isForm = false
@@ -42,7 +45,10 @@ struct Conversation {
     static func all(in folder: URL) throws -> [Conversation] {
         var conversations: [Conversation] = []
         for method in try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted() {
-            let files = try FileManager.default.contentsOfDirectory(atPath: folder.appending(path: method).path)
+            // Upstream keeps the chain's files beside the methods' directories.
+            let directory: URL = folder.appending(path: method).resolvingSymlinksInPath()
+            guard try directory.resourceValues(forKeys: [.isDirectoryKey]).isDirectory == true else { continue }
+            let files = try FileManager.default.contentsOfDirectory(atPath: directory.path)
             for file in files.sorted() where file.hasSuffix(".io") {
                 let content = try Data(contentsOf: folder.appending(path: "\(method)/\(file)"))
                 conversations.append(try Conversation(name: "\(method)/\(file)", content))

@@ -16,12 +16,18 @@ struct ConversationsCommand: AsyncParsableCommand {
             where one is known. Exit code 1 if less than \(Self.shareMin) % of a chain's files are identical, or \
             if a difference has no known reason.
 
+            --fixtures also accepts a checkout of ethereum/execution-apis, or its tests directory. The OpenRPC \
+            document is then openrpc.json in the checkout, unless --openrpc names another file.
+
             Without --fixtures the folder is $FIRETOWER_FIXTURES, else ../shared/fixtures beside the checkout. Where \
             it is absent nothing runs, and the exit code is 77, or 1 with FIRETOWER_REQUIRE_FIXTURES=1.
             """)
 
     @Option(help: ArgumentHelp("The folder with the tests.", valueName: "dir"))
     var fixtures: String?
+
+    @Option(help: ArgumentHelp("The assembled OpenRPC document, as .json or .json.gz.", valueName: "file"))
+    var openrpc: String?
 
     @Option(help: ArgumentHelp("The program that serves.", valueName: "file"))
     var node = ".build/scripts/debug/node"
@@ -37,14 +43,15 @@ struct ConversationsCommand: AsyncParsableCommand {
     static let shareMin = 95
 
     func run() async throws {
-        guard let folder = fixturesFolder() else {
-            if let fixtures { throw ValidationError("there is no folder \(fixtures)/rpc") }
+        let folder: URL = URL(filePath: fixtures ?? Fixtures.path)
+        guard let layout: FixtureLayout = FixtureLayout(folder) else {
+            if let fixtures { throw ValidationError("\(fixtures) contains no rpc, chain.rlp or tests/chain.rlp") }
             note("*** FIXTURES ABSENT: conversations did NOT run. Set FIRETOWER_FIXTURES to their folder. ***")
             throw ExitCode(Fixtures.exitCodeIfAbsent)
         }
-        let schema = try Schema(document: folder.appending(path: "openrpc.json.gz"))
+        let schema = try Schema(document: document(of: layout))
         var isGood = true
-        let chains = try RecordedChain.all(in: folder)
+        let chains = try layout.chains()
         guard !chains.isEmpty else { throw ValidationError("no folder below \(folder.path) holds a chain") }
         for chain in chains {
             let tally = try await play(chain, schema)
@@ -54,13 +61,18 @@ struct ConversationsCommand: AsyncParsableCommand {
         guard isGood else { throw ExitCode(1) }
     }
 
-    private func fixturesFolder() -> URL? {
-        let folder = URL(filePath: fixtures ?? Fixtures.path).appending(path: "rpc")
-        return FileManager.default.fileExists(atPath: folder.path) ? folder : nil
+    private func document(of layout: FixtureLayout) throws -> URL {
+        let file: URL = openrpc.map { URL(filePath: $0) } ?? layout.document
+        guard FileManager.default.fileExists(atPath: file.path) else {
+            throw ValidationError(
+                "the OpenRPC document \(file.path) is missing. Take openrpc.json from the branch "
+                    + "assembled-spec-main of execution-apis, and put it there or name it with --openrpc")
+        }
+        return file
     }
 
     private func play(_ chain: RecordedChain, _ schema: Schema) async throws -> ConversationTally {
-        let conversations = try Conversation.all(in: chain.folder.appending(path: "io"))
+        let conversations = chain.conversations
             .filter { conversation in only.map { conversation.name.hasPrefix($0) } ?? true }
         let served = try ServedChain(chain, program: URL(filePath: node))
         defer { served.stop() }

@@ -10,9 +10,10 @@ struct Schema {
     /// Schemas within schemas that are followed.
     private static let depthMax = 64
 
-    /// Reads the assembled document, packed by gzip.
+    /// Reads the assembled document. A file whose name ends in `.gz` is decompressed.
     init(document file: URL) throws {
-        let document = try JSONParser.parse(Fixtures.unpacked(Data(contentsOf: file)))
+        let content: Data = try Data(contentsOf: file)
+        let document = try JSONParser.parse(file.pathExtension == "gz" ? Fixtures.unpacked(content) : Bytes(content))
         var results: [String: JSONValue] = [:]
         for method in document["methods"]?.array ?? [] {
             guard let name = method["name"]?.string, let schema = method["result"]?["schema"] else { continue }
