@@ -8,11 +8,14 @@ package final class SharedRecords {
 
     private let database: Database
     private let reading, adding, replacing, counting: Statement
+    private var recordsSinceCheckpoint: Int = 0
 
     private static let applicationID: Int = 0x4654_4f43
     private static let version: Int = 1
     /// The number of locks that `claim` spreads keys over.
     package static let claimsMax: Int = 64
+    /// A record takes about three pages, so the write-ahead log stays near SQLite's usual 1,000 pages.
+    static let recordsPerCheckpointMax: Int = 256
 
     /// - Parameters:
     ///   - locks: A directory that all processes name alike.
@@ -26,7 +29,7 @@ package final class SharedRecords {
         } catch { throw .file(error) }
         defer { withExtendedLifetime(turn) {} }
         database = try Database(path: path, mode: .owner)
-        try database.execute("PRAGMA synchronous = NORMAL")
+        try database.execute("PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 0")
         if try ChainStore.isEmpty(database) {
             try database.execute(
                 """
@@ -60,6 +63,16 @@ package final class SharedRecords {
                 try (replaces ? replacing : adding).bind(1, block).bind(2, key).bind(3, value).run()
             }
         }
+        try checkpointIfDue(after: records.count)
+    }
+
+    /// SQLite's automatic checkpoints run beside other writers, which before 3.51.3 can corrupt the file (the "WAL-reset
+    /// bug"). A full checkpoint takes the write lock first.
+    private func checkpointIfDue(after added: Int) throws(StorageError) {
+        recordsSinceCheckpoint += added
+        guard recordsSinceCheckpoint >= Self.recordsPerCheckpointMax else { return }
+        recordsSinceCheckpoint = 0
+        try database.execute("PRAGMA wal_checkpoint(FULL)")
     }
 
     /// Grows with each value that any process adds.
@@ -71,7 +84,7 @@ package final class SharedRecords {
     @discardableResult
     package func copy(_ block: Hash32, to other: SharedRecords) throws(StorageError) -> Int {
         let all: Statement = database.prepare("SELECT key, value FROM records WHERE block = ?1")
-        return try other.database.transaction { () throws(StorageError) in
+        let count: Int = try other.database.transaction { () throws(StorageError) in
             var count: Int = 0
             try all.bind(1, block).rows { row throws(StorageError) in
                 try other.adding.bind(1, block).bind(2, row.text(0)).bind(3, row.bytes(1)).run()
@@ -80,6 +93,8 @@ package final class SharedRecords {
             }
             return count
         }
+        try other.checkpointIfDue(after: count)
+        return count
     }
 
     /// The right to work on some keys. It ends when it is released, or when its process ends.
