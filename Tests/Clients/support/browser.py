@@ -2,7 +2,6 @@
 
 import base64
 import json
-import os
 import shutil
 import subprocess
 import sys
@@ -27,8 +26,8 @@ class Browser:
         expect(program, f"there is no browser: none of {', '.join(NAMES[:4])}")
         self.profile = tempfile.mkdtemp()
         options = ["--headless=new", "--disable-gpu", "--remote-debugging-port=0", f"--user-data-dir={self.profile}"]
-        if os.geteuid() == 0:
-            options.append("--no-sandbox")  # It refuses to run for root with it.
+        # The sandbox works neither for root nor where namespaces are refused. The browser opens only our own pages.
+        options.append("--no-sandbox")
         self.process = subprocess.Popen(
             [program, *options, "about:blank"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.complaints, self.last = [], 0
