@@ -134,6 +134,7 @@ install_programs() {
         postgres) has_command postgres || compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || missing+=(postgresql) ;;
         python) require_python ;;
         tsc) has_command tsc || missing+=(node-typescript) ;;
+        wast2json) has_command wast2json || missing+=(wabt) ;;
         wasm-ld) has_command wasm-ld || missing+=(lld) ;;
         *) has_command "$name" || missing+=("$name") ;;
         esac
