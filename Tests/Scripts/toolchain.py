@@ -223,8 +223,8 @@ class Toolchain(unittest.TestCase):
     def test_a_script_and_those_that_it_starts_try_the_download_once(self):
         self.install("99.1")
         self.server.files[ARCHIVE + ".sig"] = self.stranger.sign(self.archive)
-        child = f". scripts/lib.sh; swift_wanted=99.0 swift_release={VERSION} os_release={self.home}/os-release; require_swift"
-        self.expect_own_swift(self.start(f"require_swift; bash -c '{child}; swift --version'"), "99.1")
+        inner = f". scripts/lib.sh; swift_wanted=99.0 swift_release={VERSION} os_release={self.home}/os-release; require_swift"
+        self.expect_own_swift(self.start(f"require_swift; bash -c '{inner}; swift --version'"), "99.1")
         self.assertEqual(self.fetched(), [None])
 
     def test_the_installed_toolchain_is_used_on_request_and_on_macos(self):
