@@ -64,6 +64,8 @@ advise_after_failed_build() {
 download_swift() {
     local toolchain=$1 folder missing
     folder=$(dirname "$toolchain")
+    # An offline machine is not asked to install packages for a download that cannot start.
+    ! has_command curl || [ -z "$swift_version" ] || size_of_swift "$(swift_url)" >/dev/null || exit 1
     missing=$(missing_toolchain_packages)
     # shellcheck disable=SC2086 # names without spaces
     [ -z "$missing" ] || install_packages $missing
@@ -71,7 +73,7 @@ download_swift() {
     # The lock ends with the parentheses, whatever ends them. Whoever waited finds the work done.
     (
         flock --nonblock 9 || { say "waiting for another process to finish installing Swift"; flock 9; }
-        [ -d "$toolchain" ] || install_swift "$(swift_system)" "$toolchain"
+        [ -d "$toolchain" ] || install_swift "$toolchain"
     ) 9>"$folder/lock"
 }
 
@@ -116,16 +118,27 @@ missing_toolchain_packages() {
     command -v ld.gold >/dev/null 2>&1 || echo binutils-gold
 }
 
-# Fetches, checks and unpacks the release for SYSTEM, which stands at TOOLCHAIN only when it is whole.
-install_swift() {
-    local system=$1 toolchain=$2 archive=$2.tar.gz
-    local name=swift-$swift_release-RELEASE
-    local url=$swift_server/swift-$swift_release-release/${system//./}/$name/$name-$system.tar.gz
-    local bytes
+swift_url() {
+    local system name=swift-$swift_release-RELEASE
+    system=$(swift_system)
+    echo "$swift_server/swift-$swift_release-release/${system//./}/$name/$name-$system.tar.gz"
+}
+
+# Prints the number of bytes at URL, or fails with the reason.
+size_of_swift() {
+    local url=$1 bytes
     bytes=$(curl --fail --silent --show-error --location --connect-timeout 20 --max-time 60 --head "$url" |
         tr -d '\r' | awk 'tolower($1) == "content-length:" { bytes = $2 } END { print bytes }') ||
         die "cannot download Swift $swift_release from $url"
     [ "${bytes:-0}" -gt 0 ] || die "the server did not report the size of $url"
+    echo "$bytes"
+}
+
+# Fetches, checks and unpacks the release, which stands at TOOLCHAIN only when it is whole.
+install_swift() {
+    local toolchain=$1 archive=$1.tar.gz url bytes
+    url=$(swift_url)
+    bytes=$(size_of_swift "$url") || exit 1
     # Packed and unpacked beside each other.
     local room
     room=$(($(df -Pk "$(dirname "$toolchain")" | awk 'NR == 2 { print $4 }') * 1024))
@@ -149,7 +162,7 @@ install_swift() {
     tar -xzf "$archive" -C "$toolchain.new" --strip-components=1 || die "cannot unpack $archive"
     if ! { link_newer_libxml2 "$toolchain.new" && builds_programs "$toolchain.new"; }; then
         rm -rf "$toolchain.new"
-        die "Swift $swift_release for $system does not run on this system; its error is above." \
+        die "Swift $swift_release for $(swift_system) does not run on this system; its error is above." \
             "The download was kept at $archive. $swift_alternatives"
     fi
     # On disk before it gets its name: after a power cut it is whole or not there.

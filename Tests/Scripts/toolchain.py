@@ -220,6 +220,12 @@ class Toolchain(unittest.TestCase):
         del self.server.files[ARCHIVE]
         self.expect_own_swift(self.start(), "99.1")
 
+    def test_no_package_is_installed_for_a_download_that_cannot_start(self):
+        self.install("99.1")
+        del self.server.files[ARCHIVE]
+        first = "missing_toolchain_packages() { echo gpg; }; install_packages() { echo installed; }; require_swift"
+        self.expect_own_swift(self.start(first=first), "99.1")
+
     def test_a_script_and_those_that_it_starts_try_the_download_once(self):
         self.install("99.1")
         self.server.files[ARCHIVE + ".sig"] = self.stranger.sign(self.archive)
