@@ -55,6 +55,7 @@ struct UpCommand: ResultCommand {
         }
         // The kernel drops a signal for the first process of a container while that has no handler.
         let signals: StopSignals? = foreground || Container.isOurs ? StopSignals() : nil
+        if foreground { StopSignals.includeHangUp() }
         for hook in Feature.installed.compactMap(\.beforeUp) where !isNew { try await hook(options.network()) }
         let (network, outcome) = try await start(wishes, isNew: isNew)
         do {

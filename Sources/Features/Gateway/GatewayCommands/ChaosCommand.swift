@@ -42,6 +42,7 @@ struct ChaosCommand: AsyncParsableCommand {
         guard !command.isEmpty else { throw ValidationError("expected a command after --, such as: -- pytest") }
         try checkOption(seeds, 1...Self.seedsMax, "seeds")
         let (rules, first) = (try faults.rules(), faults.chosenSeed())
+        StopSignals.includeHangUp()
         let code: Int32 = await untilInterrupted { [self] in
             do {
                 let options: [String] = up.flatMap { $0.split(separator: " ") }.map { String($0) } + fork.arguments
