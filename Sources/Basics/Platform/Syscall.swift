@@ -66,16 +66,41 @@ package enum Syscall {
     /// Reads until the end of the file. Nil on failure; `errno` is `EFBIG` if there are more than `bytesMax` bytes.
     package static func readAll(_ file: Int32, bytesMax: Int) -> [UInt8]? {
         var bytes: [UInt8] = []
-        var chunk: [UInt8] = Array(repeating: 0, count: 16 << 10)
+        let isWhole: Bool = readChunks(of: file, bytesMax: bytesMax) { chunk in
+            bytes += chunk
+            return true
+        }
+        return isWhole ? bytes : nil
+    }
+
+    /// Like `readAll`, but collects the bytes in a temporary file until the stream has ended.
+    package static func spoolAll(_ file: Int32, bytesMax: Int) -> [UInt8]? {
+        guard let stream = unsafe tmpfile() else { return readAll(file, bytesMax: bytesMax) }
+        let spool: Int32 = unsafe fileno(stream)
+        defer {
+            let code: Int32 = errno
+            _ = unsafe fclose(stream)
+            errno = code
+        }
+        guard readChunks(of: file, bytesMax: bytesMax, { writeAll(Array($0), to: spool) }),
+            lseek(spool, 0, SEEK_SET) == 0
+        else { return nil }
+        return readAll(spool, bytesMax: bytesMax)
+    }
+
+    /// False if reading or `consume` has failed, with the reason in `errno`.
+    private static func readChunks(of file: Int32, bytesMax: Int, _ consume: (ArraySlice<UInt8>) -> Bool) -> Bool {
+        var (chunk, total): ([UInt8], Int) = (Array(repeating: 0, count: 16 << 10), 0)
         while true {
             let count: Int = unsafe read(file, &chunk, chunk.count)
             if count < 0, errno == EINTR { continue }
-            guard count > 0 else { return count == 0 ? bytes : nil }
-            guard bytes.count + count <= bytesMax else {
+            guard count > 0 else { return count == 0 }
+            total += count
+            guard total <= bytesMax else {
                 errno = EFBIG
-                return nil
+                return false
             }
-            bytes += chunk[..<count]
+            guard consume(chunk[..<count]) else { return false }
         }
     }
 

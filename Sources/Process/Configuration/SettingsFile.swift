@@ -20,7 +20,9 @@ public enum SettingsFile {
         guard unsafe fstat(file, &status) == 0 else { throw refusal(path) }
         // A pipe has no size, so reading checks the limit too.
         if status.st_mode & S_IFMT != S_IFREG || status.st_size <= bytesMax {
-            if let bytes = Syscall.readAll(file, bytesMax: bytesMax) { return bytes }
+            // An endless stream must reach a large limit without using that much memory.
+            let isSpooled: Bool = status.st_mode & S_IFMT != S_IFREG && bytesMax > Self.bytesMax
+            if let bytes = (isSpooled ? Syscall.spoolAll : Syscall.readAll)(file, bytesMax) { return bytes }
             guard errno == EFBIG else { throw refusal(path) }
         }
         throw .inaccessible(file: path, reason: "larger than \(bytesMax.grouped) bytes")
