@@ -103,6 +103,9 @@ extension LocalNetwork {
             for (path, old, new) in edits { try new.write(changesSince: old, to: path) }
         }
         report("changed in every node's configuration: \(names)")
+        if edits.contains(where: { $0.old.rpcToken != nil && $0.new.rpcToken == nil }) {
+            report("Warning: the network no longer has an rpcToken, so anyone who can reach a node can control it")
+        }
         return try written(record)
     }
 
@@ -325,7 +328,7 @@ extension TestnetManifest {
 
 extension NetworkFolder {
     /// The manifest that was given last, as JSON; secret, for it may hold a mnemonic.
-    var manifestPath: String { "\(path)/manifest.json" }
+    package var manifestPath: String { "\(path)/manifest.json" }
 
     /// Empty in a network that was made without one, or before they were kept.
     fileprivate var lastManifest: [String: JSONValue] {
