@@ -310,9 +310,9 @@ let featureServices: [Target] = [
         "DropInService",
         uses: [
             "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Compression", "Crypto", "JSON", "EVM",
-            "Chain", "Blobs", "Validation", "EthereumChain", "Calls", "Governance", "Coordination", "RPCServer",
-            "NodeAPI", "ToolProfiles", "EthRPC", "StateFiles", "DebugRPC", "Configuration", "ChainClient", "NodeHost",
-            .logging,
+            "Chain", "Blobs", "Validation", "EthereumChain", "Calls", "ChainAccess", "Governance", "Coordination",
+            "RPCServer", "NodeAPI", "ToolProfiles", "EthRPC", "StateFiles", "DebugRPC", "Configuration", "ChainClient",
+            "NodeHost", .logging,
         ]),
     shell(
         "ForkService",

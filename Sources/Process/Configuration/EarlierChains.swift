@@ -7,13 +7,16 @@ package struct EarlierChains: Sendable {
     private let network: String
 
     package static let chainsMax: Int = 16
+    package static let directoryName: String = "earlier-chains"
     package static let snapshotsName: String = "snapshot-ids"
+    /// The file with anvil's consecutive snapshot ids. It is beside the impersonated accounts, but outlasts them.
+    package static let snapshotNumbersName: String = "snapshot-numbers"
     /// A chain lists at least this many, and at most twice as many. Older ones stay valid until a state is loaded.
     private static let snapshotsKept: Int = 1_024
 
     package init(network: String) { self.network = network }
 
-    package var directory: String { "\(network)/earlier-chains" }
+    package var directory: String { "\(network)/\(Self.directoryName)" }
 
     package func directory(of chain: Int) -> String { "\(directory)/\(chain)" }
 

@@ -269,7 +269,8 @@ actor LedgerWorker {
     }
 
     /// Writes what waits in memory.
-    func close() throws {
+    func close(unlocking: Bool) throws {
+        defer { if unlocking { store.unlock() } }
         isClosed = true
         writeHeld()
         console?.drain()

@@ -6,6 +6,7 @@ package import EthRPC
 package import Health
 package import Logging
 import Node
+package import NodeAPI
 package import Primitives
 package import RPCServer
 import Storage
@@ -44,6 +45,8 @@ package struct NodeExtension: Sendable {
     /// Runs when this node is asked to roll the network back to a block. If that must not happen, it returns
     /// the rest of the sentence "a rollback to block 7 …". A recovery only logs that.
     package var rollbackObjection: (@Sendable (ProposedRollback) async -> String?)?
+    /// The state that a load must not change. A feature that can object to a rollback needs this too. Nil while it has none.
+    package var custody: (@Sendable () async throws -> Custody?)?
     /// The last block that a descendant would keep if this chain rolled back to the given one. For the feature that
     /// makes descendants follow.
     package var keptHeight: (@Sendable (LaunchedChain, Height) async throws -> Height)?
@@ -115,4 +118,12 @@ package struct NodeContext: Sendable {
 
     /// Gives the node a sealed block that did not come from a peer. The node verifies it.
     package func offer(_ block: CertifiedBlock) async { await host.handle(.found(block)) }
+}
+
+extension [NodeExtension] {
+    func custodies() async throws -> [Custody] {
+        var found: [Custody] = []
+        for custody in compactMap(\.custody) { if let custody = try await custody() { found.append(custody) } }
+        return found
+    }
 }

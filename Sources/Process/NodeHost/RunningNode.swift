@@ -266,6 +266,7 @@ package struct RunningNode: Sendable {
         if chain.rules.isForDevelopment {
             configuration.cheatCodes = settings.cheatCodes
             configuration.cheatCodes.barrier = coordinator
+            configuration.cheatCodes.custodies = { try await extensions.custodies() }
             configuration.cheatCodes.impersonation = neighbours?.impersonationPath.map(ImpersonationFolder.init)
             configuration.cheatCodes.changedGasPrice = GasPriceFile(folder: shared)
             configuration.cheatCodes.pool = HostPool(coordinator: coordinator, token: settings.rpcToken)
@@ -333,8 +334,10 @@ package struct RunningNode: Sendable {
         await network.shutdown()
         // What the disk refuses now is lost as in a crash: such blocks are executed again, such votes were never sent.
         patience.end()
+        // A suspended node opens the same files again if their replacement fails.
+        let isSuspending: Bool = reason != nil
         do {
-            try await ledger.close()
+            try await ledger.close(unlocking: isSuspending)
         } catch {
             log.error(
                 "cannot save the state, so the next start will re-execute the latest blocks: \(error.readableDescription)"
@@ -344,6 +347,7 @@ package struct RunningNode: Sendable {
             try await console?.stop()
             try await crew.stop()
             try await finishWork()
+            if isSuspending { host.votes?.unlock() }
             host.sidecarStore.close()
             try await group.shutdownGracefully()
         } catch {

@@ -38,6 +38,9 @@ final class VoteLogWorker: Sendable {
         (self.loop, self.triesAtOnce) = (loop, triesAtOnce)
     }
 
+    /// Call it only after the last write.
+    func unlock() { log.withLock { $0.unlock() } }
+
     /// Writes and syncs `records`, in the order of calls; then answers, with the reason if it failed for good.
     ///
     /// - Parameter stored: The last block that is on the medium.

@@ -65,6 +65,13 @@ package final class RollbackGuard: Sendable {
         } catch { return "cannot be checked for the \(kind.noun)s: \(error.readableDescription)" }
     }
 
+    /// Nil if the network has no such service.
+    func custody() throws -> Custody? {
+        try kind.folders(in: node.networkDirectory).first.map(terms).map { terms in
+            Custody(of: "the \(kind.noun)s", transfers: terms.contracts.map { LogQuery(contract: $0, topics: []) })
+        }
+    }
+
     private func loss(after height: Height, keepsTransactions: Bool) async throws -> String? {
         let folders = try kind.folders(in: node.networkDirectory)
         guard let terms = try folders.first.map(terms) else { return nil }

@@ -36,6 +36,7 @@ package struct ServiceMonitor: Sendable {
             }
         }
         result.rollbackObjection = { await rollbackGuard.objection(to: $0) }
+        result.custody = { try rollbackGuard.custody() }
         result.dependents = { purpose in
             var contacts: [Contact] = try monitor.contacts(in: monitor.network, stage: 1, suffix: "")
             if purpose == .rollback, !contacts.isEmpty { contacts.append(rollbackGuard.contact(watching: contacts)) }

@@ -136,9 +136,10 @@ package struct AnvilDump: Sendable {
     }
 
     /// The cheat codes that set its accounts.
-    package var changes: [Override.Change] {
+    package func changes(except kept: Set<Address>) -> [Override.Change] {
         accounts.flatMap { account -> [Override.Change] in
             let address: Address = account.address
+            guard !kept.contains(address) else { return [] }
             return [.balance(address, account.balance), .nonce(address, account.nonce), .code(address, account.code)]
                 + account.storage.map { .storage(address, slot: $0.slot, value: $0.value) }
         }

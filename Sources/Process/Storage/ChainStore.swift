@@ -184,6 +184,9 @@ public final class ChainStore {
         try flush()
     }
 
+    /// Lets this process open the file again while the store is still referenced. Nothing may be written afterwards.
+    package func unlock() { lock.unlock() }
+
     // MARK: Votes and reports
 
     /// Remembers that a vote log exists beside this chain. To be called after it was made, before the first vote.

@@ -54,8 +54,13 @@ final class File {
 
     deinit {
         // Closing alone leaves it locked for as long as a process that is just being started has a copy.
-        if isLocked { _ = flock(descriptor, LOCK_UN) }
+        unlock()
         _ = close(descriptor)
+    }
+
+    func unlock() {
+        if isLocked { _ = flock(descriptor, LOCK_UN) }
+        isLocked = false
     }
 
     private static let lockAttemptsMax: Int = 1_000

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Configuration
+import Launcher
 import Platform
 
 /// Which node a command is about, by its configuration.
@@ -21,5 +22,8 @@ struct ConfigurationOption: ParsableArguments {
         guard file != nil else { throw ValidationError("Missing expected argument '--config <file>'") }
     }
 
-    func settings() throws(ConfigurationError) -> NodeConfiguration { try NodeConfiguration(file: file ?? "") }
+    func settings() throws -> NodeConfiguration {
+        try ChainReplacement.recover(besideConfiguration: file ?? "")
+        return try NodeConfiguration(file: file ?? "")
+    }
 }

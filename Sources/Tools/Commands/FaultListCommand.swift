@@ -33,8 +33,8 @@ struct FaultListCommand: AsyncParsableCommand {
     var wait: DurationArgument?
     @Option(
         help: ArgumentHelp(
-            "With --expect: how to treat faults that a rollback has undone (default: optional, which lets them match "
-                + "an expected name, and otherwise ignores them).", valueName: "mode"))
+            "With --expect: how to treat faults that a rollback has undone, or whose chain was replaced (default: "
+                + "optional, which lets them match an expected name, and otherwise ignores them).", valueName: "mode"))
     var undone: UndoneFaults?
     @Flag(
         help: "With --expect: skip stopped nodes whose databases cannot be read from here, instead of exiting with 2.")
@@ -83,7 +83,7 @@ struct FaultListCommand: AsyncParsableCommand {
     func run() async throws {
         guard !expect.isEmpty else {
             let network: any NetworkView = try await options.open()
-            return try await show(flags(of: FaultLab(network)), in: network)
+            return try await show(flags(of: network, in: FaultLab(network)), in: network)
         }
         let verdict: FaultVerdict = try await answering {
             let network: any NetworkView = try await options.open()
@@ -109,8 +109,15 @@ struct FaultListCommand: AsyncParsableCommand {
         }
     }
 
-    private func flags(of lab: FaultLab) async throws -> [FaultLab.Flag] {
-        try await (expect.isEmpty ? lab.flags() : lab.survey()).filter { $0.height >= since }
+    private func flags(of network: any NetworkView, in lab: FaultLab) async throws -> [FaultLab.Flag] {
+        let present: [FaultLab.Flag] = try await expect.isEmpty ? lab.flags() : lab.survey()
+        let (replaced, unproven): ([FaultLab.Flag], Int) = try await network.replacedFaults(besides: present)
+        if unproven > 0 {
+            let problem: String = "cannot verify \(unproven.counted("fault")) of a replaced chain"
+            guard undone != .count else { throw TestnetError.operation(problem, reason: ReplacedFault.unprovenReason) }
+            Console.complain("note: \(problem): \(ReplacedFault.unprovenReason)\n")
+        }
+        return (present + replaced).filter { $0.height >= since }
     }
 
     /// A stopped or paused node cannot be asked, but its database shows whether it knows more than the others.
@@ -163,7 +170,7 @@ struct FaultListCommand: AsyncParsableCommand {
         let (lab, wanted) = (FaultLab(network), try self.wanted)
         let poll: Poll = Poll(every: .milliseconds(100), atMost: wait?.duration ?? .zero)
         while true {
-            let flags = try await flags(of: lab)
+            let flags = try await flags(of: network, in: lab)
             let verdict = FaultVerdict(wanted, flags, undone: undone ?? .optional)
             if !verdict.isFinal, await poll.next() {
                 try await network.refresh()

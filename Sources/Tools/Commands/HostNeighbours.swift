@@ -125,15 +125,11 @@ final class HostNeighbours: LaunchedNetwork {
 
     /// Clients wait for their answers no longer than 30 s.
     private static let deadline = Duration.seconds(20)
-    /// A node must not start again before its chain is replaced. The command may be idle while it asks an origin.
-    private static let replacementDeadline: Duration = .seconds(600)
 
     func run(_ words: [String]) async -> Result<NetworkOutcome, FaultRefusal> {
         guard hasOwnProcesses, let commands else { return await hosted.run(words, timeout: Self.deadline) }
         do throws(TestnetError) {
-            let isReplacing: Bool = words.first == "fork"
-            let outcome = try await commands.run(
-                words, within: isReplacing ? Self.replacementDeadline : Self.deadline, whileWorking: isReplacing)
+            let outcome = try await commands.run(words, within: Self.deadline)
             return .success(NetworkOutcome(exitCode: outcome.exitCode, text: outcome.text))
         } catch {
             return .failure(FaultRefusal("\(error.readableDescription)"))

@@ -38,6 +38,9 @@ final class RosterService: Sendable {
                 let members: any NetworkView = self.network.members
                 return try await Self.served { try members.local?.convictions(inDatabaseOf: members.record.node(name)) }
             },
+            .asking(ReplacedFault.method) { id throws(RPCError) in
+                try await Self.served { try ReplacedFault.served(id, by: self.network.members) }
+            },
             .immediate(LoggedNotice.method) { LoggedNotice.recent(after: $0 ?? 0, droppedPeers: $1 == true) },
             .asking(RosterAPI.publicKey) { _ throws(RPCError) in
                 try await Self.served { try NodeKeyFile.read(self.settings.keyPath).publicKey.bytes }

@@ -23,7 +23,7 @@ struct RunCommand: AsyncParsableCommand {
     func run() async throws { try await Self.run(configuredBy: configuration.file ?? "") }
 
     static func run(configuredBy file: String) async throws {
-        let settings = try NodeConfiguration(file: file)
+        let settings = try NodeConfiguration(starting: file)
         Heap.keepBetweenBlocks()
         LoggingSystem.bootstrap { StreamLogHandler(label: $0, stream: ErrorStream()) }
         var log = Logger(label: settings.name)
@@ -31,7 +31,7 @@ struct RunCommand: AsyncParsableCommand {
         // From here on a signal ends the node in order, also while it is still starting.
         let signals = StopSignals()
         let runner: NodeRunner = NodeRunner(
-            settings: { try NodeConfiguration(file: file) },
+            settings: { try NodeConfiguration(starting: file) },
             program: NodeRunner.Program(
                 features: Feature.installed.compactMap(\.node),
                 connectOrigin: Feature.installed.compactMap(\.connectOrigin).first),
@@ -58,6 +58,15 @@ struct RunCommand: AsyncParsableCommand {
         log.info("stopping: \(signal)")
         await runner.stop()
         log.info("stopped")
+    }
+}
+
+extension NodeConfiguration {
+    /// The configuration of a node that is about to open its chain, which must be a whole one.
+    fileprivate init(starting file: String) throws {
+        try ChainReplacement.recover(besideConfiguration: file)
+        try self.init(file: file)
+        try LocalNetwork(ofKey: keyPath, named: name)?.folder.requireWholeChain()
     }
 }
 

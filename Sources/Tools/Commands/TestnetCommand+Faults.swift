@@ -28,6 +28,7 @@ struct FaultShowCommand: AsyncParsableCommand {
 
     func run() async throws {
         let network = try await options.open()
+        if let id, let fault = try await network.replacedFault(matching: id) { return show(fault, of: network) }
         let (id, answer) = try await FaultLab(network).explanation(id)
         guard !json else { return sayJSON(answer.json) }
         say("fault \(id)")
@@ -36,6 +37,15 @@ struct FaultShowCommand: AsyncParsableCommand {
         let text: [String] = answer.lines.filter { advice == nil || !$0.contains("`firetower recover`") }
         for line in Reports.explanation(text, network) { say(line) }
         if let advice { say("\n\(advice)") }
+    }
+
+    /// No node has the blocks that a full explanation needs.
+    private func show(_ fault: ReplacedFault, of network: any NetworkView) {
+        guard !json else { return sayJSON(fault.json) }
+        let save: String = network.command("faults save \(fault.report.id.hex.prefix(10)) FILE")
+        say("fault \(fault.report.id)")
+        for line in Reports.explanation([fault.flag.summary + "."], network) { say(line) }
+        say("\nNobody is slashed for it. To save its proof, run \(save).")
     }
 }
 
@@ -55,6 +65,7 @@ struct FaultSaveCommand: ResultCommand {
 
     func result() async throws -> JSONValue {
         let network = try await options.open()
+        if let fault = try await network.replacedFault(matching: id) { return try save(fault, of: network) }
         let (id, evidence) = try await FaultLab(network).evidence(id)
         let saved: JSONValue = [
             "id": .string("\(id)"), "file": .string(file), "genesisHash": .string(network.record.genesisHash.hex),
@@ -81,6 +92,22 @@ struct FaultSaveCommand: ResultCommand {
         let check = "verify-fault \(Invocation.quoted(file)) --genesis-hash \(genesis.hash)"
         say("to verify it on any machine: \(Invocation.alone(check))")
         return saved
+    }
+
+    /// The network's genesis may be another one by now, so the file includes its own if that fits.
+    private func save(_ fault: ReplacedFault, of network: any NetworkView) throws -> JSONValue {
+        let evidence: Bytes = fault.report.evidence ?? []
+        var genesis: String = "--genesis-hash \(fault.genesisHash)"
+        if try FaultBundle(checking: evidence).genesis == nil, let folder = network.local?.folder {
+            genesis = "--genesis \(Invocation.quoted(ReplacedFaults(of: folder).genesisPath(of: fault)))"
+            guard !bundle else { throw ValidationError("--bundle: the genesis of this fault's chain is too large") }
+        }
+        try SettingsFile.write(evidence, to: file)
+        say("wrote proof \(fault.report.id) of a replaced chain to \(file) (\(evidence.count.counted("byte")))")
+        say("to verify it offline: \(Invocation.alone("verify-fault \(Invocation.quoted(file)) \(genesis)"))")
+        return [
+            "id": .string("\(fault.report.id)"), "file": .string(file), "genesisHash": .string(fault.genesisHash.hex),
+        ]
     }
 }
 

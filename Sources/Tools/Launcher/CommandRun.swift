@@ -25,11 +25,7 @@ public final class CommandRun: Sendable {
     static let textMax = 16_384
 
     /// Starts the program with these words on the network, and waits for its end for so long at most.
-    ///
-    /// - Parameter whileWorking: Whether the deadline counts from the last sign of work.
-    public func run(_ words: [String], within deadline: Duration, whileWorking: Bool = false) async throws(TestnetError)
-        -> Outcome
-    {
+    public func run(_ words: [String], within deadline: Duration) async throws(TestnetError) -> Outcome {
         let isFree = isRunning.withLock { isRunning in
             defer { isRunning = true }
             return !isRunning
@@ -42,7 +38,7 @@ public final class CommandRun: Sendable {
         let id = try Spawn.detached(
             executable: try ThisProgram.path(),
             arguments: words + ["--dir", System.absolute(network.folder.path)], log: path)
-        let code = await Spawn.exitCode(of: id, within: deadline, whileWorking: whileWorking)
+        let code = await Spawn.exitCode(of: id, within: deadline)
         return Outcome(exitCode: code, text: Self.text(path))
     }
 

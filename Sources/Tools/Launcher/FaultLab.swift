@@ -176,12 +176,15 @@ public struct FaultLab: Sendable {
         public let ranger: String
         package let fault: FaultReport
 
+        package init(ranger: String, fault: FaultReport) { (self.ranger, self.fault) = (ranger, fault) }
+
         public var id: Hash32 { fault.id }
         public var height: Height { fault.height }
 
         /// Nodes may have different proofs of one fault, and keep none against a proposer that has also sealed the block.
-        func covers(_ other: Flag) -> Bool {
+        package func covers(_ other: Flag) -> Bool {
             height == other.height && fault.era == other.fault.era && isDrill == other.isDrill
+                && fault.isReplaced == other.fault.isReplaced
                 && (fault.kind == other.fault.kind
                     || fault.block == other.fault.block && fault.kind != .pair
                         && (other.fault.kind != .pair || fault.isSealed != false))
@@ -218,8 +221,9 @@ public struct FaultLab: Sendable {
         }
 
         /// One line for people: who did what. A node of an earlier version has no words for it.
-        var summary: String {
-            (isDrill ? "A drill: " : isUndone ? "Undone by a rollback: " : isDiscarded ? "Recovered: " : "")
+        package var summary: String {
+            let undone: String = fault.isReplaced == true ? "On a replaced chain: " : "Undone by a rollback: "
+            return (isDrill ? "A drill: " : isUndone ? undone : isDiscarded ? "Recovered: " : "")
                 + (fault.summary ?? "\(fault.kind.name) \(fault.rule) at height \(height)")
         }
     }

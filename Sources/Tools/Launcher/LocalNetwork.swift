@@ -47,6 +47,7 @@ public struct LocalNetwork: Sendable {
     ) async throws(TestnetError) -> Bool {
         try requireOwnProcesses(to: "start \(node.name)", instead: "start \(node.name)")
         guard process(node).state == .stopped else { return false }
+        try folder.requireWholeChain()
         try await PortClaim.check(try PortClaim.all(of: [node], in: folder), canMove: false, report)
         let identity = try process(node).start(executable: executable)
         let readiness = Readiness(network: self, report: report)

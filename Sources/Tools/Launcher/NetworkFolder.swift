@@ -14,6 +14,7 @@ internal import Waiting
 ///     .testnet/children/         networks whose chains stand below this one, each a folder like this
 ///     .testnet/deleted-chains.json   the descendants that a rollback must not bring back
 ///     .testnet/snapshots/        whole networks at a moment of their past
+///     .testnet/replaced-faults/  the fault proofs of chains that were replaced
 ///     .testnet/cn1/config.json   for `node run --config`
 ///     .testnet/cn1/key           the node's secret, mode 600
 ///     .testnet/cn1/data/         its database and vote log
@@ -36,7 +37,10 @@ public struct NetworkFolder: Hashable, Sendable {
     public static let deletedChainsName = "deleted-chains.json"
     /// Made first and locked by each launcher: a folder with it and without a record is an unfinished network.
     var lockPath: String { "\(path)/\(Self.lockName)" }
-    private static let lockName = ".firetower.lock"
+    package static let lockName = ".firetower.lock"
+    /// While it exists, `reset` has begun to delete the network, and any command may finish that.
+    var deletionMarkerPath: String { "\(path)/\(Self.deletionMarkerName)" }
+    private static let deletionMarkerName: String = ".deleting"
 
     public func directory(of node: String) -> String { "\(path)/\(node)" }
     public func configPath(of node: String) -> String { "\(path)/\(node)/config.json" }
@@ -49,6 +53,7 @@ public struct NetworkFolder: Hashable, Sendable {
 
     /// Whether a network of ours is in here, maybe a damaged one. A folder that is there and is not ours is an error.
     public func holdsNetwork() throws(TestnetError) -> Bool {
+        try ChainReplacement.recover(at: path)
         guard System.exists(path) else { return false }
         let names = try System.contents(of: path)
         let isLocked = names.contains(Self.lockName)
@@ -61,7 +66,9 @@ public struct NetworkFolder: Hashable, Sendable {
             return true
         }
         // Finder's notes do not make a folder somebody's.
-        guard isLocked || names.allSatisfy({ $0 == ".DS_Store" }) else { throw .notOurs(directory: path) }
+        guard isLocked || names.allSatisfy([".DS_Store", ChainReplacement.scratchName].contains) else {
+            throw .notOurs(directory: path)
+        }
         return false
     }
 
@@ -77,7 +84,11 @@ public struct NetworkFolder: Hashable, Sendable {
     /// Removes what an interrupted launcher left of a network that was never finished.
     func removeRemains() throws(TestnetError) {
         try requireNoUnmanaged(to: "delete the contents of \(path)")
-        for name in System.names(in: path) where name != Self.lockName { try System.removeTree("\(path)/\(name)") }
+        if let strandedChain { throw strandedChain }
+        for name in System.names(in: path) where ![Self.lockName, Self.deletionMarkerName].contains(name) {
+            try System.removeTree("\(path)/\(name)")
+        }
+        try System.removeTree(deletionMarkerPath)
     }
 
     /// Removes all that is in the folder, and the folder unless it is a link, or another's to remove.
@@ -85,10 +96,17 @@ public struct NetworkFolder: Hashable, Sendable {
     /// The record goes first and the mark last: what an interruption leaves is an unfinished network.
     /// - Returns: Whether the folder itself is gone.
     func remove() throws(TestnetError) -> Bool {
-        System.removeFile(recordPath)
+        try markForDeletion()
         try removeRemains()
         System.removeFile(lockPath)
         return !System.isLink(path) && System.removeEmptyDirectory(path)
+    }
+
+    /// A rename needs no free space, and a full disk is a reason to delete a network.
+    private func markForDeletion() throws(TestnetError) {
+        guard System.exists(recordPath) else { return try System.makeDirectory(deletionMarkerPath) }
+        try System.removeTree(deletionMarkerPath)
+        try System.move(recordPath, to: deletionMarkerPath)
     }
 
     public func record() throws(TestnetError) -> NetworkRecord {
@@ -143,6 +161,9 @@ extension NetworkFolder {
 
     /// Injected link faults and impersonation last until the whole network stops.
     func removeTransientState() throws(TestnetError) {
-        for path in [linksPath, impersonationPath] where System.exists(path) { try System.removeTree(path) }
+        try System.removeTree(linksPath)
+        for name in System.names(in: impersonationPath) where name != EarlierChains.snapshotNumbersName {
+            try System.removeTree("\(impersonationPath)/\(name)")
+        }
     }
 }

@@ -45,14 +45,11 @@ package enum Spawn {
     ///
     /// - Returns: What it ended with, 128 and the signal that ended it, or nil while it goes on; its end is still waited
     ///   for then, so that nothing of it remains.
-    /// - Parameter whileWorking: Whether the deadline counts from the last sign of work instead of the call.
-    static func exitCode(of id: Int32, within deadline: Duration, whileWorking: Bool = false) async -> Int32? {
-        // The CPU time of a process can only be polled.
-        let poll: Poll = Poll(every: .milliseconds(10))
-        var patience: Patience = .init(deadline, from: .now)
+    static func exitCode(of id: Int32, within deadline: Duration) async -> Int32? {
+        let poll: Poll = Poll(every: .milliseconds(10), atMost: deadline)
         var status: Int32 = 0
         while unsafe waitpid(id, &status, WNOHANG) == 0 {
-            guard !patience.isOver(whileWorking ? Patience.work(of: id) : nil, at: .now), await poll.next() else {
+            guard await poll.next() else {
                 Task { _ = await exitCode(of: id, within: .seconds(1 << 30)) }
                 return nil
             }

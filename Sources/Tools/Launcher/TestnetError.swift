@@ -46,7 +46,8 @@ public enum TestnetError: Error, Sendable, CustomStringConvertible {
         switch self {
         case .configuration(let error): error.description
         case .noNetwork(let directory):
-            "no network in \(directory): create one with `\(Invocation.testnet("up", in: directory))`, or pass --dir"
+            NetworkFolder(directory).strandedChain?.description
+                ?? "no network in \(directory): create one with `\(Invocation.testnet("up", in: directory))`, or pass --dir"
         case .notOurs(let directory):
             "\(directory) is not a Firetower network and was not changed: pass --dir with a new or empty directory"
         case .damaged(let directory, let error):

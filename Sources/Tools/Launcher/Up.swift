@@ -120,6 +120,7 @@ public struct Up: Sendable {
 
     /// Refuses an existing network that a supervisor runs, before any of its files is changed.
     private func takeOver(_ wishes: Wishes, _ report: (String) -> Void) async throws(TestnetError) {
+        try folder.requireWholeChain()
         let network: LocalNetwork = try .init(folder)
         var record: NetworkRecord = network.record
         // A manifest may move the nodes back to this machine.
@@ -149,6 +150,7 @@ public struct Up: Sendable {
                 ? nil : folder.freeBasePort(nodes: wishes.merged.council + wishes.merged.rangers)
         }
         if try !folder.holdsNetwork() {
+            if let stranded = folder.strandedChain { throw stranded }
             guard wishes.merged.hosts == nil else {
                 throw .operation(
                     "cannot start the nodes",

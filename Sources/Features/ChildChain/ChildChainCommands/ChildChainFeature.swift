@@ -28,6 +28,7 @@ extension Feature {
                     return await [above, mintingCheck(context)].compactMap { $0 }
                         + childHealthChecks(context, launched: node.network) + (link?.miningChecks ?? [])
                 }
+                result.custody = { try await chainTreeCustody(in: node) }
                 if let tree = TreeRollback(in: node) {
                     result.rollbackObjection = { await tree.objection(to: $0) }
                     result.keptHeight = { try await tree.keptHeight(of: $0, ifRootKeeps: $1) }

@@ -35,6 +35,8 @@ struct ChainRegistry: SystemContract {
     private static let closed = ContractEvent<UInt64, Address, UInt256>(
         "Closed", .indexed("child"), .indexed("owner"), .plain("bond"))
 
+    static let bondTopics: [Hash32] = [registered.topic, closed.topic]
+
     /// The least that a child has at stake.
     static let bondMin = UInt256(100) * UInt256(1_000_000_000_000_000_000)
 

@@ -47,6 +47,10 @@ public enum MailboxABI {
 
     /// Emitted on the destination chain for each message, whether or not its call succeeded.
     public static let delivered = Mailbox.delivered
+    /// The events by which messages and KLAY leave the chain or arrive on it.
+    public static let transferTopics: [Hash32] = [
+        Mailbox.sent.topic, Mailbox.delivered.topic, Mailbox.returned.topic, Mailbox.left.topic,
+    ]
     /// Emitted on the source chain when a failed message is refunded.
     public static let returned = Mailbox.returned
 

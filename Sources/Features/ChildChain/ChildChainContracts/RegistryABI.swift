@@ -13,6 +13,8 @@ public enum RegistryABI {
     public static let close = ABIMethod<UInt64, Void>.nonpayable("close", "child")
     /// The storage slot with the number of children.
     public static let childCountSlot: UInt256 = 0
+    /// The events by which a bond is paid in or out.
+    public static let transferTopics: [Hash32] = ChainRegistry.bondTopics
     public static let children = ABIMethod<UInt64, [UInt64]>.view("children", "first", returns: "chainIds")
     public static let child = ABIMethod<UInt64, (Address, UInt256, UInt64, UInt64, Hash32, Bool)>.view(
         "child", "chainId", returns: "owner", "bond", "window", "era", "identity", "isFrozen")

@@ -10,7 +10,12 @@ extension Feature {
     /// The replacement for anvil and Hardhat's node: cheat codes, snapshots, state files and the command `anvil`.
     package static func dropIn(forks: (@Sendable (NodeContext) -> any ForkResetting)?) -> Feature {
         var feature: Feature = .init(
-            node: { try dropInExtension(in: $0, forks: forks?($0)) }, methodsWithoutNode: dropInMethodsWithoutNode)
+            node: { node in
+                let files: LaunchedChainFiles? = node.network?.directory.map {
+                    LaunchedChainFiles(folder: NetworkFolder($0), name: node.settings.name)
+                }
+                return try dropInExtension(in: node, forks: forks?(node), files: files)
+            }, methodsWithoutNode: dropInMethodsWithoutNode)
         feature.replacedTool = (AnvilCommand.self, "Run a temporary network in anvil's place")
         feature.addToSnapshot = { folder, snapshot in
             for name in [ChainBaseline.fileName, StateArchive.fileName] where System.exists("\(folder.path)/\(name)") {

@@ -1,7 +1,6 @@
 import Commands
 import Configuration
 import Launcher
-import NodeHost
 import Platform
 import Primitives
 import StateFiles

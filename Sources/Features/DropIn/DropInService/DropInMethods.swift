@@ -9,8 +9,10 @@ import StateFiles
 import Validation
 
 /// The cheat codes and snapshots of a node, and the blocks of its state file.
-package func dropInExtension(in node: NodeContext, forks: (any ForkResetting)?) throws -> NodeExtension {
-    var result: NodeExtension = .init(methods: { methods(of: node, $0, forks) })
+package func dropInExtension(in node: NodeContext, forks: (any ForkResetting)?, files: (any ChainFiles)?) throws
+    -> NodeExtension
+{
+    var result: NodeExtension = .init(methods: { methods(of: node, $0, forks, files) })
     result.chainAdapter = try StateArchive.open(for: node.chain.genesis, network: node.settings.networkDirectory)?
         .chainAdapter(for: node.chain.genesis)
     result.healthChecks = { _ in node.loadNotes.healthChecks(chainID: node.chain.rules.chainID) }
@@ -24,13 +26,15 @@ package func dropInMethodsWithoutNode(_ context: RPCContext) -> [RPCMethod] {
         + metadataCheatCodes(context, DevelopmentSession()) { spec.genesis.hash }
 }
 
-private func methods(of node: NodeContext, _ context: RPCContext, _ forks: (any ForkResetting)?) -> [RPCMethod] {
+private func methods(
+    of node: NodeContext, _ context: RPCContext, _ forks: (any ForkResetting)?, _ files: (any ChainFiles)?
+) -> [RPCMethod] {
     let chain: DevelopmentChain = .init(context)
     let dumper: StateDumper = .init(
         chain, node: node.key.publicKey.address, traceTimeout: context.limits.traceReadTimeout,
         sidecar: node.storedSidecar)
     let loading: StateLoading = .init(
-        replacer: ChainReplacer(node, chain), context: chain, dumper: dumper, eras: context.eras,
+        replacer: ChainReplacer(node, chain, files: files), context: chain, dumper: dumper, eras: context.eras,
         network: context.network, forks: forks)
     let timeline: ChainTimeline = .init(loading)
     var table: [RPCMethod] = context.eras.map { snapshotCheatCodes(timeline, $0, chain.cheatCodes.overrides) } ?? []

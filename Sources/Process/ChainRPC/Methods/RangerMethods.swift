@@ -1,5 +1,5 @@
 import Calls
-import Chain
+package import Chain
 import EconomyContracts
 package import EthRPC
 package import FaultProofs
@@ -7,7 +7,7 @@ import Governance
 import JSON
 import NIOCore
 import NodeAPI
-import Primitives
+package import Primitives
 import RPCServer
 import Ranger
 import Validation
@@ -84,17 +84,25 @@ func verdictMethods(_ context: RPCContext) -> [RPCMethod] {
 /// A recovery discards the height of a fault, but does not undo the fault: its culprits can still be slashed.
 private typealias FaultStanding = (isUndone: Bool, isDiscarded: Bool)
 
+extension FaultRecord {
+    /// Nil on a chain without drills.
+    ///
+    /// - Parameter storage: Reads a slot of the latest state.
+    package func isDrill(under rules: ChainRules, storage: (Address, UInt256) throws -> UInt256) -> Bool? {
+        guard rules.economy != nil else { return nil }
+        guard !fault.isSealed, Drill.canExcuse(fault, under: rules), let proof = try? FaultProof(checking: proof)
+        else { return false }
+        return proof.accusedBlocks.contains { block in
+            (try? storage(SystemAddress.rangers, Drill.slot(of: block))).map { !$0.isZero } ?? false
+        }
+    }
+}
+
 extension RPCContext {
     /// Whether the block that a fault is about was a drill, as far as its author has said so; nil where there are none.
     package func isDrill(_ record: FaultRecord) -> Bool? {
-        guard case .own(let chain) = profile.rules, chain.rules.economy != nil else { return nil }
-        guard !record.fault.isSealed, Drill.canExcuse(record.fault, under: chain.rules),
-            let proof = try? FaultProof(checking: record.proof)
-        else { return false }
-        return proof.accusedBlocks.contains { block in
-            let word = try? self.chain.storage(SystemAddress.rangers, Drill.slot(of: block), at: self.chain.headHeight)
-            return word.map { !$0.isZero } ?? false
-        }
+        guard case .own(let chain) = profile.rules else { return nil }
+        return record.isDrill(under: chain.rules) { try self.chain.storage($0, $1, at: self.chain.headHeight) }
     }
 
     /// The account of each member of the council.

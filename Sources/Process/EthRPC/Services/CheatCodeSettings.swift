@@ -1,4 +1,5 @@
 public import Chain
+package import NodeAPI
 package import Primitives
 package import RPCServer
 public import ToolProfiles
@@ -26,6 +27,8 @@ public struct CheatCodeSettings: Sendable {
     package var changedGasPrice: (any GasPriceStore)?
     /// Nil for a node without automine.
     package var coalescer: SendCoalescer?
+    /// What the features need of the chain's state at the moment.
+    package var custodies: @Sendable () async throws -> [Custody] = { [] }
 
     public init() {}
 }

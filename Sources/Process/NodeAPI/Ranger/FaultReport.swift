@@ -6,6 +6,8 @@ package import Primitives
 package struct FaultReport: JSONDocument, Hashable {
     /// A chain without an economy has no drills. Events and earlier releases lack all four of these.
     package var isDrill, isUndone, isDiscarded, isSealed: Bool?
+    /// Set only for a fault of a replaced chain.
+    package var isReplaced: Bool?
     package var id: Hash32 = .zero
     /// The first release reports neither the summary nor the era.
     package var summary: String?
@@ -33,6 +35,8 @@ package struct FaultReport: JSONDocument, Hashable {
             fields.optional("drill", \.isDrill, .bool, "Whether the author has disclosed the block as a drill.")
             fields.optional("undone", \.isUndone, .bool, "Whether a rollback has undone it, so nobody is slashed.")
             fields.optional("discarded", \.isDiscarded, .bool, "Whether its height has been discarded.")
+            fields.optional(
+                "replaced", \.isReplaced, .bool, "Whether a load, a reset or a restore has replaced its chain.")
             fields.optional("sealed", \.isSealed, .bool)
             fields.required("id", \.id, .hash)
             fields.optional("summary", \.summary, .string)
@@ -55,6 +59,8 @@ package struct FaultReport: JSONDocument, Hashable {
 }
 
 extension FaultReport {
+    package static let blank: FaultReport = .init()
+
     package init(_ record: FaultRecord) {
         let fault: ProvenFault = record.fault
         self.init(

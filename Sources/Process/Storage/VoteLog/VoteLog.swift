@@ -59,6 +59,10 @@ public final class VoteLog {
     private let path: String
     private var header: VoteLogFormat.Header
     private let lock: File
+
+    /// Lets this process open the file again while the log is still referenced. Nothing may be written afterwards.
+    package func unlock() { lock.unlock() }
+
     private var file: File
     /// Whether a write, a sync or a rename has failed, so that what the medium holds behind `byteCount` is not known.
     private var isInDoubt = false

@@ -17,7 +17,7 @@ extension NetworkFolder {
     }
 
     /// The folder of the chain at the top, and the name by which this one is known there; nil for that chain itself.
-    var place: (top: String, child: String?) {
+    package var place: (top: String, child: String?) {
         let parts = path.split(separator: "/\(Self.childrenName)/", omittingEmptySubsequences: false).map(String.init)
         let names = parts.dropFirst()
         // Somebody may have a folder of that name for other things.

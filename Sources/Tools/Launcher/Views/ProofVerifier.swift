@@ -5,7 +5,7 @@ internal import Configuration
 internal import Crypto
 package import FaultProofs
 internal import JSON
-internal import NodeAPI
+package import NodeAPI
 package import Primitives
 internal import SystemContracts
 internal import Validation
@@ -80,7 +80,7 @@ package actor ProofVerifier {
 
 extension FaultReport {
     /// Earlier releases report neither the era nor whether the block was sealed.
-    func states(_ fault: ProvenFault) -> Bool {
+    package func states(_ fault: ProvenFault) -> Bool {
         (kind, rule, height, block, Set(guilty)) == (
             fault.kind, fault.rule, fault.height, fault.block, Set(fault.guilty)
         )

@@ -42,10 +42,10 @@ func stateDumpCheatCodes(_ context: any ChainQueries, _ timeline: ChainTimeline)
 
 extension DevelopmentChain {
     /// Loads the accounts into the running chain, and mines empty blocks up to the height of the dump.
-    func setAccounts(of dump: AnvilDump) async throws(RPCError) {
+    func setAccounts(of dump: AnvilDump, except kept: Set<Address>) async throws(RPCError) {
         let head = try head().header
         var changes: [Override.Change] = []
-        for change in dump.changes {
+        for change in dump.changes(except: kept) {
             if case .storage(SystemAddress.accountKeys, _, _) = change, !profile.hasKlaytnTransactions {
                 throw .server("the dump has Klaytn account keys, which this chain does not support")
             }

@@ -118,15 +118,12 @@ final class ChainTimeline: Sendable {
         let canRollBack: Bool = node.oldestState <= genesis.height && genesis.start.stateFile == nil
         if let wanted {
             guard let next = try await forks?.nextOrigin(wanted, canRollBack: canRollBack) else { return false }
-            try await replacer.replace(forking: next)
+            try await replacer.replace(with: .genesis(fork: next))
             return true
         }
         let baseFee: UInt256? = try replacer.baseFeeAfterReset()
         if genesis.origin == nil, canRollBack, baseFee == nil || baseFee == genesis.baseFeePerGas { return false }
-        if node.settings.emulation.profile.resetKeepsPendingBaseFee {
-            try ReplacementRequest(in: "\(replacer.directory)/\(node.settings.name)").write(baseFee: baseFee)
-        }
-        try await replacer.replace(forking: nil)
+        try await replacer.replace(with: .genesis(baseFee: baseFee))
         return true
     }
 

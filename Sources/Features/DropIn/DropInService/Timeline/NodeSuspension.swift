@@ -5,8 +5,8 @@ import NodeHost
 import RPCServer
 import Waiting
 
-/// How the other nodes take part in `fork replace`. The command locks a node's directory, and the node closes its files
-/// until the lock ends, which it also does if the command is killed.
+/// How the other nodes take part in a replacement. The node that asks locks another's directory, and that one closes its
+/// files until the lock ends, which it also does if the first is killed.
 func suspensionMethod(_ node: NodeContext) -> RPCMethod {
     let (directory, runner): (String, NodeRunner?) = (
         "\(node.settings.networkDirectory)/\(node.settings.name)", node.runner

@@ -46,7 +46,7 @@ struct NumberedSnapshots: Sendable {
     private func withFile<Value>(_ body: (inout WordFile) throws -> Value) throws(RPCError) -> Value {
         do {
             try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-            return try WordFile.withLock(on: "\(folder)/snapshot-numbers", body)
+            return try WordFile.withLock(on: "\(folder)/\(EarlierChains.snapshotNumbersName)", body)
         } catch { throw .server("cannot update the list of snapshots: \(error.readableDescription)") }
     }
 }

@@ -3,7 +3,7 @@ import Configuration
 import EthRPC
 import NodeHost
 import Platform
-package import Primitives
+import Primitives
 import ToolProfiles
 import Validation
 
@@ -27,17 +27,5 @@ extension ChainReplacer {
         // With 0 in block 0, the chain would never have fees again.
         let pending: UInt256 = try context.overridden(above: context.chain.headHeight).baseFee ?? 0
         return pending.isZero ? TestnetManifest.defaultBaseFee : pending
-    }
-}
-
-extension ReplacementRequest {
-    package var baseFeePath: String { "\(origin).base-fee" }
-
-    func write(baseFee: UInt256?) throws { try SettingsFile.write(baseFee?.hash.bytes ?? [], to: baseFeePath) }
-
-    /// That of block 0, for a chain without an origin or a state file.
-    package func baseFee() throws -> UInt256? {
-        let bytes: Bytes = FileManager.default.fileExists(atPath: baseFeePath) ? try SettingsFile.read(baseFeePath) : []
-        return bytes.count == 32 ? UInt256(bigEndian: bytes[...]) : nil
     }
 }

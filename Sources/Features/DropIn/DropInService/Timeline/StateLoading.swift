@@ -39,7 +39,7 @@ struct StateLoading: Sendable {
         guard let obstacle = try await replaceChain(with: dump) else { return }
         try await requireNoProvenFault()
         let height: Height = context.chain.headHeight
-        try await context.setAccounts(of: dump)
+        try await context.setAccounts(of: dump, except: try await requireIntactCustody(after: dump))
         if lacksBlocks(of: dump) {
             replacer.note(["anvil_loadState has set the accounts, but not the blocks, receipts and logs: \(obstacle)"])
         } else if dump.environment != nil, lastingObstacle == nil, dump.height ?? height < height {
@@ -47,7 +47,17 @@ struct StateLoading: Sendable {
         }
     }
 
-    /// A load would carry a forged state into the next chain, and erase the proof.
+    /// - Returns: The contracts that must be left as they are.
+    private func requireIntactCustody(after dump: AnvilDump) async throws -> Set<Address> {
+        let custodies: [Custody] = try await context.cheatCodes.custodies()
+        guard !custodies.isEmpty else { return [] }
+        let check: LoadGuard = try .init(dump, on: context)
+        try await check.check(
+            custodies, on: ChainClient([RPCAddress(node.settings.rpc)], chainID: node.chain.rules.chainID))
+        return check.unchanged
+    }
+
+    /// A load would carry a forged state into the next chain.
     private func requireNoProvenFault() async throws(RPCError) {
         if let stop = await context.node.watchReport().stopped { throw .server("the chain has halted: \(stop.reason)") }
         guard await network?.othersHaveProvenFault() == true else { return }
@@ -99,7 +109,7 @@ struct StateLoading: Sendable {
         }
         let kept: [(hash: Hash32, envelope: Bytes)] = try await node.attachingSidecars(to: pending?.envelopes ?? [])
         try await replacer.replace(
-            forking: fork, loading: dump.merged(over: current, above: genesis.origin?.pin), then: changes
+            with: .genesis(fork: fork, state: dump.merged(over: current, above: genesis.origin?.pin)), then: changes
         ) { if let pending { try await requireNoWork(besides: pending) } }
         try await submitAgain(kept)
         return nil

@@ -81,7 +81,8 @@ struct RestoreSnapshotCommand: ResultCommand {
         try place.requireSelection()
         place.noteSkippedNetwork()
         let target = to.map { NetworkFolder($0) } ?? options.folder
-        let height = try await Snapshots(options.folder).restore(name, to: target)
+        let (height, changed) = try await Snapshots(options.folder).restore(name, to: target)
+        if to == nil, !changed.isEmpty { say("changed to the snapshot's values: \(changed.joined(separator: ", "))") }
         var wishes = Up.Wishes()
         wishes.basePort = basePort ?? (to == nil ? nil : 0)
         if wishes.basePort == 0 {
@@ -101,6 +102,9 @@ struct RestoreSnapshotCommand: ResultCommand {
         for hook in Feature.installed.compactMap(\.afterUp) { try await hook(network, false) }
         try await ChildStarter(executable: try program.path(), movesPorts: to != nil).start(below: network, report: say)
         say("restored \(name) at block \(height): \(network.record.nodes.first?.url ?? "")")
-        return ["name": .string(name), "height": .integer(height), "network": try network.overview()]
+        return [
+            "name": .string(name), "height": .integer(height), "changedSettings": .texts(to == nil ? changed : []),
+            "network": try network.overview(),
+        ]
     }
 }

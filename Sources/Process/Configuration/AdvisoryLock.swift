@@ -1,4 +1,3 @@
-package import Configuration
 import Platform
 
 /// An exclusive lock on an existing file or directory. It ends with its process at the latest.

@@ -33,14 +33,11 @@ struct Snapshots {
         var json: JSONValue { Self.note.write(self).setting(["name": .string(name)]) }
     }
 
-    private static let folderName = "snapshots"
-    private static let noteName = "snapshot.json"
+    static let noteName = "snapshot.json"
     /// The network's record under another name: nobody shall start what lies here, and sign the same heights again.
-    private static let recordName = "record.json"
-    /// Where a network is made ready before it takes the place of another.
-    private static let draftName = ".restored"
+    static let recordName = "record.json"
 
-    private var place: String { "\(folder.path)/\(Self.folderName)" }
+    private var place: String { "\(folder.path)/\(NetworkFolder.snapshotsName)" }
 
     /// Where the snapshot of that name is, or would be.
     ///
@@ -183,8 +180,9 @@ struct Snapshots {
     /// Puts a snapshot into `target`, in the place of the network that is there, and starts nothing.
     ///
     /// - Parameter name: Its name, or the path of its folder: with a slash.
-    /// - Returns: The block from which it goes on.
-    func restore(_ name: String, to target: NetworkFolder) async throws -> Height {
+    /// - Returns: The block from which it goes on, and the settings that now differ from those before.
+    func restore(_ name: String, to target: NetworkFolder) async throws -> (height: Height, changedSettings: [String]) {
+        for network in [folder, target] { try ChainReplacement.recover(at: network.path) }
         let source = name.contains("/") ? name : try path(of: name)
         guard files.fileExists(atPath: "\(source)/\(Self.noteName)") else {
             let names = try list().map(\.name).joined(separator: ", ")
@@ -201,7 +199,7 @@ struct Snapshots {
                 "cannot restore to \(target.path)", reason: "the directory contains another network")
         }
         if target != folder, let found = try? files.contentsOfDirectory(atPath: target.path),
-            !found.allSatisfy({ $0 == Self.draftName })
+            !found.allSatisfy([NetworkFolder.earlierRestoreName, NetworkFolder.lockName].contains)
         {
             throw TestnetError.operation(
                 "cannot restore to \(target.path)", reason: "the directory is not empty; it was not changed")
@@ -214,47 +212,9 @@ struct Snapshots {
                 "restoring would strand the funds on the child chain \(name), which cannot roll back",
                 reason: "delete it first with \(Invocation.testnet("reset", in: child.path)), or restore with --to")
         }
-        let draft = NetworkFolder("\(target.path)/\(Self.draftName)")
-        try remove(draft.path)
-        let height = try prepare(draft, from: source)
-        if isNetwork { try await target.down { _ in } }
-        try put(draft, inPlaceOf: target)
-        return height
-    }
-
-    /// Copies a saved chain and its descendants, and starts a new era on each.
-    ///
-    /// - Returns: The block from which the chain continues.
-    private func prepare(_ draft: NetworkFolder, from source: String) throws -> Height {
-        try files.createDirectory(atPath: draft.path, withIntermediateDirectories: true)
-        for name in try files.contentsOfDirectory(atPath: source)
-        where ![Self.noteName, Self.recordName, NetworkFolder.childrenName].contains(name) {
-            try files.copyItem(atPath: "\(source)/\(name)", toPath: "\(draft.path)/\(name)")
-        }
-        try files.copyItem(atPath: "\(source)/\(Self.recordName)", toPath: draft.recordPath)
-        let children = "\(source)/\(NetworkFolder.childrenName)"
-        if files.fileExists(atPath: children) {
-            for name in try files.contentsOfDirectory(atPath: children) where PlainName.isOne(name) {
-                _ = try prepare(draft.child(name), from: "\(children)/\(name)")
-            }
-        }
-        return try NewEra(of: draft.record().nodes, in: draft).begin()
-    }
-
-    /// Only names change: whoever interrupts the long work before this finds the old network.
-    private func put(_ draft: NetworkFolder, inPlaceOf target: NetworkFolder) throws {
-        let old = "\(draft.path)/old"
-        try files.createDirectory(atPath: old, withIntermediateDirectories: false)
-        let names = try files.contentsOfDirectory(atPath: draft.path).filter { $0 != "old" }
-        let leaving: [String] =
-            ((try? target.record())?.nodes ?? []).map(\.name) + target.services.map(\.name) + [
-                NetworkFolder.childrenName
-            ]
-        for name in Set(names + leaving).sorted() where files.fileExists(atPath: "\(target.path)/\(name)") {
-            try files.moveItem(atPath: "\(target.path)/\(name)", toPath: "\(old)/\(name)")
-        }
-        for name in names { try files.moveItem(atPath: "\(draft.path)/\(name)", toPath: "\(target.path)/\(name)") }
-        try remove(draft.path)
+        // A second network from a snapshot of this one must not accept a token that this one has revoked.
+        let isOwn: Bool = target == folder || System.absolute(source).hasPrefix("\(System.absolute(place))/")
+        return try await SnapshotRestore(source: source, target: target, current: isOwn ? folder : nil).run()
     }
 
     private func remove(_ path: String) throws {
