@@ -126,21 +126,23 @@ let node: [Target] = [
     // Positions, barriers and rollbacks across the processes of a network.
     pure("Coordination", uses: ["Primitives", "Chain"]),
     pure("Consensus", uses: ["Primitives", "Crypto", "Chain"]),
+    // The table of faults, their levels, and the signs that nodes report.
+    pure("FaultCatalog", uses: ["Primitives", "FaultProofs"]),
     pure("Ranger", uses: ["Primitives", "Chain", "FaultProofs"]),
     pure(
         "Node",
         uses: [
             "Primitives", "Health", "Crypto", "EVM", "Chain", "Blobs", "Validation", "FaultProofs", "Coordination",
-            "Consensus", "Ranger",
+            "Consensus", "FaultCatalog", "Ranger",
         ]),
     // The records and verdicts of injections, and the explanation of a height.
-    pure("Incidents", uses: ["Primitives", "Chain", "Ranger"]),
+    pure("Incidents", uses: ["Primitives", "Chain", "FaultProofs", "FaultCatalog", "Ranger"]),
     // Nodes that break the rules on purpose.
     pure(
         "Misconduct",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Blobs", "Validation", "FaultProofs", "Consensus", "Ranger", "Node",
-            "Incidents",
+            "Primitives", "Crypto", "EVM", "Chain", "Blobs", "Validation", "FaultProofs", "Consensus", "FaultCatalog",
+            "Ranger", "Node", "Incidents",
         ]),
 ]
 
@@ -166,7 +168,7 @@ let process: [Target] = [
         "NodeAPI",
         uses: [
             "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "EthereumChain", "FaultProofs", "ChainAccess",
-            "Coordination", "Consensus", "Ranger", "Incidents",
+            "Coordination", "Consensus", "FaultCatalog", "Ranger", "Incidents",
         ]),
     // Reads blocks, transactions and receipts from the JSON of other nodes.
     shell("EthJSON", uses: ["Primitives", "Crypto", "JSON", "Chain", "EthereumChain"]),
@@ -240,9 +242,9 @@ let process: [Target] = [
         uses: [
             "CMachine", "Platform", "Waiting", "Primitives", "Health", "Journals", "Crypto", "Trie", "JSON", "EVM",
             "Chain", "Blobs", "Validation", "EthereumChain", "Calls", "FaultProofs", "NativeCalls", "EconomyAgents",
-            "SystemContracts", "Coordination", "Consensus", "Ranger", "Node", "Incidents", "Misconduct", "Network",
-            "Storage", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "StateFiles", "ChainRPC",
-            "Configuration", "ChainClient", "IncidentClient", .nio, .nioPosix, .logging,
+            "SystemContracts", "Coordination", "Consensus", "FaultCatalog", "Ranger", "Node", "Incidents", "Misconduct",
+            "Network", "Storage", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "StateFiles",
+            "ChainRPC", "Configuration", "ChainClient", "IncidentClient", .nio, .nioPosix, .logging,
         ]),
     // What the processes of off-chain protocols share: directory, records on disk, HTTP API, health, rollbacks.
     shell(
@@ -327,19 +329,22 @@ let featureServices: [Target] = [
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
 let tools: [Target] = [
     // What is done to a network on purpose, and what must be seen then.
-    pure("Lab", uses: ["Primitives", "Chain", "Ranger", "Incidents"]),
+    pure("Lab", uses: ["Primitives", "Chain", "FaultProofs", "FaultCatalog", "Incidents"]),
     pure(
         "Simulator",
         uses: [
             "Primitives", "Health", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Blobs", "Validation",
             "FaultProofs", "ChainAccess", "OffChain", "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents",
-            "ChildChainContracts", "ShardContracts", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node",
-            "Incidents", "Misconduct", "Lab",
+            "ChildChainContracts", "ShardContracts", "SystemContracts", "Coordination", "Consensus", "FaultCatalog",
+            "Ranger", "Node", "Incidents", "Misconduct", "Lab",
         ]),
     // Reads the scenario files of the lab.
     shell(
         "Scenarios",
-        uses: ["Platform", "Primitives", "JSON", "Chain", "FaultProofs", "Misconduct", "Configuration", "Lab"]),
+        uses: [
+            "Platform", "Primitives", "JSON", "Chain", "FaultProofs", "FaultCatalog", "Misconduct", "Configuration",
+            "Lab",
+        ]),
     // What Besu, GoQuorum and geth each mean by a genesis file, and the state dumps that they write.
     shell(
         "ClientProfiles",
@@ -352,8 +357,8 @@ let tools: [Target] = [
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation",
             "EthereumChain", "FaultProofs", "ChainAccess", "NativeCalls", "Governance", "CourtAgents",
-            "SystemContracts", "Coordination", "Ranger", "Incidents", "Misconduct", "NodeAPI", "ToolProfiles",
-            "StateFiles", "Providers", "Configuration", "ChainClient", "IncidentClient",
+            "SystemContracts", "Coordination", "FaultCatalog", "Ranger", "Incidents", "Misconduct", "NodeAPI",
+            "ToolProfiles", "StateFiles", "Providers", "Configuration", "ChainClient", "IncidentClient",
         ]),
     // The load generator: signs and sends thousands of transactions a second, and measures their inclusion.
     shell(
@@ -367,8 +372,8 @@ let tools: [Target] = [
         "LabRunner",
         uses: [
             "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess",
-            "Coordination", "Ranger", "Incidents", "Misconduct", "Network", "NodeAPI", "Configuration", "ChainClient",
-            "IncidentClient", "Lab", "Scenarios", "Launcher", "Load", .nioPosix,
+            "Coordination", "FaultCatalog", "Ranger", "Incidents", "Misconduct", "Network", "NodeAPI", "Configuration",
+            "ChainClient", "IncidentClient", "Lab", "Scenarios", "Launcher", "Load", .nioPosix,
         ]),
     // The sample programs and contracts that `firetower example` gives.
     shell("Examples", uses: ["Platform", "EmbeddedFiles"]),
@@ -377,10 +382,10 @@ let tools: [Target] = [
         uses: [
             "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Crypto", "Trie", "JSON", "EVM", "Chain",
             "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs", "ChainAccess", "NativeCalls", "Governance",
-            "SystemContracts", "Coordination", "Consensus", "Node", "Incidents", "Misconduct", "Storage", "Page",
-            "RPCServer", "NodeAPI", "CallDecoding", "EthRPC", "ChainRPC", "Configuration", "ChainClient", "Follower",
-            "IncidentClient", "NodeHost", "ServiceHost", "Lab", "Simulator", "Scenarios", "ClientProfiles", "Launcher",
-            "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging, .arguments,
+            "SystemContracts", "Coordination", "Consensus", "FaultCatalog", "Node", "Incidents", "Misconduct",
+            "Storage", "Page", "RPCServer", "NodeAPI", "CallDecoding", "EthRPC", "ChainRPC", "Configuration",
+            "ChainClient", "Follower", "IncidentClient", "NodeHost", "ServiceHost", "Lab", "Simulator", "Scenarios",
+            "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging, .arguments,
         ]),
 ]
 
@@ -401,16 +406,16 @@ let featureSimulators: [Target] = [
         "ShardSimulator",
         uses: [
             "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "ChainAccess", "NativeCalls",
-            "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "Node", "Misconduct",
-            "Simulator",
+            "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "FaultCatalog", "Node",
+            "Misconduct", "Simulator",
         ]),
     pure(
         "ChildChainSimulator",
         uses: [
             "Primitives", "Health", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess",
             "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents", "ChildChainContracts", "ChildChainAgents",
-            "CourtContracts", "CourtAgents", "ChannelAgents", "PlasmaAgents", "Ranger", "Node", "Misconduct",
-            "Simulator", "CourtSimulator", "ChannelSimulator", "PlasmaSimulator", "ShardSimulator",
+            "CourtContracts", "CourtAgents", "ChannelAgents", "PlasmaAgents", "FaultCatalog", "Ranger", "Node",
+            "Misconduct", "Simulator", "CourtSimulator", "ChannelSimulator", "PlasmaSimulator", "ShardSimulator",
         ]),
 ]
 
@@ -420,17 +425,17 @@ let featureCommands: [Target] = [
         "EconomyCommands",
         uses: [
             "Platform", "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "Calls", "ChainAccess",
-            "Governance", "EconomyContracts", "SystemContracts", "Storage", "NodeAPI", "Configuration", "ChainClient",
-            "NodeHost", "EconomyService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
+            "Governance", "EconomyContracts", "SystemContracts", "FaultCatalog", "Storage", "NodeAPI", "Configuration",
+            "ChainClient", "NodeHost", "EconomyService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
         ], excluding: ["Dashboard"]),
 
     shell(
         "ChildChainCommands",
         uses: [
             "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "ChainAccess",
-            "NativeCalls", "ChildChainContracts", "ChildChainAgents", "Incidents", "Misconduct", "NodeAPI",
-            "Configuration", "ChainClient", "IncidentClient", "NodeHost", "ChildChainService", "Simulator", "Scenarios",
-            "Launcher", "LabRunner", "Commands", "ChildChainSimulator", .arguments,
+            "NativeCalls", "ChildChainContracts", "ChildChainAgents", "FaultCatalog", "Incidents", "Misconduct",
+            "NodeAPI", "Configuration", "ChainClient", "IncidentClient", "NodeHost", "ChildChainService", "Simulator",
+            "Scenarios", "Launcher", "LabRunner", "Commands", "ChildChainSimulator", .arguments,
         ], excluding: ["Dashboard"]),
     // Deploys the token bridge between a chain and its child, and moves tokens over it.
     shell(
@@ -475,8 +480,8 @@ let featureCommands: [Target] = [
     shell(
         "ReserveCommands",
         uses: [
-            "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "NodeAPI", "Configuration",
-            "ChainClient", "Launcher", "Commands", .arguments,
+            "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "FaultCatalog", "NodeAPI",
+            "Configuration", "ChainClient", "Launcher", "Commands", .arguments,
         ]),
     shell(
         "GatewayCommands",
@@ -501,9 +506,9 @@ let featureCommands: [Target] = [
         "ShardCommands",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess",
-            "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "Coordination", "NodeAPI",
-            "Configuration", "ChainClient", "NodeHost", "ServiceHost", "ShardService", "Simulator", "Launcher", "Load",
-            "Commands", "ShardSimulator", .arguments,
+            "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "Coordination", "FaultCatalog",
+            "NodeAPI", "Configuration", "ChainClient", "NodeHost", "ServiceHost", "ShardService", "Simulator",
+            "Launcher", "Load", "Commands", "ShardSimulator", .arguments,
         ], excluding: ["Dashboard"]),
 ]
 
@@ -655,8 +660,8 @@ let featuresTests: [Target] = [
         "ChildChainTests",
         uses: [
             "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess", "NativeCalls",
-            "Governance", "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Node", "Misconduct",
-            "Configuration", "Simulator", "ChildChainSimulator", "SampleChain", "ContractCases",
+            "Governance", "ChildChainContracts", "ChildChainAgents", "SystemContracts", "FaultCatalog", "Node",
+            "Misconduct", "Configuration", "Simulator", "ChildChainSimulator", "SampleChain", "ContractCases",
         ]),
     tests(
         "CourtTests",
@@ -703,8 +708,8 @@ let nodeTests: [Target] = [
     tests(
         "MisconductTests",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "SystemContracts", "Consensus", "Node", "Misconduct",
-            "SampleChain",
+            "Primitives", "Crypto", "EVM", "Chain", "Validation", "SystemContracts", "Consensus", "FaultCatalog",
+            "Node", "Misconduct", "SampleChain",
         ]),
 ]
 
@@ -720,9 +725,9 @@ let processTests: [Target] = [
         "RPCTests",
         uses: [
             "Primitives", "Health", "Compression", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation",
-            "EthereumChain", "Calls", "FaultProofs", "SystemContracts", "Coordination", "Consensus", "Ranger",
-            "Incidents", "RPCServer", "NodeAPI", "EthJSON", "EthRPC", "ChainRPC", "SampleChain", "RPCCases", .nio,
-            .nioPosix, .nioHTTP1,
+            "EthereumChain", "Calls", "FaultProofs", "SystemContracts", "Coordination", "Consensus", "FaultCatalog",
+            "Ranger", "Incidents", "RPCServer", "NodeAPI", "EthJSON", "EthRPC", "ChainRPC", "SampleChain", "RPCCases",
+            .nio, .nioPosix, .nioHTTP1,
         ]),
     tests("CallDecodingTests", uses: ["Primitives", "Crypto", "JSON", "ABI", "CallDecoding"]),
     tests(
@@ -741,32 +746,39 @@ let processTests: [Target] = [
 ]
 
 let toolsTests: [Target] = [
-    tests("LabTests", uses: ["Primitives", "JSON", "Chain", "Incidents", "Configuration", "Lab", "Scenarios"]),
+    tests(
+        "LabTests",
+        uses: [
+            "Primitives", "JSON", "Chain", "FaultProofs", "FaultCatalog", "Incidents", "Configuration", "Lab",
+            "Scenarios",
+        ]),
     tests(
         "SimulatorTests",
         uses: [
             "Primitives", "Crypto", "ABI", "EVM", "Chain", "Blobs", "Validation", "FaultProofs", "ChainAccess",
-            "EconomyAgents", "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Consensus", "Ranger",
-            "Node", "Incidents", "Misconduct", "Configuration", "Lab", "Simulator", "Scenarios", "ChannelSimulator",
-            "ShardSimulator", "ChildChainSimulator",
+            "EconomyAgents", "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Consensus", "FaultCatalog",
+            "Ranger", "Node", "Incidents", "Misconduct", "Configuration", "Lab", "Simulator", "Scenarios",
+            "ChannelSimulator", "ShardSimulator", "ChildChainSimulator",
         ]),
     tests(
         "LauncherTests",
         uses: [
             "COpenSSL", "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "FaultProofs",
-            "ChainAccess", "NativeCalls", "Ranger", "Node", "Incidents", "Network", "RPCServer", "NodeAPI", "EthJSON",
-            "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio, .nioPosix, .nioHTTP1,
+            "ChainAccess", "NativeCalls", "FaultCatalog", "Ranger", "Node", "Incidents", "Network", "RPCServer",
+            "NodeAPI", "EthJSON", "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio,
+            .nioPosix, .nioHTTP1,
         ]),
     tests(
         "ProcessTests",
         uses: [
             "Primitives", "Health", "Compression", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation",
             "EthereumChain", "Calls", "FaultProofs", "ChainAccess", "EconomyContracts", "ChildChainContracts",
-            "ChildChainAgents", "CourtAgents", "SystemContracts", "Coordination", "Node", "Misconduct", "Storage",
-            "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles", "EthRPC", "StateFiles", "Configuration", "ChainClient",
-            "NodeHost", "EconomyService", "ChildChainService", "ShardService", "GatewayService", "DropInService",
-            "ForkService", "ClientProfiles", "Launcher", "Load", "Commands", "EconomyCommands", "ChildChainCommands",
-            "DropInCommands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
+            "ChildChainAgents", "CourtAgents", "SystemContracts", "Coordination", "FaultCatalog", "Node", "Misconduct",
+            "Storage", "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles", "EthRPC", "StateFiles", "Configuration",
+            "ChainClient", "NodeHost", "EconomyService", "ChildChainService", "ShardService", "GatewayService",
+            "DropInService", "ForkService", "ClientProfiles", "Launcher", "Load", "Commands", "EconomyCommands",
+            "ChildChainCommands", "DropInCommands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
+            .nioWebSocket, .logging,
         ]),
     tests("CommandTests", uses: ["Commands", "NodeCommand", .arguments]),
     tests("TidyTests", uses: []),

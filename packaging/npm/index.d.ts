@@ -132,6 +132,8 @@ export interface InjectOptions {
 /** The result of `firetower inject --wait --json`. */
 export interface FaultReport {
   fault: string;
+  /** The name of the fault or of its file. `fault` is "custom" for every file. */
+  name: string;
   height: number;
   round: number;
   verdict: "armed" | "cancelled" | "missed" | "occurred" | "harmless" | "undetected" | "observed" | "unavailable" | "proven" | "provenOtherwise";

@@ -1,3 +1,4 @@
+public import FaultCatalog
 public import Primitives
 public import Ranger
 
@@ -21,12 +22,12 @@ public struct HeightView: Sendable {
     public var certificate: HeightRecord.Certificate?
     /// Including those of discarded eras.
     public var records: [HeightRecord] = []
-    /// Its account of each validator.
-    public var scores: [ValidatorScore] = []
+    public var conduct: NodeConduct?
+    public var notices: [FaultSign] = []
     /// Of any height.
     public var proofs: [ProofSummary] = []
     /// The sealed blocks, of any height, with a blob that no peer has delivered to the node.
-    public var blocksLackingBlobs: [Hash32] = []
+    public var blocksLackingBlobs: [(height: Height, block: Hash32)] = []
 
     public init(name: String, address: Address) { (self.name, self.address) = (name, address) }
 
@@ -42,7 +43,24 @@ extension [HeightView] {
 
     /// The nodes to which a blob of one of these blocks is unavailable.
     func lackingBlobs(of blocks: [Hash32]) -> [String] {
-        filter { $0.blocksLackingBlobs.contains(where: blocks.contains) }.map(\.name)
+        filter { $0.blocksLackingBlobs.contains { blocks.contains($0.block) } }.map(\.name)
+    }
+
+    /// A blob counts as unavailable only while it is.
+    var evidence: FaultEvidence {
+        var evidence: FaultEvidence = .init()
+        evidence.signs = MergedConduct(compactMap(\.conduct)).signs
+        for view in self where view.absence == nil {
+            let lacking: [FaultSign] = view.blocksLackingBlobs.map {
+                FaultSign(.notice(.blobUnavailable), height: $0.height, block: $0.block)
+            }
+            evidence.heads[view.address] = view.head
+            evidence.proofs += view.proofs.map { ($0, view.address) }
+            evidence.signs += (view.notices.filter { $0.notice != .blobUnavailable } + lacking).map {
+                .init($0, by: view.address)
+            }
+        }
+        return evidence
     }
 
     package func name(of address: Address) -> String { first { $0.address == address }?.name ?? address.short }

@@ -1,3 +1,4 @@
+public import FaultCatalog
 public import Primitives
 
 /// What one node has recorded about one turn of an injection.
@@ -24,8 +25,7 @@ public struct InjectionRecord: Sendable, Hashable {
     public var fault: String
     /// The name in the file of a custom fault.
     public var name: String?
-    /// "P", "S", "F", "G", "C" or "A".
-    public var level: String = ""
+    public var level: FaultLevel?
     /// Nil if the node runs a release that does not report it.
     public var era: UInt64?
     public var height: Height
@@ -35,6 +35,13 @@ public struct InjectionRecord: Sendable, Hashable {
     public var status: Status
     /// The nodes that misbehave, the initiator first. Nil until this node knows the committee of the height.
     public var culprits: [Address]?
+    /// The proposers that stay silent so that its round is reached.
+    public var silenced: [Address] = []
+    /// For an edited block: the round in which this node has seen its height sealed.
+    public var sealedRound: UInt64?
+    /// For censorship: the sender, and the validators that the user has named.
+    public var account: Address?
+    public var censors: [Address] = []
     /// The blocks that this node has signed and sent as a culprit.
     public var blocks: [Hash32] = []
     /// Whether this node has validated its edited block, and found that it breaks no rule.
@@ -56,7 +63,9 @@ public struct InjectionRecord: Sendable, Hashable {
     }
 
     /// It is recorded once by each censor, and nothing of it can be proven.
-    var isCensorship: Bool { fault == "censorship" }
+    var isCensorship: Bool { kind == .censorship }
+    /// Nil for a fault of a later release.
+    public var kind: FaultKind? { FaultKind(rawValue: fault) }
 
     public func isOfSameInjection(as other: InjectionRecord) -> Bool {
         guard id == 0, other.id == 0 else { return id == other.id }

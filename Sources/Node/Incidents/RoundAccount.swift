@@ -1,4 +1,5 @@
 import Chain
+import FaultProofs
 public import Primitives
 import Ranger
 
@@ -21,6 +22,8 @@ public struct RoundAccount: Sendable {
     /// Each reason names the rule, with the expected and the actual value.
     public let rejections: [(nodes: [String], reason: String)]
     public let missingPrepares, missingCommits: [String]
+    /// The members that have recorded a failed round without its proposal.
+    public let missingProposal: [String]
     /// The members that have asked for this round or a later one, and the others. Both are empty in round 0.
     public let roundChanges, missingRoundChanges: [String]
     /// Whether the proposer had to propose a block again that a quorum had prepared.
@@ -97,9 +100,14 @@ public struct RoundAccount: Sendable {
             sealed.isEmpty
             && (!received.certificates.isEmpty || received.askers(of: number + 1).count >= committee.quorum
                 || received.latestRound > number + 1)
+        let uninformed: [Address] = received.records.filter { _, record in
+            record.votes.contains { $0.round > number && $0.kind != .commit }
+                && !record.votes.contains { $0.kind == .proposal && $0.round == number }
+        }.map(\.node)
+        missingProposal = blocks.isEmpty || !hasFailed ? [] : names(Set(uninformed).subtracting(authors(.prepare)))
         unheardLater = others(received.authors { $0.round > number })
         (prepares, commits) = (most(.prepare), most(.commit))
-        refutation = views.lazy.flatMap(\.proofs).first { $0.refutesBlock && blocks.contains($0.block) }?.id
+        refutation = views.lazy.flatMap(\.proofs).first { $0.kind.refutesBlock && blocks.contains($0.block) }?.id
     }
 
     /// The vote at which the round has ended, and the members that have neither cast it nor rejected the block.
@@ -138,7 +146,8 @@ extension RoundAccount {
         }
         let (kind, count, missing): (String, Int, [String]) = lastStep
         if !silent.isEmpty { lines.append("  No \(kind) came from \(silent.enumeration).") }
-        if case let rest = missing.filter({ !silent.contains($0) }), !rest.isEmpty {
+        if !missingProposal.isEmpty { lines.append("  The proposal did not reach \(missingProposal.enumeration).") }
+        if case let rest = missing.filter({ !silent.contains($0) && !missingProposal.contains($0) }), !rest.isEmpty {
             let start: String =
                 !sealed.isEmpty
                 ? "The quorum was complete without a" : hasFailed ? "The round ended without a" : "So far there is no"

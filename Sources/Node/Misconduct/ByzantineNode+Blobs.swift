@@ -1,6 +1,7 @@
 import Blobs
 public import Chain
 import Crypto
+import FaultCatalog
 import FaultProofs
 public import Node
 import Primitives

@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import FaultCatalog
 import FaultProofs
 import Incidents
 import Node
@@ -139,7 +140,7 @@ extension ByzantineNode {
         perform(.build(request, round: kind.rawValue, by: RuleExecutor()))
     }
 
-    private mutating func propose(_ block: Block, for fault: Injection.Fault, because reasons: Justification) {
+    private mutating func propose(_ block: Block, for fault: FaultKind, because reasons: Justification) {
         guard let order = part(in: fault), order.height == block.number else { return }
         propose(block, round: order.round, because: reasons, to: nil)
         settle(order, .applied(height: order.height, round: order.round))

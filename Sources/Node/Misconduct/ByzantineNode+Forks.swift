@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import FaultCatalog
 import Node
 import Primitives
 

@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import FaultCatalog
 import Incidents
 public import Node
 public import Primitives
@@ -138,7 +139,8 @@ extension ByzantineNode {
         let culprits: [Address] = fixed.culprits(in: stage.committee) { member in
             member == address ? node.name : node.peers.first { $0.address == member }?.hello?.name ?? ""
         }
-        orders.update(fixed) { $0.culprits = culprits }
+        let silenced: [Address] = InjectionCast(fixed, in: stage.committee)?.silent ?? []
+        orders.update(fixed) { ($0.culprits, $0.silenced) = (culprits, silenced) }
         if order.repeats, orders.take(next, in: era) { orders.keep(next) }
         return fixed
     }
@@ -151,7 +153,7 @@ extension ByzantineNode {
     }
 
     /// The order to commit `fault` at the next height, if it is this validator's part.
-    func part(in fault: Injection.Fault) -> Injection? {
+    func part(in fault: FaultKind) -> Injection? {
         stage?.parts.first { $0.order.fault == fault && $0.cast?.liars.contains(address) == true }?.order
     }
 
@@ -212,10 +214,12 @@ extension ByzantineNode {
     }
 
     /// Withdraws every order that has not begun, and releases withheld blobs. Returns what the host must do.
-    public mutating func callOff(at now: Duration) -> [Action] {
-        orders.cancelRetries()
-        releaseBlobs()
-        withdraw(because: "the injection was cancelled") { _ in true }
+    ///
+    /// - Parameter id: Withdraws only this injection, and releases no blob.
+    public mutating func callOff(_ id: UInt64? = nil, at now: Duration) -> [Action] {
+        orders.cancelRetries(of: id)
+        if id == nil { releaseBlobs() }
+        withdraw(because: "the injection was cancelled") { $0.id == id ?? $0.id }
         return act(at: now)
     }
 
@@ -243,6 +247,9 @@ extension ByzantineNode {
 
     /// Whatever was ordered for the height of `block` has happened by now or never will.
     mutating func headMoved(to block: SealedBlock) {
+        for part in stage?.parts ?? [] where part.order.custom?.editsBlock == true {
+            orders.update(part.order) { $0.sealedRound = block.certificate.round }
+        }
         for part in stage?.parts ?? [] where orders.isWaiting(part.order) && fork?.order != part.order {
             let outcome = outcome(of: part, sealed: block)
             if case .applied(_, let round) = outcome {

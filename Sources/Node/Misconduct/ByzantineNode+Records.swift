@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import FaultCatalog
 public import Incidents
 import Node
 import Primitives
@@ -28,14 +29,17 @@ extension ByzantineNode {
                 }
             var record: InjectionRecord = InjectionRecord(
                 node: address, fault: injection.fault.rawValue, height: injection.height, status: status)
-            (record.id, record.level, record.era) = (injection.id, injection.level.rawValue, report.era)
+            (record.id, record.level, record.era) = (injection.id, injection.level, report.era)
             (record.round, record.actor, record.repeats) = (injection.round, injection.actor, injection.repeats)
             (record.culprits, record.blocks, record.isHarmless) = (report.culprits, report.blocks, report.isHarmless)
             (record.hasProposed, record.matches) = (report.hasProposed, report.matches.mapValues { UInt64($0) })
             (record.forgesHeights, record.expectedRule) = (
                 injection.custom?.forgesHeights == true, injection.custom?.expectedRule
             )
-            record.name = injection.custom?.name
+            (record.name, record.silenced, record.sealedRound) = (
+                injection.custom?.name, report.silenced, report.sealedRound
+            )
+            (record.account, record.censors) = (injection.censorship?.account, injection.censorship?.censors ?? [])
             return record
         }
     }
@@ -66,7 +70,8 @@ extension ByzantineNode {
     mutating func examineOwn(_ proposal: Proposal) {
         guard stage?.spoiled.contains(proposal.block.hash) == true, ownProposals[proposal.vote] == nil,
             let injection = blockEdit(in: proposal.vote.vote.round), injection.id != 0, !injection.fault.withholdsBlob,
-            injection.custom?.hasOverrides != true, injection.custom?.forgesMessages != true,
+            // A valid block is the point of a file that only invents an override.
+            injection.custom.map({ $0.hasOverrides && $0.expectedRule == nil || $0.forgesMessages }) != true,
             node.objection(to: proposal.block) == nil, (try? Block(rlp: proposal.block.rlp)) != nil
         else { return }
         ownProposals[proposal.vote] = injection

@@ -1,4 +1,5 @@
 import Chain
+import FaultCatalog
 import Node
 public import Primitives
 
@@ -23,12 +24,8 @@ extension ByzantineNode {
             return "\(fault.rawValue) can only be injected in round \(low)\(low == high ? "" : " to \(high)"), "
                 + "not \(order.round)"
         }
-        if order.repeats, [.sealed, .fork].contains(order.level) || fault == .lyingRanger {
-            return
-                "only a validator's fault that leaves the chain live can repeat: use level proposal for an invalid block"
-        }
-        if order.repeats, order.level == .availability {
-            return "a fault that needs a colluding quorum cannot repeat: use level proposal"
+        if order.repeats, !fault.row.mayRepeat(at: order.level) {
+            return "only a fault of one validator that leaves the chain live can repeat: use level proposal for a block"
         }
         if fault == .custom { return refusalOfFile(order) }
         if fault == .censorship { return refusalOfCensorship(order) }
@@ -37,10 +34,10 @@ extension ByzantineNode {
             return "this chain pays no block rewards or fees, so there is no reward to redirect"
         }
         if fault.needsBlobs, rules.blobs == nil { return "blob transactions are not enabled on this chain" }
-        if fault.sendsBlob, sponsor == nil {
+        if fault.row.requires == .blobSender, sponsor == nil {
             return "this fault needs a development account to send a blob, but this node has none unlocked"
         }
-        guard fault.takesFeePayer else { return nil }
+        guard fault.row.requires == .feePayer else { return nil }
         guard rules.hasKlaytnTransactions else { return "Klaytn transaction types are not enabled on this chain" }
         return sponsor == nil
             ? "this fault needs a development account as fee payer, but this node has none unlocked" : nil
@@ -130,7 +127,7 @@ extension ByzantineNode {
     public func effectiveHeight(of injection: Injection) -> Height {
         guard injection.slack > 0 || injection.actor != nil && injection.fault.isByProposer, !drawsCommittees,
             injection.fault != .lyingRanger, injection.height <= node.tail.height + Self.reach,
-            injection.round <= Injection.roundMax
+            injection.round <= FaultKind.roundMax
         else { return injection.height }
         let committee = node.committee(at: injection.height, parent: node.tail.hash)
         let heights = injection.height..<injection.height + Height(committee.count)
@@ -138,6 +135,6 @@ extension ByzantineNode {
     }
 }
 
-extension Injection.Level {
-    fileprivate var nameAndCode: String { "\(self == .ranger ? "gossip" : String(describing: self)) (\(rawValue))" }
+extension FaultLevel {
+    fileprivate var nameAndCode: String { "\(name) (\(rawValue))" }
 }

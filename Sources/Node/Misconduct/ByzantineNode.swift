@@ -1,6 +1,7 @@
 public import Chain
 import Consensus
 public import Crypto
+import FaultCatalog
 import FaultProofs
 public import Node
 public import Primitives

@@ -1,4 +1,5 @@
 import Chain
+import FaultCatalog
 import Primitives
 
 extension Injection {

@@ -1,4 +1,5 @@
 import Chain
+import FaultCatalog
 public import Primitives
 
 // A quorum that has prepared an invalid block can agree on no other block of that height. If a restart made its
@@ -40,8 +41,8 @@ extension Injection: RLPEncodable, RLPDecodable {
     public init(from decoder: inout RLPDecoder) throws(RLPError) {
         let start = decoder.position
         var list = try decoder.list()
-        guard let fault = Fault(rawValue: String(decoding: try list.bytes(), as: UTF8.self)),
-            let level = Level(rawValue: String(decoding: try list.bytes(), as: UTF8.self))
+        guard let fault = FaultKind(rawValue: String(decoding: try list.bytes(), as: UTF8.self)),
+            let level = FaultLevel(named: String(decoding: try list.bytes(), as: UTF8.self))
         else { throw .invalidValue(at: start, "injection") }
         let (height, round, seed) = try (list.uint64(), list.uint64(), list.uint64())
         let actor = try? Address(checking: list.bytes())

@@ -1,3 +1,4 @@
+public import FaultCatalog
 import Incidents
 public import Primitives
 
@@ -6,70 +7,10 @@ public import Primitives
 /// The order goes to every node, and who plays what in it is a pure function of the order and the committee
 /// (`InjectionCast`): nobody has to be told his part.
 public struct Injection: Sendable, Hashable {
-    /// faults.md; the raw value is its name on the command line.
-    public enum Fault: String, Sendable, Hashable, CaseIterable {
-        case wrongStateRoot = "wrong-state-root"
-        case wrongTransactionsRoot = "wrong-transactions-root"
-        case badTransactionSignature = "bad-transaction-signature"
-        case nonceReplay = "nonce-replay"
-        case overspend = "overspend"
-        case wrongReward = "wrong-reward"
-        case hiddenMint = "hidden-mint"
-        case wrongProposer = "wrong-proposer"
-        case tooFewSeals = "too-few-seals"
-        case fork = "fork"
-        case wrongStorageWrite = "wrong-storage-write"
-        case wrongFeePayer = "wrong-fee-payer"
-        case forgedFeePayer = "forged-fee-payer"
-        case replacedKey = "replaced-key"
-        case wrongBlobGas = "wrong-blob-gas"
-        case wrongExcessBlobGas = "wrong-excess-blob-gas"
-        case tooManyBlobs = "too-many-blobs"
-        case lowBlobFeeCap = "low-blob-fee-cap"
-        case unpaidBlobFee = "unpaid-blob-fee"
-        case wrongBlob = "wrong-blob"
-        case unsignedWrongBlob = "unsigned-wrong-blob"
-        case withheldBlob = "withheld-blob"
-        case equivocatingProposer = "equivocating-proposer"
-        case doubleCommit = "double-commit"
-        case amnesia = "amnesia"
-        case silentValidator = "silent-validator"
-        case silentProposer = "silent-proposer"
-        case unjustifiedProposal = "unjustified-proposal"
-        case crossRoundFork = "cross-round-fork"
-        case lyingRanger = "lying-ranger"
-        case censorship
-        /// What `Injection.custom` defines.
-        case custom
-
-        public static let builtIn: [Fault] = allCases.filter { $0 != .custom }
-        /// Seeds draw from this list, so a new fault must stay out of it, or they would select other runs.
-        public static let withoutBlobs: [Fault] = builtIn.filter { !$0.needsBlobs && $0 != .censorship }
-    }
-
-    /// How far the fault gets (faults.md).
-    public enum Level: String, Sendable, Hashable, CaseIterable {
-        /// Refused as a proposal.
-        case proposal = "P"
-        /// Sealed by a quorum that looks away.
-        case sealed = "S"
-        /// Two sealed blocks at one height.
-        case fork = "F"
-        /// Pushed to rangers only.
-        case ranger = "G"
-        /// The fault is not in a block.
-        case conduct = "C"
-        /// A colluding quorum seals a valid block without having its blob.
-        case availability = "A"
-
-        /// Whether a quorum colludes to seal the block.
-        var needsQuorum: Bool { self == .sealed || self == .availability }
-    }
-
-    public let fault: Fault
-    public let level: Level
+    public let fault: FaultKind
+    public let level: FaultLevel
     public private(set) var height: Height
-    /// At most `roundMax`. To bring a round above 0 about, the proposers of the rounds before it keep silent.
+    /// At most `FaultKind.roundMax`. To bring a round above 0 about, the proposers of the rounds before it keep silent.
     public let round: UInt64
     /// The validator or ranger that commits it; nil: whose turn it is (`InjectionCast`).
     public let actor: Address?
@@ -93,12 +34,10 @@ public struct Injection: Sendable, Hashable {
     private static let attemptsMax: Int = 4
     public static let clockSkewMax: Duration = .seconds(86_400)
 
-    /// Later rounds are not worth waiting for: each takes twice as long as the one before.
-    public static let roundMax: UInt64 = 4
-
     /// - Parameter round: nil: the fault's usual one.
     public init(
-        fault: Fault, level: Level, height: Height, round: UInt64? = nil, actor: Address? = nil, seed: UInt64 = 0,
+        fault: FaultKind, level: FaultLevel, height: Height, round: UInt64? = nil, actor: Address? = nil,
+        seed: UInt64 = 0,
         custom: FaultDefinition? = nil
     ) {
         self.fault = fault
@@ -119,7 +58,7 @@ public struct Injection: Sendable, Hashable {
 
     /// - Parameter isFlexible: Whether its height is only the earliest one. A named proposer always waits for its turn.
     public mutating func setTiming(isFlexible: Bool, repeats: Bool) {
-        let repeats: Bool = repeats || fault == .censorship
+        let repeats: Bool = repeats || fault.row.duration == .untilCancelled
         let waitsForTurn: Bool = id != 0 && actor != nil && fault.isByProposer
         (slack, self.repeats) = (repeats ? .max : isFlexible || waitsForTurn ? Self.slackMax : 0, repeats)
         retriesMax = isFlexible && !repeats && id != 0 ? Self.attemptsMax - 1 : 0
@@ -151,6 +90,8 @@ public struct InjectionReport: Sendable, Hashable {
     var culprits: [Address]?
     var blocks: [Hash32] = []
     var isHarmless: Bool = false
+    var silenced: [Address] = []
+    var sealedRound: UInt64?
     /// Cancelling sets it to zero, even if the turn has begun.
     var retriesLeft: Int
 

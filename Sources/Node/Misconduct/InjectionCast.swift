@@ -1,4 +1,5 @@
 public import Chain
+import FaultCatalog
 public import Primitives
 
 /// Who plays what in an injection: a pure function of the order and of the committee of its height.
@@ -19,7 +20,7 @@ public struct InjectionCast: Sendable, Hashable {
     public init?(_ injection: Injection, in committee: Committee) {
         let (fault, height, round) = (injection.fault, injection.height, injection.round)
         let start: UInt64
-        switch fault.deed {
+        switch fault.row.author {
         case .ranger: return nil
         case .proposer, .liars: start = round
         // Who has the block first: rangers look at no seals of a block that they have.
@@ -56,7 +57,8 @@ public struct InjectionCast: Sendable, Hashable {
         case .sealed, .availability: return committee.quorum
         // Message rules name their nodes.
         case .conduct where injection.fault == .custom: return 0
-        case .proposal, .ranger, .conduct: return 1
+        case .proposal, .gossip, .conduct: return 1
+        case .network, .process, .client: return nil
         case .fork:
             // Each half must make up a quorum together with the liars, who are fewer than one.
             return (committee.faultTolerance + 1..<max(committee.quorum, committee.faultTolerance + 1)).first {

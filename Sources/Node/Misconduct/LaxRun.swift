@@ -1,5 +1,6 @@
 import Chain
 import EVM
+import FaultCatalog
 import Primitives
 import Validation
 

@@ -1,3 +1,4 @@
+import FaultCatalog
 import Incidents
 import Primitives
 
@@ -7,7 +8,8 @@ struct OrderBook: Sendable {
     static let aheadMax = 64
     /// Orders that are settled and kept for whoever asks.
     static let settledMax = 64
-    /// The finished turns that are kept of a repeating injection, so that it does not displace the others.
+    /// The finished turns that are kept of a repeating injection, so that it does not displace the others. The first one
+    /// stays, because it marks the start.
     static let turnsMax: Int = 8
 
     /// Orders whose height is yet to be sealed, also those that are settled by now.
@@ -34,7 +36,7 @@ struct OrderBook: Sendable {
         let turns: [Int] = reports.indices.filter {
             order.repeats && reports[$0].injection.id == order.id && reports[$0].status != .waiting
         }
-        if turns.count >= Self.turnsMax { reports.remove(at: turns[0]) }
+        if turns.count >= Self.turnsMax { reports.remove(at: turns[1]) }
         reports.append(InjectionReport(order))
         reports[reports.count - 1].era = era
         revision += 1
@@ -79,8 +81,10 @@ struct OrderBook: Sendable {
         return true
     }
 
-    mutating func cancelRetries() {
-        for index in reports.indices { reports[index].retriesLeft = 0 }
+    mutating func cancelRetries(of id: UInt64?) {
+        for index in reports.indices where id == nil || reports[index].injection.id == id {
+            reports[index].retriesLeft = 0
+        }
     }
 
     mutating func setMatches(_ matches: [String: Int], of order: Injection) {

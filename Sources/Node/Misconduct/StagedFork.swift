@@ -1,4 +1,5 @@
 import Chain
+import FaultCatalog
 import Primitives
 
 /// A fork that this liar takes part in: two blocks for one height, each shown to one half of the honest.

@@ -112,7 +112,13 @@ public enum Note: Sendable, Hashable {
     case conflict(Conflict)
     case fault(id: Hash32, ProvenFault)
     case proofRefused(id: Hash32, why: String)
+    /// A peer has sent an invalid fault proof.
+    case falseReport(from: Address)
     case blockRefused(height: Height, why: String)
+    /// A peer has offered a block without a quorum of valid seals.
+    case sealsRejected(height: Height, from: Address, why: String)
+    /// The vote log ended in a torn record, which was cut off.
+    case voteLogRepaired(bytes: Int)
     case peerUp(name: String, address: Address)
     case peerDown(name: String)
     case peerPenalised(address: Address, why: String)

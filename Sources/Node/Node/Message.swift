@@ -46,6 +46,7 @@ public indirect enum Message: Sendable, Hashable {
     case tokenProof(Hash32)
     /// Answers the hello of a peer that the sender's roster lacks, if the sender has an `rpcToken`.
     case tokenRequired
+    case admission(AdmissionMessage)
 
     public static let transactionsMax = 4_096
     public static let blocksMax = 64
@@ -118,7 +119,7 @@ extension Message {
         case .peers: 10
         case .votes: 11
         case .getAccessList: 12
-        case .accessList, .evidence, .announced, .getCertificate, .sidecars, .tokenProof, .tokenRequired: 13
+        case .accessList, .evidence, .announced, .getCertificate, .sidecars, .tokenProof, .tokenRequired, .admission: 13
         case .decisions: 14
         case .getDecisions: 15
         case .overrides: 16
@@ -162,24 +163,17 @@ extension Message {
         case .decisions(let decisions, let areAll):
             list.append(list: decisions)
             list.append(areAll)
-        case .evidence(let message):
-            list.append(MessageTag.evidence.block)
-            list.append(message.rlp)
-        case .sidecars(let message):
-            list.append(MessageTag.sidecars.block)
-            list.append(message.rlp)
-        case .announced(let announcement):
-            list.append(MessageTag.announcement.block)
-            list.append(announcement.rlp)
+        case .evidence(let message): MessageTag.evidence.encode(message.rlp, into: &list)
+        case .sidecars(let message): MessageTag.sidecars.encode(message.rlp, into: &list)
+        case .admission(let message): MessageTag.admission.encode(message.rlp, into: &list)
+        case .announced(let announcement): MessageTag.announcement.encode(announcement.rlp, into: &list)
         case .getCertificate(let height):
             list.append(MessageTag.certificateRequest.block)
             list.append(height)
         case .tokenProof(let proof):
             list.append(MessageTag.tokenProof.block)
             list.append(proof)
-        case .tokenRequired:
-            list.append(MessageTag.tokenRequired.block)
-            list.append(Bytes())
+        case .tokenRequired: MessageTag.tokenRequired.encode([], into: &list)
         case .getDecisions: break
         case .overrides(let batch): list.append(batch)
         case .overridesReceived(let serial, let height):
@@ -254,6 +248,7 @@ extension Message {
         case MessageTag.announcement.block: try .announced(BlockAnnouncement(rlp: list.bytes(max: accessListBytesMax)))
         case MessageTag.certificateRequest.block: try .getCertificate(list.uint64())
         case MessageTag.sidecars.block: try .sidecars(SidecarMessage(rlp: list.bytes(max: accessListBytesMax)))
+        case MessageTag.admission.block: try .admission(AdmissionMessage(rlp: list.bytes(max: accessListBytesMax)))
         case MessageTag.tokenProof.block: try .tokenProof(list.hash())
         case MessageTag.tokenRequired.block: try tokenRequirement(from: &list)
         case let block: try .accessList(block: block, list: list.bytes(max: accessListBytesMax))

@@ -13,9 +13,15 @@ package enum MessageTag: UInt64, CaseIterable, Sendable {
     case sidecars = 7
     case tokenProof = 8
     case tokenRequired = 9
+    case admission = 10
 
     /// What the message has in place of a block's hash.
     package var block: Hash32 { Hash32(0, 0, 0, rawValue) }
+
+    func encode(_ content: Bytes, into list: inout RLPEncoder) {
+        list.append(block)
+        list.append(content)
+    }
 
     init?(block: Hash32) {
         guard let tag = Self(rawValue: block.word3), tag.block == block else { return nil }

@@ -27,7 +27,7 @@ extension Node {
         switch message {
         // Requests to read.
         case .getCertificate, .getBlocks, .getPeers, .getAccessList, .getDecisions, .evidence(.request),
-            .sidecars(.request):
+            .sidecars(.request), .admission(.request):
             true
         // What the sender says about itself.
         case .hello, .tokenProof, .tokenRequired, .peers, .announced, .overridesReceived, .evidence(.offer),
@@ -36,7 +36,9 @@ extension Node {
         // Signatures or hashes authenticate the content. A rollback needs those of a decider or a quorum.
         case .sealed, .blocks, .votes, .fault, .decisions, .evidence(.proof), .sidecars(.response): true
         // Their handlers accept them only from validators, with or without a token.
-        case .proposal, .vote, .roundChange, .evidence(.attestation), .evidence(.unannouncedOverride): true
+        case .proposal, .vote, .roundChange, .evidence(.attestation), .evidence(.unannouncedOverride),
+            .admission(.report):
+            true
         // The host removes those with a `TransactionPrivilege` when it has recovered their signers.
         case .transactions: true
         // Every node repeats the pending overrides until its peers confirm them. Known ids have no effect.
@@ -48,7 +50,8 @@ extension Node {
             case nil, .positionRequest, .positionResponse: true
             case .injectionRetry, .snapshotHold: false
             // The decoder turns these into the cases above.
-            case .evidence, .announcement, .certificateRequest, .sidecars, .tokenProof, .tokenRequired: false
+            case .evidence, .announcement, .certificateRequest, .sidecars, .tokenProof, .tokenRequired, .admission:
+                false
             }
         }
     }

@@ -1,6 +1,5 @@
 import Chain
 import Consensus
-import Crypto
 import Primitives
 import Ranger
 import Validation
@@ -19,13 +18,13 @@ struct InclusionTrials: Sendable {
         let height: Height
         let proposer: Address
         let included: Int
-        let omissions: [CensorshipWatch.Omission]
+        let omitted: [PooledTransaction]
+        let time: Duration
     }
 
     var current: Trial?
     /// The height of each failure. There are at most `CensorshipWatch.accountsMax` for each block of the pause.
     var failures: [Hash32: Height] = [:]
-    var deliveries: UInt64 = 0
 }
 
 extension Node {
@@ -33,24 +32,16 @@ extension Node {
     mutating func checkInclusion(in sealed: ValidatedBlock, round: UInt64) {
         guard isRanger, pool.pendingCount > 0 || !ranger.censorship.accounts.isEmpty else { return }
         let (block, height, ancestry): (Block, Height, Ancestry) = (sealed.block, sealed.number, ancestry)
-        // The proposer of a later round may have had to repeat another's block.
-        let proposer: Address? = round == 0 ? ancestry.committee.proposer(height: height, round: 0).address : nil
         ranger.censorship.sealed(
-            height, by: proposer, senders: sealed.senders, validators: council(at: height).members.count)
+            sealed.hash, at: height, round: round, by: ancestry.committee, senders: sealed.senders,
+            validators: council(at: height).members.count)
         inclusion.failures = inclusion.failures.filter { height - $0.value < InclusionTrials.pause }
-        guard let proposer, inclusion.current == nil, takesWholePool(block),
-            let proposed = ranger.participation.proposalTime(of: proposer, at: height),
-            case let omitted = omitted(from: sealed, proposedAt: proposed), !omitted.isEmpty
+        guard inclusion.current == nil, takesWholePool(block), let start = ranger.participation.votingStart(at: height),
+            case let omitted = omitted(from: sealed, votedOnSince: start), !omitted.isEmpty
         else { return }
-        let connection: PeerNumber? = table.peers.first { $0.address == proposer }?.number
-        let omissions: [CensorshipWatch.Omission] = omitted.map { pooled in
-            let hash: Hash32 = pooled.transaction.hash
-            let isConfirmed: Bool = ranger.censorship.takeConfirmation(
-                of: hash, from: pooled.sender, by: proposer, over: connection, before: proposed)
-            return .init(of: hash, from: pooled.sender, waited: now - pooled.arrival, isConfirmed: isConfirmed)
-        }
         inclusion.current = .init(
-            height: height, proposer: proposer, included: block.transactions.count, omissions: omissions)
+            height: height, proposer: ancestry.committee.proposer(height: height, round: round).address,
+            included: block.transactions.count, omitted: omitted, time: now)
         // A quarter of a proposer's time, because that one's machine may be slower.
         var request: BuildRequest = .init(
             ancestry: ancestry, beneficiary: block.header.beneficiary,
@@ -65,7 +56,7 @@ extension Node {
     }
 
     /// False if an honest proposer may leave pending transactions out of such a block: see `buildRequest`.
-    private func takesWholePool(_ block: Block) -> Bool {
+    func takesWholePool(_ block: Block) -> Bool {
         let limit: Int = min(
             InclusionTrials.transactionsMax, clock.rhythm == .onDemand ? pool.limits.autominedMax : .max)
         return replay.isEmpty && block.transactions.count < limit && block.lastHeight == block.number
@@ -75,12 +66,14 @@ extension Node {
     }
 
     /// The next transaction of each sender that the block lacks: those of watched accounts first, then the oldest.
-    private func omitted(from sealed: ValidatedBlock, proposedAt time: Duration) -> [PooledTransaction] {
+    private func omitted(from sealed: ValidatedBlock, votedOnSince time: Duration) -> [PooledTransaction] {
         let (senders, watched): (Set<Address>, [Address]) = (Set(sealed.senders), ranger.censorship.accounts)
         let (header, baseFee): (Header, UInt256) = (sealed.block.header, nextBaseFee)
-        // Confirming a blob transaction would not show that the validator has its blobs.
+        // A validator may have admitted a blob transaction and lost its blobs.
         let waiting: [PooledTransaction] = pool.senders.values.compactMap(\.pending.first).filter {
-            $0.arrival + CensorshipWatch.margin <= time && !senders.contains($0.sender) && $0.blobCount == 0
+            ($0.arrival + CensorshipWatch.margin <= time
+                || watched.contains($0.sender) && ranger.censorship.isClaimed($0.transaction.hash, for: sealed.hash))
+                && !senders.contains($0.sender) && $0.blobCount == 0
                 && $0.transaction.maxFeePerGas >= baseFee && $0.transaction.gasLimit <= header.gasLimit - header.gasUsed
                 && inclusion.failures[$0.transaction.hash] == nil
         }.sorted { $0.order < $1.order }
@@ -92,38 +85,28 @@ extension Node {
     mutating func endInclusionTrial(with built: ValidatedBlock?, at height: Height) {
         guard let trial = inclusion.current.take(), trial.height == height, let built else { return }
         let hashes: Set<Hash32> = Set(built.block.transactions.map(\.hash))
-        let added: [CensorshipWatch.Omission] = trial.omissions.filter { hashes.contains($0.transaction) }
+        let added: [PooledTransaction] = trial.omitted.filter { hashes.contains($0.transaction.hash) }
         // Without all of the block's own transactions, it says nothing about the room that was left.
         guard hashes.count == trial.included + added.count else { return }
-        for omission in added { ranger.censorship.add(omission, by: trial.proposer, at: height) }
-        for omission in trial.omissions where added.isEmpty { inclusion.failures[omission.transaction] = height }
-        deliverWatchedTransactions()
-    }
-
-    /// Sends the next transaction of each watched account to the validators.
-    ///
-    /// A request for the access list of an unknown block at height 0 follows. Every release echoes that block's hash.
-    mutating func deliverWatchedTransactions() {
-        for account in ranger.censorship.accounts where runState.isRunning && isRanger {
-            guard let next = pool.senders[account]?.pending.first, next.blobCount == 0,
-                case let hash = next.transaction.hash, inclusion.failures[hash] == nil
-            else { continue }
-            inclusion.deliveries += 1
-            for peer in table.peers where peer.isCouncil && peer.hello != nil && isOfOurEra(peer) {
-                let token: Hash32? = ranger.censorship.beginDelivery(
-                    of: hash, from: account, to: peer.address, over: peer.number, at: now
-                ) { [serial = inclusion.deliveries] in
-                    keccak256(hash.bytes + serial.rlp)
-                }
-                guard let token else { continue }
-                send(.transactions([next.transaction.envelope]), to: [peer.number])
-                send(.getAccessList(height: 0, block: token), to: [peer.number])
-            }
+        guard !added.isEmpty else {
+            for pooled in trial.omitted { inclusion.failures[pooled.transaction.hash] = height }
+            return
         }
-    }
-
-    /// A validator that repeats discarded blocks takes nothing from its pool, which a ranger may not know.
-    mutating func confirmDelivery(_ token: Hash32, to number: PeerNumber) {
-        if replay.isEmpty { serve(accessListOf: token, to: number) }
+        let new: [PooledTransaction] = added.filter { pooled in
+            ranger.censorship.add(
+                .init(of: pooled.transaction.hash, from: pooled.sender, waited: trial.time - pooled.arrival), at: height
+            )
+        }
+        // Each validator gets an omitted transaction once, and again after each block from which it was missing.
+        let validators: [Peer] = table.peers.filter { $0.isCouncil && $0.hello != nil && isOfOurEra($0) }
+        let unreached: [Address] = council(at: height).members.map(\.address).filter { member in
+            !validators.contains { $0.address == member }
+        }
+        send(
+            .admission(.request(accounts: ranger.censorship.accounts, unreached: unreached)),
+            to: validators.map(\.number))
+        for peer in validators {
+            tell((peer.address == trial.proposer ? added : new).map(\.transaction.envelope), to: peer.number)
+        }
     }
 }

@@ -127,6 +127,7 @@ extension Node {
         time.beginWork(on: nil)
         let request = buildRequest
         givePrecedence(toBlockOf: request.candidates.count)
+        draftAdmissionReports(for: request, round: round)
         emit(.build(request, round: round, by: RuleExecutor()))
     }
 
@@ -169,6 +170,7 @@ extension Node {
         buffer.add(block, as: block.hash)
         reserveSidecars(of: block.block)
         time.sawProposal(of: block.hash)
+        sendAdmissionReports(on: block, round: round)
         perform(consensus.built(block.block, round: round))
     }
 
@@ -254,7 +256,6 @@ extension Node {
         if pool.blobCount > 0 { updateBlobBaseFee() }
         if validated.block.header.blobGasUsed > 0 { advanceSidecars() }
         noteUnreadablePool(after: validated.block)
-        deliverWatchedTransactions()
         endPrecedence()
         let wasFull = sync.isFull
         sync.headMoved(to: tail.height)

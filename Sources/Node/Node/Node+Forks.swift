@@ -22,7 +22,7 @@ extension Node {
                 try certificate.verify(
                     committee: committee, chain: identity(at: certificate.height), scheme: scheme)
             } catch {
-                penalise(number, because: "block \(certificate.height) announced without valid seals: \(error)")
+                rejectSeals(of: certificate.height, error, from: number)
                 return true
             }
         }

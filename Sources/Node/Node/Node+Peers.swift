@@ -109,12 +109,11 @@ extension Node {
             for endpoint in endpoints where endpoint != settings.listen { table.learn(endpoint) }
             if isOfOurEra(peer) { wasReminded(by: number) }
         case .votes(let votes): hear(votes, from: number)
-        case .getAccessList(0, let token): confirmDelivery(token, to: number)
+        // Rangers of earlier releases take the response for a sign that this node could include their transaction.
+        case .getAccessList(0, _) where !replay.isEmpty: break
         case .getAccessList(_, let block): serve(accessListOf: block, to: number)
-        case .accessList(let block, let list):
-            if !ranger.censorship.confirm(block, by: peer.address, at: now) {
-                receive(accessListOf: block, list, from: number)
-            }
+        case .accessList(let block, let list): receive(accessListOf: block, list, from: number)
+        case .admission(let message): receive(message, from: peer)
         case .decisions(let decisions, let areAll): heard(decisions, areAll: areAll, from: number)
         case .getDecisions: tellDecisions(to: peer)
         case .evidence(let evidence): receive(evidence, from: peer)

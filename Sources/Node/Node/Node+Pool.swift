@@ -40,12 +40,14 @@ extension Node {
         for entry in entries {
             guard let entry else { continue }
             let outcome = refusal.map { .failure($0) } ?? take(entry, from: source, in: conditions, &ready)
-            if case .success = outcome { isAnyTaken = true }
+            switch outcome {
+            case .success: isAnyTaken = true
+            case .failure(let reason): recordRefusal(of: entry.sent, because: reason)
+            }
             if case .client(let ticket) = source { emit(.reply(ticket: ticket, outcome)) }
         }
         guard isAnyTaken else { return }
         announce(ready)
-        deliverWatchedTransactions()
         endIdleness()
     }
 
@@ -139,7 +141,7 @@ extension Node {
         sharesPoolWithRangers && !table.councilNumbers.isEmpty ? table.rangerNumbers : []
     }
 
-    private mutating func tell(_ transactions: [Bytes], to number: PeerNumber, asCopies: Bool = false) {
+    mutating func tell(_ transactions: [Bytes], to number: PeerNumber, asCopies: Bool = false) {
         if !transactions.isEmpty { sendNewOverrides(to: number) }
         let marker: [Bytes] = asCopies ? [[]] : []
         var envelopes = marker

@@ -36,7 +36,7 @@ extension Node {
         switch ranger.desk.admit(proof.id) {
         case .verify: emit(.verify(proof, from: number, history: isJudgeable(proof) ? nil : history))
         case .known, .tooMany: break
-        case .refusedBefore: penalise(number, because: "sent an invalid fault proof again")
+        case .refusedBefore: rejectReport(from: number, because: "sent an invalid fault proof again")
         }
     }
 
@@ -76,8 +76,15 @@ extension Node {
         case .refused(let why):
             ranger.desk.refuse(proof.id, isFinal: isJudgeable(proof))
             note(.proofRefused(id: proof.id, why: why))
-            if let number, isJudgeable(proof) { penalise(number, because: "sent an invalid fault proof: \(why)") }
+            if let number, isJudgeable(proof) {
+                rejectReport(from: number, because: "sent an invalid fault proof: \(why)")
+            }
         }
+    }
+
+    private mutating func rejectReport(from number: PeerNumber, because reason: String) {
+        if let peer = table[number] { note(.falseReport(from: peer.address)) }
+        penalise(number, because: reason)
     }
 
     mutating func restoreFaults(from memory: NodeMemory) {

@@ -145,13 +145,14 @@ extension Node {
 
     /// Not a fault of the chain: whoever sent it is to blame (faults.md B18–B22).
     mutating func rejectUnsealed(_ block: CertifiedBlock, _ error: CertificateError, from number: PeerNumber) {
-        let height = block.block.header.number
-        let why = "block \(height) refused: \(error)"
-        note(.blockRefused(height: height, why: why))
-        ranger.reject(
-            .init(
-                height: height, block: block.block.hash, reason: "\(error)", from: table[number]?.address ?? .zero))
-        penalise(number, because: why)
+        guard case .wrongBlock = error else { return rejectSeals(of: block.block.number, error, from: number) }
+        note(.blockRefused(height: block.block.number, why: "\(error)"))
+        penalise(number, because: "block \(block.block.number) refused: \(error)")
+    }
+
+    mutating func rejectSeals(of height: Height, _ error: CertificateError, from number: PeerNumber) {
+        if let peer = table[number] { note(.sealsRejected(height: height, from: peer.address, why: "\(error)")) }
+        penalise(number, because: "sent block \(height) without valid seals: \(error)")
     }
 
     /// Executes the next sealed block, if there is one. Returns whether there was.
@@ -272,7 +273,7 @@ extension Node {
             table.raiseHead(of: number, to: certificate.height)
             seal(validated, seals)
         } catch {
-            penalise(number, because: "block \(certificate.height) announced without valid seals: \(error)")
+            rejectSeals(of: certificate.height, error, from: number)
         }
     }
 }

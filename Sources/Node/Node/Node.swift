@@ -38,6 +38,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     var faultyHeights: FaultyHeights = .init()
     var gasBudget: GasBudget = .init()
     var inclusion: InclusionTrials = .init()
+    private var tornVoteBytes: Int = 0
     var investigations = BlockInvestigations()
     var suspects: SuspectProposals = SuspectProposals()
     var previousEra: PreviousEra?
@@ -79,6 +80,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         restoreFaults(from: memory)
         for record in memory.heightRecords { faultyHeights.records[record.key] = record }
         recall(memory.proofs)
+        tornVoteBytes = memory.tornVoteBytes
         archiveGenuine(memory.archive)
         // These votes come from the disk, so they are neither stored nor relayed again.
         _ = voteQueue.takeArchived()
@@ -178,6 +180,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     }
 
     mutating func start() {
+        if tornVoteBytes > 0 { note(.voteLogRepaired(bytes: tornVoteBytes)) }
         emit(.setTimer(.maintenance, after: .zero))
         beginEra()
     }

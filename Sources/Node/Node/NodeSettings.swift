@@ -95,6 +95,8 @@ public struct NodeMemory: Sendable {
     /// The forensic archive as it was stored; its signatures are checked again.
     public var archive: [SignedVote] = []
     public var sidecars: SidecarInventory = .init()
+    /// The size of a torn record that was cut off the vote log.
+    public var tornVoteBytes: Int = 0
 
     public init(
         tail: ChainHead, votes: [VoteRecord] = [], lacksVotes: Bool = false, silentThrough: Height? = nil,

@@ -5,7 +5,7 @@ import Primitives
 import Ranger
 
 extension Note {
-    /// The note as one line of a node's log or of a simulation's trace. The lab finds some notes in logs by their text.
+    /// The note as one line of a node's log or of a simulation's trace.
     public var logText: String {
         switch self {
         case .sealed(let height, let round, let block, let transactions):
@@ -25,7 +25,10 @@ extension Note {
                 """
         case .fault(let id, let fault): return "FAULT \(id.short): \(fault)"
         case .proofRefused(let id, let why): return "rejected report \(id.short): \(why)"
-        case .blockRefused(let height, let why): return "refused block \(height): \(why)"
+        case .falseReport(let sender): return "\(sender.short) has sent a false fault report"
+        case .blockRefused(let height, let why), .sealsRejected(let height, _, let why):
+            return "refused block \(height): \(why)"
+        case .voteLogRepaired(let bytes): return "vote log tail repaired, \(bytes.counted("byte"))"
         case .peerUp(let name, let address): return "connected to \(name) (\(address.short))"
         case .peerDown(let name): return "disconnected from \(name)"
         case .peerPenalised(let address, let why): return "dropped peer \(address.short): \(why)"

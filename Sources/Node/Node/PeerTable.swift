@@ -37,6 +37,7 @@ public struct Peer: Sendable {
     var requiresToken: Bool = false
     /// Whether the log already says that its cheat codes are ignored.
     var wasRefused: Bool = false
+    var admissions: AdmissionSubscription?
     var name: String { hello?.name ?? address.short }
 }
 

@@ -5,6 +5,8 @@ public import Primitives
 public struct ConductObservation: Sendable, Hashable {
     public enum Kind: String, Sendable, CaseIterable {
         case silence, failedTurns, censorship
+        /// It says that its pool has not admitted what its blocks have left out. That is no misbehavior, unless it lies.
+        case refusal
     }
 
     public var kind: Kind
@@ -16,6 +18,8 @@ public struct ConductObservation: Sendable, Hashable {
     public var account: Address?
     public var transaction: Hash32?
     public var waitedMilliseconds: UInt64?
+    /// For a refusal: what the validator says.
+    public var reason: String?
 
     public init(_ kind: Kind) { self.kind = kind }
 
@@ -30,6 +34,9 @@ public struct ConductObservation: Sendable, Hashable {
         case .censorship:
             "left valid transactions of \(account?.hex ?? "an account") out of \(blocks.counted("block")) with room "
                 + "between heights \(since) and \(last), while they waited for up to \((waitedMilliseconds ?? 0).grouped) ms"
+        case .refusal:
+            "did not admit valid transactions of \(account?.hex ?? "an account") for \(blocks.counted("block")) "
+                + "between heights \(since) and \(last), and says: \(reason ?? "")"
         }
     }
 }

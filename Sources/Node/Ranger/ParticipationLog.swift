@@ -13,8 +13,8 @@ public struct ParticipationLog: Sendable {
         var firstRoundPreparers: Set<Address> = []
         /// An honest validator casts no vote if the quorum is faster than its own execution, but it announces the block.
         var announcers: Set<Address> = []
-        /// When each validator's proposal for round 0 arrived.
-        var proposals: [Address: Duration] = [:]
+        /// When the first proposal or prepare arrived.
+        var votingStart: Duration?
         /// Nil if the height is not to be judged.
         var sealedAt: Duration?
     }
@@ -30,10 +30,9 @@ public struct ParticipationLog: Sendable {
         let (vote, validator): (Vote, Address) = (signed.vote, signed.validator)
         entries[vote.height, default: Entry()].voters.insert(validator)
         if vote.kind == .prepare { entries[vote.height]?.preparers.insert(validator) }
-        guard vote.round == 0 else { return }
-        if vote.kind == .prepare { entries[vote.height]?.firstRoundPreparers.insert(validator) }
-        if vote.kind == .proposal, proposalTime(of: validator, at: vote.height) == nil {
-            entries[vote.height]?.proposals[validator] = now
+        if vote.kind == .prepare, vote.round == 0 { entries[vote.height]?.firstRoundPreparers.insert(validator) }
+        if vote.kind == .proposal || vote.kind == .prepare, votingStart(at: vote.height) == nil {
+            entries[vote.height]?.votingStart = now
         }
     }
 
@@ -51,9 +50,7 @@ public struct ParticipationLog: Sendable {
         (entries, eraStart) = (entries.filter { $0.key <= height }, (height + 1, now + Self.grace))
     }
 
-    public func proposalTime(of proposer: Address, at height: Height) -> Duration? {
-        entries[height]?.proposals[proposer]
-    }
+    public func votingStart(at height: Height) -> Duration? { entries[height]?.votingStart }
 
     /// Whether the block was voted on while this node listened. A block that it has only fetched comes without prepares.
     public func hasWitnessed(_ height: Height, quorum: Int = 1) -> Bool {

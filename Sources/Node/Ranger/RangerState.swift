@@ -14,25 +14,6 @@ public enum Verdict: Sendable, Hashable {
 
 /// How far a ranger trusts the chain: its own validated head, and the sealed headers it follows beyond it.
 public struct RangerState: Sendable {
-    /// Refused certificates that are remembered for people to see.
-    public static let rejectionsMax = 64
-
-    /// A block that was offered without the seals it needs: no fault of the chain, only of whoever sent it.
-    public struct Rejection: Sendable, Hashable {
-        public let height: Height
-        public let block: Hash32
-        public let reason: String
-        /// The node that offered it.
-        public let from: Address
-
-        public init(height: Height, block: Hash32, reason: String, from: Address) {
-            self.height = height
-            self.block = block
-            self.reason = reason
-            self.from = from
-        }
-    }
-
     public var archive = VoteArchive()
     public var seals: RecentSeals
     public var desk: FaultDesk
@@ -42,7 +23,6 @@ public struct RangerState: Sendable {
     public private(set) var frozen: Standstill?
     /// The newest sealed block seen, validated or not.
     public private(set) var followed: CertifiedBlock?
-    public private(set) var rejections: [Rejection] = []
 
     public init(desk: FaultDesk = FaultDesk(), seals: RecentSeals = RecentSeals()) {
         self.desk = desk
@@ -71,11 +51,6 @@ public struct RangerState: Sendable {
     public mutating func follow(_ block: CertifiedBlock, at now: Duration) {
         followed = block
         sealed(SealedHeader(block.block.header, hash: block.block.hash, certificate: block.certificate), at: now)
-    }
-
-    public mutating func reject(_ rejection: Rejection) {
-        rejections.append(rejection)
-        if rejections.count > Self.rejectionsMax { rejections.removeFirst() }
     }
 
     public func verdict(of height: Height, validatedHead: Height) -> Verdict? {

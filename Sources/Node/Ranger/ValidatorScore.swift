@@ -20,6 +20,11 @@ public struct ValidatorScore: Sendable, Hashable {
     /// Proofs of its conflicting votes.
     public var equivocations: Int = 0
     public var observed: [ConductObservation] = []
+    /// Apart from `observed`, whose readers of earlier releases do not know this kind.
+    public var refusals: [ConductObservation] = []
+    /// The latest heights of `unheard` and of `proposalsMissed`, in ascending order.
+    public var unheardHeights: [Height] = []
+    public var missedProposalHeights: [Height] = []
 
     package static let blank: ValidatorScore = .init(validator: .zero)
 
@@ -27,6 +32,7 @@ public struct ValidatorScore: Sendable, Hashable {
     public static let silentBlocksMin: Int = 8
     public static let silentTurnsMin: Int = 2
     public static let failedTurnsMin: Int = 3
+    static let listedHeightsMax: Int = 16
 }
 
 extension RangerState {
@@ -38,26 +44,28 @@ extension RangerState {
     ) -> [ValidatorScore] {
         var tallies: [Address: ConductTally] = Dictionary(uniqueKeysWithValues: members.map { ($0, ConductTally($0)) })
         let newest: Height = seals.headers.last?.height ?? 0
-        for sealed in seals.headers {
+        var lastGoodTurn: Height = 0
+        // Honest validators stop voting at an invalid block.
+        for sealed in seals.headers where sealed.height < frozen?.height ?? .max {
             let committee: Committee = committee(sealed.height, sealed.header.parentHash)
             let entry: ParticipationLog.Entry? = participation.entries[sealed.height]
-            // Honest validators stop voting at an invalid block.
             let isJudged: Bool =
-                sealed.height < min(newest, frozen?.height ?? .max)
+                sealed.height < newest
                 && participation.hasWitnessed(sealed.height, quorum: committee.quorum)
                 && entry?.sealedAt.map { now - $0 >= ParticipationLog.grace } == true
             let signers: Set<Address> = Set(sealed.certificate.signers)
             for member in committee.members {
-                tallies[member.address]?.add(sealed, signers, of: committee, entry, isJudged: isJudged)
+                tallies[member.address]?.add(
+                    sealed, signers, of: committee, entry, isJudged: isJudged, lastGoodTurn: lastGoodTurn)
             }
+            if sealed.certificate.round == 0 { lastGoodTurn = sealed.height }
         }
-        let scores: [ValidatorScore] = members.compactMap { tallies[$0]?.result }
-        // If round 0 fails for every proposer, the timeout is too short for the network.
-        let isSlow: Bool = members.allSatisfy { tallies[$0]?.hasFailedLatestTurn == true }
-        return scores.map { score in
+        return members.compactMap { tallies[$0]?.result }.map { score in
             var score: ValidatorScore = score
-            if isSlow { score.observed.removeAll { $0.kind == .failedTurns } }
-            score.observed += censorship.observations(of: score.validator, head: newest, validators: members.count)
+            let omissions: [ConductObservation] = censorship.observations(
+                of: score.validator, head: newest, validators: members.count)
+            score.observed += omissions.filter { $0.kind == .censorship }
+            score.refusals = omissions.filter { $0.kind == .refusal }
             score.equivocations = desk.equivocations(of: score.validator, from: seals.headers.first?.height ?? 0)
             return score
         }
@@ -80,17 +88,17 @@ private struct ConductTally {
         silence.blocks >= ValidatorScore.silentBlocksMin && silentTurns >= ValidatorScore.silentTurnsMin
     }
 
-    var hasFailedLatestTurn: Bool { failures.blocks > 0 }
-
     var result: ValidatorScore {
         var result: ValidatorScore = score
         result.observed = isSilent ? [silence] : failures.blocks >= ValidatorScore.failedTurnsMin ? [failures] : []
+        result.unheardHeights = score.unheardHeights.suffix(ValidatorScore.listedHeightsMax)
+        result.missedProposalHeights = score.missedProposalHeights.suffix(ValidatorScore.listedHeightsMax)
         return result
     }
 
     mutating func add(
         _ sealed: SealedHeader, _ signers: Set<Address>, of committee: Committee, _ entry: ParticipationLog.Entry?,
-        isJudged: Bool
+        isJudged: Bool, lastGoodTurn: Height
     ) {
         let (validator, height, round): (Address, Height, UInt64) = (
             score.validator, sealed.height, sealed.certificate.round
@@ -100,6 +108,7 @@ private struct ConductTally {
         if !signers.contains(validator) { (score.sealsMissed, score.lastSealMissed) = (score.sealsMissed + 1, height) }
         if (0..<min(round, UInt64(committee.count))).contains(where: proposes) {
             (score.proposalsMissed, score.lastProposalMissed) = (score.proposalsMissed + 1, height)
+            score.missedProposalHeights.append(height)
         }
         let hasVoted: Bool = signers.contains(validator) || entry?.voters.contains(validator) == true
         if hasVoted {
@@ -107,13 +116,14 @@ private struct ConductTally {
             if isSilent { failures.blocks = 0 }
             (silence.blocks, silentTurns, announced) = (0, 0, 0)
         }
-        // Only round 0 counts as a turn: a later proposer depends on the round changes of others. A proposal that other
-        // validators have prepared was acceptable, even if the round failed.
+        // Only round 0 counts as a turn: a later proposer depends on the round changes of others. A proposal that a
+        // quorum has prepared was acceptable, even if the round failed.
         let isTurn: Bool = proposes(0)
         let hasFailed: Bool =
             isTurn && round > 0
-            && entry?.firstRoundPreparers.count(where: { $0 != validator }) ?? 0 < max(1, committee.faultTolerance)
-        if isTurn, !hasFailed { failures.blocks = 0 }
+            && entry?.firstRoundPreparers.count(where: { $0 != validator }) ?? 0 < max(1, committee.quorum - 1)
+        // If round 0 has failed for everybody since its previous turn, the timeout is too short for the network.
+        if isTurn, !hasFailed || lastGoodTurn < failures.last { failures.blocks = 0 }
         guard isJudged else { return }
         score.heightsHeard += 1
         if hasFailed { failures.count(height) }
@@ -122,6 +132,7 @@ private struct ConductTally {
         if isTurn { silentTurns += 1 }
         guard isSilent || isTurn || entry?.announcers.contains(validator) != true else { return announced += 1 }
         (score.unheard, score.lastUnheard) = (score.unheard + 1, height)
+        score.unheardHeights.append(height)
         if isSilent { (score.unheard, announced) = (score.unheard + announced, 0) }
     }
 }

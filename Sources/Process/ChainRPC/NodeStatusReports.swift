@@ -3,6 +3,7 @@ import Chain
 import EthRPC
 import Health
 import NodeAPI
+import Primitives
 import RPCServer
 import Ranger
 
@@ -43,7 +44,28 @@ struct NodeStatusReports: ServerStatus {
     func writeMetrics(to text: inout MetricsText) async {
         await node(&text)
         await pool(&text)
-        write(await context.healthReport(), to: &text)
+        let verdict: NetworkVerdict = await context.verdict()
+        write(verdict.health, to: &text)
+        write(verdict.conduct, of: await context.network?.nodes() ?? [], to: &text)
+    }
+
+    private func write(_ conduct: CouncilConduct, of nodes: [NetworkNode], to text: inout MetricsText) {
+        func gauge(_ name: String, _ help: String, _ count: (ValidatorScore) -> Int) {
+            text.metric("firetower_validator_\(name)", "gauge", help)
+            for score in conduct.validators.map(\.score) {
+                let label: String = nodes.first { $0.address == score.validator }?.name ?? score.validator.hex
+                text.sample("firetower_validator_\(name)", [("validator", label)], UInt64(count(score)))
+            }
+        }
+        gauge(
+            "missed_turns", "Failed rounds in which it was the proposer, in the latest 256 blocks.", \.proposalsMissed)
+        gauge("unheard_blocks", "Heights without a message from it, in the latest 256 blocks.", \.unheard)
+        gauge("censored_blocks", "Omissions of admitted transactions, while it is reported as a censor.") {
+            $0.observed.filter { $0.kind == .censorship }.map(\.blocks).reduce(0, +)
+        }
+        gauge("refused_blocks", "Omissions of transactions that its pool has not admitted, while they are reported.") {
+            $0.refusals.map(\.blocks).reduce(0, +)
+        }
     }
 
     private func write(_ report: HealthReport, to text: inout MetricsText) {

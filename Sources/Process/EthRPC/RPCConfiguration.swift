@@ -2,6 +2,7 @@ public import Calls
 public import Chain
 public import Crypto
 package import Health
+package import NodeAPI
 public import Primitives
 public import RPCServer
 public import Validation
@@ -61,7 +62,7 @@ public struct RPCConfiguration: Sendable {
     /// Each runs the health checks of one feature.
     package var featureHealthChecks: [@Sendable (RPCContext) async -> [HealthCheck]] = []
     /// Checks all nodes of a launched network. It returns nil if this node cannot query them.
-    package var networkHealth: (@Sendable () async -> HealthReport?)?
+    package var networkHealth: (@Sendable () async -> NetworkVerdict?)?
 
     public init(port: Int, clientVersion: String, chain: ChainSpec) {
         self.init(port: port, clientVersion: clientVersion, profile: ChainProfile(chain))

@@ -56,12 +56,19 @@ package struct NetworkInquiry: Sendable {
     /// The unresolved injections first, and otherwise the latest first.
     package func injections() async throws(ChainError) -> [InjectionSummary] {
         let answers: [Answer] = try await ask { client, answer throws(ChainError) in
-            try await answer.view.readProofs(client, verify)
-            answer.records = try await client.injectionRecords(of: answer.view.address)
+            // In this order, the evidence is not older than the head and the records.
             try await answer.view.readStatus(client)
-            answer.view.scores = try await client.result(of: CouncilAPI.scores())
+            answer.records = try await client.injectionRecords(of: answer.view.address)
+            try await answer.view.readProofs(client, verify)
+            do throws(RPCClientError) {
+                answer.view.conduct = try await client.conduct(of: answer.view.address)
+                answer.view.notices =
+                    try await client.notices(after: 0)?.flatMap { $0.signs(among: members.map(\.address)) } ?? []
+            } catch {
+                throw .unavailable(reason: error.description)
+            }
         }
-        return InjectionOutcome.all(in: answers.flatMap(\.records)).map { InjectionSummary($0, answers.map(\.view)) }
+        return InjectionSummary.all(in: answers.flatMap(\.records), answers.map(\.view))
     }
 
     /// The same without their proofs. Nodes that allow no fault injection have none.
@@ -86,13 +93,13 @@ package struct NetworkInquiry: Sendable {
         }.filter { $0.skew != .zero }.map { ($0.view.name, $0.skew) }
     }
 
-    /// Whether one injection has occurred. Its summary has no proofs.
+    /// What the culprits say about one injection. Its summary has no evidence.
     package func injection(_ id: UInt64, from height: Height) async throws(ChainError) -> InjectionSummary? {
         let answers: [Answer] = try await ask { client, answer throws(ChainError) in
             answer.records = try await client.injectionRecords(of: answer.view.address, from: height)
         }
         return InjectionOutcome(answers.flatMap(\.records).filter { $0.id == id && $0.height >= height })
-            .map { InjectionSummary($0, answers.map(\.view)) }
+            .map { InjectionSummary(Judgment($0, FaultEvidence()), answers.map(\.view)) }
     }
 
     /// A node that fails counts as absent.
@@ -160,14 +167,6 @@ extension HeightView {
         do throws(RPCClientError) { faults = try await client.provenFaults() } catch {
             throw .unavailable(reason: error.description)
         }
-        for fault in try await verify(faults, client) where fault.isDrill != true {
-            var proof: ProofSummary = .init(
-                id: fault.id, rule: fault.rule, era: fault.era ?? 0, height: fault.height, block: fault.block,
-                guilty: fault.guilty)
-            (proof.expected, proof.found) = (fault.expected, fault.found)
-            (proof.headline, proof.isDiscarded) = (fault.summary ?? fault.rule, fault.isDiscarded == true)
-            proof.refutesBlock = fault.kind.refutesBlock
-            proofs.append(proof)
-        }
+        proofs = try await verify(faults, client).filter { $0.isDrill != true }.map(ProofSummary.init)
     }
 }

@@ -1,5 +1,6 @@
 import Chain
 import EthRPC
+import FaultCatalog
 import FaultProofs
 import Node
 import Primitives
@@ -24,6 +25,7 @@ final class Board: Sendable {
         var atHand: [BlockAtHand] = []
         var faults: FaultList
         var penalisedPeers = 0
+        var notices: NoticeList = .init()
         /// The last block below a fork; nil where there is none.
         var trusted: Height?
         /// The overrides that no block up to `head` has applied, in ascending order of id.
@@ -129,7 +131,10 @@ final class Board: Sendable {
 
     var penalisedPeers: Int { state.withLock { $0.penalisedPeers } }
 
-    func add(_ note: Note) {
+    var notices: NoticeList { state.withLock { $0.notices } }
+
+    func add(_ note: Note, noticing sign: FaultSign?) {
+        if let sign { state.withLock { $0.notices.add(sign, at: WallClock.milliseconds) } }
         switch note {
         case .peerPenalised: state.withLock { $0.penalisedPeers += 1 }
         case .stopped(let height, let stop) where stop.cause == .fork: state.withLock { $0.trusted = height }

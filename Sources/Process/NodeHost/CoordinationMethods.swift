@@ -21,7 +21,7 @@ extension RPCMethod {
 
 extension Coordinator {
     var methods: [RPCMethod] {
-        [.position { await self.report(on: $0) }, waitMethod, changeMethod, flushMethod, explainMethod]
+        [.position { await self.report(on: $0) }, waitMethod, changeMethod, flushMethod] + incidentMethods
     }
 
     private func report(on request: PositionRequest) async -> PositionReport {

@@ -2,6 +2,7 @@ import Chain
 import Configuration
 import Coordination
 import EthRPC
+import FaultCatalog
 import IncidentClient
 import Incidents
 import JSON
@@ -67,7 +68,9 @@ extension Coordinator {
         repeat {
             let summary: InjectionSummary? = try await inquire { try await $0.injection(id, from: height) }
             if let reason = summary?.reason { throw .server("the fault did not occur: \(reason)") }
-            guard let outcome = summary?.outcome, outcome.hasOccurred, !outcome.isAwaitingReports else { continue }
+            guard let outcome = summary?.judgment.outcome, outcome.hasOccurred, !outcome.isAwaitingReports else {
+                continue
+            }
             guard let rule = outcome.unmatchedRules.first else { return }
             throw .server("the fault did not occur: the rule \(rule.path) never matched")
         } while await poll.next()

@@ -1,6 +1,7 @@
 import Chain
 import Configuration
 import EthRPC
+import FaultCatalog
 import Incidents
 import Logging
 import Misconduct
@@ -36,12 +37,12 @@ extension Host {
     }
 
     /// - Returns: How many injections were withdrawn. A skewed clock counts as one, and so does each released blob.
-    func callOff() -> Int {
+    func callOff(_ id: UInt64?) -> Int {
         let before: [Injection] = waitingInjections
-        let released: Int = byzantine.withheldSidecars.count
-        withdrawOrders()
+        let released: Int = id == nil ? byzantine.withheldSidecars.count : 0
+        withdrawOrders(id)
         let withdrawn: [Injection] = before.filter { !waitingInjections.contains($0) }
-        let wasSkewed: Bool = clockSkew != .zero
+        let wasSkewed: Bool = id == nil && clockSkew != .zero
         if wasSkewed { setClockSkew(.zero) }
         // A repeating injection can be waiting for two turns.
         return Set(withdrawn.map(\.id)).subtracting([0]).count + withdrawn.count { $0.id == 0 } + (wasSkewed ? 1 : 0)
@@ -66,7 +67,7 @@ extension Host {
     /// The first block of its chain that this node has accepted as a colluder, and that is proven invalid.
     var firstInvalidHeight: Height? {
         injectionRecords.filter { record in
-            record.level == "S" && record.status == .applied && !record.isDiscarded
+            record.level == .sealed && record.status == .applied && !record.isDiscarded
                 && record.blocks.contains { byzantine.hasProof(against: $0, at: record.height) }
         }.map(\.height).min()
     }

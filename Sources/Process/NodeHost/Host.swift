@@ -169,8 +169,8 @@ actor Host {
     }
 
     /// Forgets every order to misbehave that has not begun.
-    func withdrawOrders() {
-        perform(byzantine.callOff(at: uptime))
+    func withdrawOrders(_ id: UInt64?) {
+        perform(byzantine.callOff(id, at: uptime))
     }
 
     /// Forgets every order to misbehave. Their records stay.
@@ -239,7 +239,7 @@ actor Host {
         case .cancelTimer(let timer): timers.cancel(timer)
         case .note(let note):
             log.write(note, isInLongSync: isSaidToSync && node.syncTimePerBlock != nil)
-            board.add(note)
+            board.add(note, noticing: node.notice(of: note))
             announce(note)
             consensusEvents.notify()
             if case .stopped = note, let recovery { Task { await recovery.recover() } }

@@ -1,9 +1,13 @@
 import Calls
 import Chain
+import ChainClient
+import Configuration
 import Coordination
 import EthRPC
 import EthereumChain
+import FaultCatalog
 import Incidents
+import JSON
 import Logging
 import Misconduct
 import Network
@@ -20,13 +24,14 @@ struct HostTestnet: TestnetService {
     /// How many blocks are searched for a transaction to replay.
     private static let replaySearchMax: Int = 10_000
 
-    func faultCatalogue() async -> [FaultDescription] {
-        Injection.Fault.builtIn.map { fault in
-            FaultDescription(
-                name: fault.rawValue, id: fault.catalogueID, levels: fault.levels.map(FaultLevel.init),
-                rounds: fault.rounds, deed: fault.deed.rawValue, summary: fault.summary,
-                observable: fault.observable)
-        }
+    func faultFiles() -> Result<[FaultDescription], FaultRefusal> {
+        Result {
+            try ShippedFile.all.filter { $0.directory == "faults" }.map { file in
+                let settings: FaultSettings = try JSONValue(settings: Bytes(file.text.utf8), file: file.name)
+                    .valuesByPath
+                return FaultDescription(name: file.name, row: try FaultDefinition(settings).row(named: file.name))
+            }
+        }.mapError { FaultRefusal($0.readableDescription) }
     }
 
     func inject(_ request: FaultRequest, at height: Height) async -> Result<ScheduledFault, FaultRefusal> {
@@ -70,7 +75,7 @@ struct HostTestnet: TestnetService {
         }
     }
 
-    func callOff() async -> Int { await host.callOff() }
+    func callOff(_ id: UInt64?) async -> Int { await host.callOff(id) }
 
     func holdDrill() async -> FaultRefusal? { await host.planDrill().map { FaultRefusal($0) } }
 
@@ -99,7 +104,7 @@ struct HostTestnet: TestnetService {
 
 extension Injection {
     init(_ request: FaultRequest, at height: Height) throws(FaultRefusal) {
-        guard let fault = Fault(rawValue: request.fault) else {
+        guard let fault = FaultKind(rawValue: request.fault) else {
             throw FaultRefusal("unknown fault \(request.fault): see `firetower inject --list` or testnet_listFaults")
         }
         var settings: FaultSettings = request.edits
@@ -112,7 +117,7 @@ extension Injection {
             throw FaultRefusal("invalid fault: \(path): expected an address; only commands and scenarios take a name")
         }
         self.init(
-            fault: fault, level: request.level.map(Level.init) ?? custom?.level ?? fault.levels[0],
+            fault: fault, level: request.level ?? custom?.level ?? fault.levels[0],
             height: height, round: request.round, actor: request.actor, seed: request.seed, custom: custom)
         guard fault == .censorship || request.account == nil && request.censors.isEmpty else {
             throw FaultRefusal("only censorship takes an account and censors")
@@ -123,36 +128,10 @@ extension Injection {
     }
 }
 
-extension Injection.Level {
-    init(_ level: FaultLevel) {
-        switch level {
-        case .proposal: self = .proposal
-        case .sealed: self = .sealed
-        case .gossip: self = .ranger
-        case .fork: self = .fork
-        case .conduct: self = .conduct
-        case .availability: self = .availability
-        }
-    }
-}
-
-extension FaultLevel {
-    init(_ level: Injection.Level) {
-        switch level {
-        case .proposal: self = .proposal
-        case .sealed: self = .sealed
-        case .ranger: self = .gossip
-        case .fork: self = .fork
-        case .conduct: self = .conduct
-        case .availability: self = .availability
-        }
-    }
-}
-
 extension ScheduledFault {
     init(_ injection: Injection) {
         self.init(
-            fault: injection.fault.rawValue, level: FaultLevel(injection.level), height: injection.height,
+            fault: injection.fault.rawValue, level: injection.level, height: injection.height,
             round: injection.round, seed: injection.seed, actor: injection.actor)
     }
 }

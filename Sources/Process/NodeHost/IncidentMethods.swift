@@ -10,10 +10,16 @@ import RPCServer
 import Waiting
 
 extension Coordinator {
-    var explainMethod: RPCMethod {
-        .asking(IncidentAPI.explain) { height throws(RPCError) in
-            try await self.inquire { try await $0.explanation(of: height) }
-        }
+    var incidentMethods: [RPCMethod] {
+        [
+            .asking(IncidentAPI.explain) { height throws(RPCError) in
+                try await self.inquire { try await $0.explanation(of: height) }
+            },
+            .asking(IncidentAPI.notices) { number, droppedPeers, all in
+                self.host.board.notices.reports(
+                    after: number ?? 0, droppedPeers: droppedPeers == true, all: all == true)
+            },
+        ]
     }
 
     var injectionMethods: [RPCMethod] {

@@ -1,7 +1,7 @@
 package import Chain
 package import ChainClient
 package import EthRPC
-package import Health
+import Health
 import JSON
 package import NodeAPI
 package import Primitives
@@ -36,7 +36,7 @@ package protocol LaunchedNetwork: NetworkService {
     /// The methods by which commands learn about the network.
     var methods: [RPCMethod] { get }
     /// The verdict of `status`. Nil if this node cannot even query itself, so that silence says nothing about the others.
-    func health() async -> HealthReport?
+    func health() async -> NetworkVerdict?
 }
 
 extension NetworkNode {

@@ -175,7 +175,7 @@ package struct NodeDisk {
             if opening.presence == .fresh { try opening.log.restart(with: []) }
             try FileManager.default.removeItem(atPath: mark)
         }
-        if opening.bytesCut > 0 { log.warning("vote log tail repaired, \(opening.bytesCut.counted("byte"))") }
+        memory.tornVoteBytes = Int(opening.bytesCut)
         do {
             memory.votes = try opening.records.map { try VoteRecord(rlp: $0.payload) }
         } catch {

@@ -10,9 +10,11 @@ extension Logger {
             case .sealed, .contractSaid, .peerUp, .peerDown, .syncing: .info
             case .roundChanged, .votesAgain, .rolledBack: .notice
             case .proposalRefused, .conflict, .proofRefused, .peerPenalised, .votesLost, .keyClash,
-                .unrequestedOverride, .blobs, .remark:
+                .unrequestedOverride, .blobs, .remark, .voteLogRepaired:
                 .warning
-            case .blockRefused: .error
+            case .blockRefused, .sealsRejected: .error
+            // The peer is penalized with the reason.
+            case .falseReport: .debug
             case .fault, .halted, .stopped: .critical
             }
         log(level: level, "\(note.logText)")

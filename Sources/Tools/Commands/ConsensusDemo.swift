@@ -2,6 +2,7 @@ import ArgumentParser
 import ChainAccess
 import ChainClient
 import Configuration
+import FaultCatalog
 import IncidentClient
 import Incidents
 import Lab
@@ -179,17 +180,17 @@ struct ConsensusDemo {
 
     /// Runs the trial of `inject --wait`, and checks how many validators it convicts.
     @discardableResult
-    private func inject(_ fault: Injection.Fault, convicting count: Int) async throws -> FaultAnswer {
+    private func inject(_ fault: FaultKind, convicting count: Int) async throws -> FaultAnswer {
         // A node that lags behind would miss its part in the fault.
         try await network.barrier()
         var order: FaultOrder = .init(
-            fault: fault.rawValue, level: nil, node: Self.culprit, height: .ahead(2), round: nil, seed: 0)
+            fault: fault, level: nil, node: Self.culprit, height: .ahead(2), round: nil, seed: 0)
         if fault == .censorship {
             try order.censor(nil, by: [], in: network)
             order.height = .ahead(1)
         }
         show("inject \(fault.rawValue)\(order.node.map { " --node \($0)" } ?? "") --wait")
-        let lookout: FaultLookout = try await .init(for: fault, at: fault.levels[0].rawValue, in: network)
+        let lookout: FaultLookout = try await .init(for: fault, at: nil, in: network)
         var trial: FaultTrial = .init(
             order, observers: try lookout.observers, requirement: .any, patience: Self.timeout)
         if fault == .censorship { trial.allowForCensorship(in: network, sendingTransfers: true) }

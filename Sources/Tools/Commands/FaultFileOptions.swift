@@ -1,5 +1,6 @@
 import ArgumentParser
 import Configuration
+import FaultCatalog
 import Launcher
 import Misconduct
 import Scenarios
@@ -46,12 +47,12 @@ struct FaultFileOptions: ParsableArguments {
 
     private static func settings(named name: String?, seed: UInt64) throws(FaultFileError) -> FaultSettings {
         if name == "random" { return FaultDefinition(drawnFrom: seed).tolerantSettings }
-        guard let fault = name.flatMap(Injection.Fault.init), fault != .custom else { return [:] }
+        guard let fault = name.flatMap(FaultKind.init), fault != .custom else { return [:] }
         guard var settings = Injection(fault: fault, level: fault.levels[0], height: 1, seed: seed).definition?.settings
         else {
             throw FaultFileError("", "\(fault.rawValue) is not an edit of a block, so it has no file")
         }
-        (settings["name"], settings["summary"]) = (fault.rawValue, fault.summary)
+        (settings["name"], settings["summary"]) = (fault.rawValue, fault.row.summary)
         return settings
     }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ChainAccess
 import Configuration
+import FaultCatalog
 import FaultProofs
 import IncidentClient
 import Incidents
@@ -50,13 +51,13 @@ struct FaultListCommand: AsyncParsableCommand {
         get throws {
             guard expect != ["none"] else { return [] }
             return try expect.map { name in
-                guard let fault = Injection.Fault(rawValue: name) else {
+                guard let fault = FaultKind(rawValue: name) else {
                     let file: FaultFile? = try FaultFile.shipped.first { $0.name == name }.map(FaultFile.init)
                     if case let rule = file?.settings["expect.rule"] ?? name, ProvenFault.rules.contains(rule) {
                         return ExpectedFault(
                             name: name, proofs: FaultProof.Kind.allCases.map { .init($0, rules: [rule]) })
                     }
-                    let hint = nearest(to: name, among: Injection.Fault.builtIn.map(\.rawValue))
+                    let hint = nearest(to: name, among: FaultKind.builtIn.map(\.rawValue))
                     throw ValidationError(
                         "--expect: expected `none` or fault names, found \(name)"
                             + (hint.map { "; did you mean \($0)?" } ?? ""))
@@ -236,7 +237,7 @@ struct FaultVerdict {
 /// A fault or a rule that `--expect` names.
 struct ExpectedFault {
     let name: String
-    let proofs: [Injection.Fault.ProofSort]
+    let proofs: [FaultRow.ProofSort]
     /// Whether the flag may come of this fault.
     fileprivate func fits(_ flag: FaultLab.Flag) -> Bool {
         proofs.contains { $0.fits(kind: flag.fault.kind.name, rule: flag.fault.rule) }

@@ -17,7 +17,7 @@ final class HostNeighbours: LaunchedNetwork {
     private let dataDirectory: String
     private let hosted: HostedCommands
     private let commands: CommandRun?
-    private let healthChecks: SharedWork<HealthReport?> = SharedWork()
+    private let healthChecks: SharedWork<NetworkVerdict?> = SharedWork()
 
     init(_ own: OwnNetwork, _ settings: NodeConfiguration) {
         (self.own, service, dataDirectory) = (own, RosterService(own, settings), settings.dataDirectory)
@@ -84,11 +84,12 @@ final class HostNeighbours: LaunchedNetwork {
     /// Longer than for `status`, because dashboards and metrics also ask while the machine is overloaded.
     private static let silenceMax: Duration = .seconds(4)
 
-    func health() async -> HealthReport? {
+    func health() async -> NetworkVerdict? {
         await healthChecks.result { [self] in
             guard let view = try? own.view() else { return nil }
             let health: NetworkHealth = await NetworkHealth(of: view, silenceMax: Self.silenceMax)
-            return health.statuses.contains { $0.node.name == name && $0.height != nil } ? health.report : nil
+            return health.statuses.contains { $0.node.name == name && $0.height != nil }
+                ? (health.report, health.condition.conduct) : nil
         }
     }
 

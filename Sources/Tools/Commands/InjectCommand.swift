@@ -1,6 +1,7 @@
 import ArgumentParser
 import ChainClient
 import Configuration
+import FaultCatalog
 import FaultProofs
 import IncidentClient
 import Incidents
@@ -86,10 +87,12 @@ struct InjectCommand: AsyncParsableCommand {
 
     @OptionGroup var options: NetworkOptions
 
-    private var name: String? { fault ?? (edits.isGiven ? Injection.Fault.custom.rawValue : nil) }
+    private var name: String? { fault ?? (edits.isGiven ? FaultKind.custom.rawValue : nil) }
+
+    private var isRandom: Bool { fault == "random" && !edits.isGiven }
 
     func validate() throws {
-        guard edits.file == nil || name == Injection.Fault.custom.rawValue else {
+        guard edits.file == nil || name == FaultKind.custom.rawValue else {
             throw ValidationError("expected either a fault name or --file")
         }
         guard [dryRun, printsFile, wait != nil].count(where: \.self) <= (name == nil && wait == nil ? 0 : 1) else {
@@ -102,7 +105,7 @@ struct InjectCommand: AsyncParsableCommand {
             throw ValidationError("--wait: expected more than 0")
         }
 
-        guard account == nil || name == Injection.Fault.censorship.rawValue else {
+        guard account == nil || name == FaultKind.censorship.rawValue else {
             throw ValidationError("--account is only for censorship")
         }
         guard require == nil || wait != nil else { throw ValidationError("--require needs --wait") }
@@ -115,17 +118,15 @@ struct InjectCommand: AsyncParsableCommand {
             guard !json else {
                 return sayJSON(
                     .array(
-                        Injection.Fault.builtIn.map {
+                        FaultKind.builtIn.map {
                             [
                                 "name": .string($0.rawValue), "levels": .texts($0.levels.map(\.rawValue)),
-                                "summary": .string($0.summary),
+                                "summary": .string($0.row.summary),
                             ]
                         }))
             }
-            let files: [FaultLab.Kind] = try ShippedFault.all().map {
-                FaultLab.Kind(name: $0.name, levels: $0.levels.map(\.rawValue), proof: $0.rule, summary: $0.summary)
-            }
-            for line in Reports.faultKinds(Injection.Fault.builtIn.map(FaultLab.Kind.init) + files) { say(line) }
+            let files: [FaultDescription] = try ShippedFault.all().map { FaultDescription(name: $0.name, row: $0.row) }
+            for line in Reports.faultKinds(FaultDescription.builtIn + files) { say(line) }
         } else if callOff {
             try await cancel()
         } else if status {
@@ -153,10 +154,12 @@ struct InjectCommand: AsyncParsableCommand {
         guard !injections.isEmpty else { return say("No running node knows of an injection.") }
         var table: Table = Table("FAULT", "LEVEL", "BLOCK", "CULPRITS", "RESULT")
         for summary in injections {
-            let injection: InjectionRecord = summary.outcome.injection
-            let culprits: String = summary.culprits.isEmpty ? "-" : summary.culprits.joined(separator: ", ")
+            let injection: InjectionRecord = summary.injection
+            let all: [String] = summary.culprits + summary.silenced.map { "\($0) (stays silent)" }
+            let culprits: String = all.isEmpty ? "-" : all.joined(separator: ", ")
             table.add(
-                WatchFrame.cut(summary.name, Self.valueLengthMax), injection.level, "\(injection.height)", culprits,
+                WatchFrame.cut(summary.name, Self.valueLengthMax), injection.level?.rawValue ?? "",
+                "\(injection.height)", culprits,
                 summary.text)
         }
         for line in table.lines { say(line) }
@@ -165,7 +168,7 @@ struct InjectCommand: AsyncParsableCommand {
     private func cancel() async throws {
         let network: any NetworkView = try await options.open()
         let count: UInt64 = try await FaultLab(network).callOff()
-        let underWay: [InjectionSummary] = try await FaultLab(network).inquiry().injections().filter(\.outcome.isArmed)
+        let underWay: [InjectionSummary] = try await FaultLab(network).inquiry().injections().filter(\.judgment.isArmed)
         let absent: [String] = network.record.council.filter { network.presence(of: $0) != .running }.map(\.name)
         guard !json else {
             return sayJSON([
@@ -174,7 +177,7 @@ struct InjectCommand: AsyncParsableCommand {
         }
         say(count == 0 ? "no pending fault to cancel" : "cancelled \(count.counted("fault"))")
         for summary in underWay {
-            say("a turn of \(summary.outcome.injection.fault) has already begun, and may still occur")
+            say("a turn of \(summary.injection.fault) has already begun, and may still occur")
         }
         if count > 0 || !underWay.isEmpty, !absent.isEmpty {
             say("not reached, so not told: \(absent.joined(separator: ", ")); cancel again after their return")
@@ -189,7 +192,8 @@ struct InjectCommand: AsyncParsableCommand {
         let scheduled = try await FaultLab(network).inject(order)
         guard !json else {
             let receipt: InjectionReceipt = .init(
-                fault: name, level: scheduled.level, height: scheduled.height, round: scheduled.round, id: scheduled.id)
+                fault: name, level: scheduled.level.rawValue, height: scheduled.height, round: scheduled.round,
+                id: scheduled.id)
             return sayJSON(receipt.json)
         }
         say(Self.announcement(fault, order.custom, scheduled))
@@ -208,7 +212,7 @@ struct InjectCommand: AsyncParsableCommand {
         let proof =
             fault.isProvable
             ? "\(network.command("faults")) lists the fault proof"
-            : "\(network.command("logs")) shows what the nodes report (this fault produces no proof)"
+            : "\(network.command("inject --status")) shows what the nodes report (this fault produces no proof)"
         say(lookout.caution ?? "\(network.command("watch")) shows when the fault is detected, and \(proof)")
     }
 
@@ -216,19 +220,20 @@ struct InjectCommand: AsyncParsableCommand {
     private static let valueLengthMax: Int = 66
 
     private static func announcement(
-        _ fault: Injection.Fault, _ custom: FaultDefinition?, _ scheduled: FaultLab.Scheduled
+        _ fault: FaultKind, _ custom: FaultDefinition?, _ scheduled: FaultLab.Scheduled
     ) -> String {
         let place =
             scheduled.isAtOnce
             ? "now" : "at block \(scheduled.height)\(scheduled.mayMove ? " or later" : ""), round \(scheduled.round)"
-        let summary: String = custom?.summary ?? custom?.derivedSummary(valueLengthMax: valueLengthMax) ?? fault.summary
+        let summary: String =
+            custom?.summary ?? custom?.derivedSummary(valueLengthMax: valueLengthMax) ?? fault.row.summary
         return WatchFrame.cut("\(custom?.name ?? fault.rawValue) \(place): \(summary)", .max)
     }
 
-    private func known(_ name: String) throws(TestnetError) -> Injection.Fault {
-        if let fault = Injection.Fault(rawValue: name) { return edits.isGiven ? .custom : fault }
+    private func known(_ name: String) throws(TestnetError) -> FaultKind {
+        if let fault = FaultKind(rawValue: name) { return edits.isGiven ? .custom : fault }
         if name == "random" || FaultFile.shipped.contains(where: { $0.name == name }) { return .custom }
-        let names: [String] = Injection.Fault.builtIn.map(\.rawValue) + FaultFile.shipped.map(\.name)
+        let names: [String] = FaultKind.builtIn.map(\.rawValue) + FaultFile.shipped.map(\.name)
         let hint: String =
             name.contains { "./".contains($0) }
             ? "pass a fault file as `--file \(Invocation.quoted(name))`; "
@@ -237,18 +242,20 @@ struct InjectCommand: AsyncParsableCommand {
         throw TestnetError.operation("unknown fault \(name)", reason: "\(hint)`\(list)` lists all faults")
     }
 
-    private static let levelCodes = [
-        "sealed": "S", "proposal": "P", "fork": "F", "gossip": "G", "conduct": "C", "availability": "A",
-    ]
+    /// The level that --level gives by name or by code, in any letter case.
+    private func chosenLevel(of fault: FaultKind) throws(TestnetError) -> FaultLevel? {
+        guard let level else { return nil }
+        if let known = FaultLevel(named: level.lowercased()) ?? FaultLevel(named: level.uppercased()) { return known }
+        throw .operation(
+            "cannot inject \(fault.rawValue)", reason: "level: expected \(FaultLevel.format.expected), found \(level)")
+    }
 
-    /// The code of the level that --level gives by name or by code.
-    private var levelCode: String? { level.map { Self.levelCodes[$0.lowercased()] ?? $0.uppercased() } }
-
-    private func order(of fault: Injection.Fault, in network: any NetworkView) throws(TestnetError) -> FaultOrder {
+    private func order(of fault: FaultKind, in network: any NetworkView) throws(TestnetError) -> FaultOrder {
         let custom: FaultDefinition? =
             fault == .custom ? try edits.definition(named: name, seed: seed, level: level, in: network) : nil
+        let chosen: FaultLevel? = custom == nil ? try chosenLevel(of: fault) : custom?.level
         var order: FaultOrder = FaultOrder(
-            fault: fault.rawValue, level: custom?.level.rawValue ?? levelCode, node: node,
+            fault: fault, level: chosen, node: node,
             height: height?.wish ?? custom?.height.flatMap(HeightWish.init) ?? .ahead(2), round: round, seed: seed)
         (order.custom, order.repeats) = (custom, repeats)
         guard fault == .censorship else { return order }
@@ -265,14 +272,12 @@ struct InjectCommand: AsyncParsableCommand {
         return order
     }
 
-    private func prepare(_ name: String) async throws -> (Injection.Fault, FaultOrder, any NetworkView, FaultLookout) {
-        let (fault, network): (Injection.Fault, any NetworkView) = try await (known(name), options.open())
+    private func prepare(_ name: String) async throws -> (FaultKind, FaultOrder, any NetworkView, FaultLookout) {
+        let (fault, network): (FaultKind, any NetworkView) = try await (known(name), options.open())
         try await network.awaitReplacedPods(of: node?.split(separator: ",").map(String.init) ?? [])
-        let order: FaultOrder = try order(of: fault, in: network)
-        var lookout: FaultLookout = try await FaultLookout(
-            for: fault, at: order.level ?? fault.levels[0].rawValue, in: network)
-        lookout.custom = order.custom
-        return (fault, order, network, lookout)
+        var order: FaultOrder = try order(of: fault, in: network)
+        if isRandom { order = try await FaultLab(network).buildable(order, keepingLevel: level != nil) }
+        return (fault, order, network, try await FaultLookout(for: fault, at: order.level, in: network))
     }
 
     private func preview(_ name: String) async throws {
@@ -303,6 +308,7 @@ struct InjectCommand: AsyncParsableCommand {
             var trial = FaultTrial(
                 order, observers: try lookout.observers, requirement: requirement, patience: patience)
             if fault == .censorship { trial.allowForCensorship(in: network, sendingTransfers: account == nil) }
+            trial.isRandom = isRandom
             let isQuiet = json
             let result = await untilInterrupted { [trial] () async -> Result<FaultAnswer, TestnetError> in
                 do throws(TestnetError) {
@@ -333,13 +339,6 @@ struct RequirementArgument: ExpressibleByArgument {
     init?(argument: String) {
         guard let requirement = DetectionRequirement(rawValue: argument) else { return nil }
         self.requirement = requirement
-    }
-}
-
-extension FaultLab.Kind {
-    fileprivate init(_ fault: Injection.Fault) {
-        let proof = fault.proofs.first.map { $0.kind.name + ($0.rules.count == 1 ? " \($0.rules[0])" : "") }
-        self.init(name: fault.rawValue, levels: fault.levels.map(\.rawValue), proof: proof, summary: fault.summary)
     }
 }
 

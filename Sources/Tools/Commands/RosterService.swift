@@ -2,7 +2,6 @@ import ChainClient
 import Configuration
 import Crypto
 import JSON
-import LabRunner
 import Launcher
 import NodeAPI
 import Primitives
@@ -41,7 +40,6 @@ final class RosterService: Sendable {
             .asking(ReplacedFault.method) { id throws(RPCError) in
                 try await Self.served { try ReplacedFault.served(id, by: self.network.members) }
             },
-            .immediate(LoggedNotice.method) { LoggedNotice.recent(after: $0 ?? 0, droppedPeers: $1 == true) },
             .asking(RosterAPI.publicKey) { _ throws(RPCError) in
                 try await Self.served { try NodeKeyFile.read(self.settings.keyPath).publicKey.bytes }
             },

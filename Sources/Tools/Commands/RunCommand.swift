@@ -74,6 +74,5 @@ extension NodeConfiguration {
 struct ErrorStream: TextOutputStream, Sendable {
     mutating func write(_ text: String) {
         Console.complain(text)
-        LoggedNotice.record(text)
     }
 }

@@ -76,21 +76,13 @@ struct Comparison {
     // MARK: Whatever is expected
 
     var accusationsOfTheHonest: [String] {
-        var reasons: [String] = []
-        for flag in seen.flags {
-            for guilty in flag.guilty where !isCulprit(guilty, of: flag) {
-                let name = seen.name(of: guilty) ?? "\(guilty)"
-                reasons.append("\(flag.node) accuses \(name), which is honest: \(flag.kind) \(flag.rule)")
-            }
-            if flag.guilty.isEmpty {
-                reasons.append("\(flag.node) reports a fault with no guilty validator: \(flag.kind) \(flag.rule)")
-            }
+        let accusations: [String] = seen.unexplainedAccusations.map { flag, accused in
+            "\(flag.node) accuses \(seen.name(of: accused) ?? "\(accused)"), which is honest: \(flag.kind) \(flag.rule)"
         }
-        return reasons.distinct
-    }
-
-    private func isCulprit(_ address: Address, of flag: Observations.Flag) -> Bool {
-        seen.name(of: address).map(culprits.contains) == true || seen.admits(flag, address)
+        let empty: [String] = seen.flags.filter(\.guilty.isEmpty).map {
+            "\($0.node) reports a fault with no guilty validator: \($0.kind) \($0.rule)"
+        }
+        return (accusations + empty).distinct
     }
 
     /// Flags whose proof shows nothing.

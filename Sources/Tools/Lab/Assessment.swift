@@ -104,7 +104,7 @@ public struct Finding: Sendable, Hashable {
     public var isDetection: Bool {
         guard outcome == .met else { return false }
         return switch expectation.what {
-        case .flagged, .reportRejected, .score, .roundChange, .dropped, .refused, .notice, .standstill: true
+        case .flagged, .detected, .score, .roundChange, .dropped, .refused, .notice, .standstill: true
         case .nothingFlagged, .progress, .fork, .alive, .feature: false
         }
     }

@@ -1,4 +1,3 @@
-import Incidents
 import Primitives
 
 // One expectation after the other.
@@ -67,7 +66,7 @@ extension Comparison {
                 return late("no fork was seen", from: effect, within: span)
             }
             return Answer(.met, [Finding.Detection(by: "lab", after: max(.zero, fork.at - effect))])
-        case .reportRejected(let scope): return rejected(by: scope, act, from: effect, within: span)
+        case .detected: return detected(act, from: effect, within: span)
         case .score(let score, let subject, let least):
             return scored(score, subject, least, act, from: effect, within: span)
         case .roundChange:
@@ -84,20 +83,7 @@ extension Comparison {
             return isHolding ? held(checks, from: effect, for: span) : reached(checks, from: effect, within: span)
         case .alive(let node, let growthMax): return alive(node, growthMax, act, from: effect, for: span)
         case .notice(let notice, let scope, let subject):
-            let subjects = addresses(of: subject, act)
-            // The blob of an earlier injection is no sign of this one.
-            let ownBlocks: [Hash32]? = act.fault == nil ? nil : seen.outcome(of: act)?.blocks ?? []
-            return awaited(by: scope, from: effect, within: span) { name in
-                let lifetime = seen.lifetime(of: name, atStep: act.step)
-                // A node that has stopped following reports it once, and stays stopped during later steps.
-                let since = notice == .stoppedFollowing ? fault(before: act).at : act.at
-                let said = seen.notices.first {
-                    $0.node == name && $0.notice == notice && $0.at >= since && lifetime.contains($0.at)
-                        && (subject == .anybody || $0.about.map(subjects.contains) ?? false)
-                        && $0.block.flatMap { ownBlocks?.contains($0) } != false
-                }
-                return said.map { .at($0.at) } ?? .notYet("\(name) did not report \(notice.rawValue)")
-            }
+            return noticed(notice, by: scope, about: subject, act, from: effect, within: span)
         }
     }
 
@@ -167,66 +153,6 @@ extension Comparison {
     }
 
     private func highest(before act: Observations.Act) -> Height { seen.highest(atStep: act.step, until: act.at) }
-
-    private func rejected(
-        by scope: Expectation.Scope, _ act: Observations.Act, from effect: Duration, within span: Duration
-    ) -> Answer {
-        awaited(by: scope, from: effect, within: span) { name in
-            let lifetime = seen.lifetime(of: name, atStep: act.step, spansRollbacks: true)
-            let all = seen.rejections.filter { $0.node == name && lifetime.contains($0.at) }
-            let before = all.last { $0.at < act.at }
-            let after = all.first {
-                $0.at >= act.at && $0.reports > before?.reports ?? 0 && $0.peers > before?.peers ?? 0
-            }
-            return after.map { .at($0.at) } ?? .notYet("\(name) did not reject a report and penalise its sender")
-        }
-    }
-
-    private func scored(
-        _ score: Expectation.Score, _ subject: Expectation.Subject, _ least: UInt64, _ act: Observations.Act,
-        from effect: Duration, within span: Duration
-    ) -> Answer {
-        let subjects = addresses(of: subject, act)
-        guard subject != .anybody else { return Answer(.failed("a score needs a specific node, not \"anybody\"")) }
-        // Whoever has no name yet may still say that it took part.
-        guard !subjects.isEmpty else { return late("no node confirmed that it took part", from: effect, within: span) }
-        return awaited(by: .everyRanger, from: effect, within: span) { name in
-            var latest = Duration.zero
-            let lifetime = seen.lifetime(of: name, atStep: act.step)
-            for address in subjects {
-                let all = seen.scores.filter {
-                    $0.node == name && $0.score == score && $0.about == address && lifetime.contains($0.at)
-                }
-                // A restarted node computes some scores from its stored blocks, so it does not start at 0.
-                let before = all.last { $0.at < act.at } ?? (lifetime.start == nil ? nil : all.first)
-                let rises = Self.rises(all.filter { $0.at >= act.at }, since: before, faultHeight: act.height)
-                guard let hit = rises.first(where: { $0.count >= least }) else {
-                    return .notYet("\(name) counts \(rises.last?.count ?? 0) \(score.rawValue), expected \(least)")
-                }
-                latest = max(latest, hit.at)
-            }
-            return .at(latest)
-        }
-    }
-
-    /// For each reading, a lower bound of the misses since `before`.
-    ///
-    /// The count alone is not enough: an old miss can leave the node's window while a new one enters it.
-    private static func rises(
-        _ readings: [Observations.Score], since before: Observations.Score?, faultHeight: Height?
-    ) -> [(at: Duration, count: UInt64)] {
-        let (baseline, first) = (before?.count ?? 0, faultHeight ?? before?.last.map { $0 + 1 } ?? 0)
-        var missed: [Height] = []
-        return readings.map { reading in
-            let growth = reading.count - min(reading.count, baseline)
-            guard let last = reading.last else { return (reading.at, growth) }
-            // A node takes a miss back if the vote arrives late.
-            while let newest = missed.last, newest >= last { missed.removeLast() }
-            guard last >= first else { return (reading.at, 0) }
-            missed.append(last)
-            return (reading.at, max(growth, UInt64(missed.count)))
-        }
-    }
 
     private func turnedAway(
         _ what: Expectation.What, _ step: Int, from effect: Duration, within span: Duration

@@ -1,3 +1,4 @@
+public import FaultCatalog
 public import Primitives
 
 /// Something done to a network on purpose.
@@ -5,7 +6,7 @@ public enum Disruption: Sendable, Hashable {
     /// Nothing: for watching the network as it is.
     case nothing
     /// A fault inside nodes, by its name for `testnet_inject`.
-    case inject(fault: String, level: Level, by: Culprit)
+    case inject(fault: String, level: FaultLevel, by: Culprit)
     /// Sets a node's clock ahead, or behind if the duration is negative.
     case skew(String, by: Duration)
     /// Cancels the injections that have not begun, and corrects all clocks.

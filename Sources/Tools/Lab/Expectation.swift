@@ -1,3 +1,4 @@
+public import FaultCatalog
 import Primitives
 
 /// What must be seen after a disruption.
@@ -22,10 +23,10 @@ public struct Expectation: Sendable, Hashable {
         case standstill(by: Scope)
         /// Two nodes have different blocks at one height.
         case fork
-        /// These nodes reject a report and penalise who sent it.
-        case reportRejected(by: Scope)
+        /// Every honest ranger has a proof or a sign of the injected fault, as `Judgment` sees it.
+        case detected
         /// Every honest ranger counts at least so many of these against each of the subjects.
-        case score(Score, of: Subject, atLeast: UInt64)
+        case score(ScoreKind, of: Subject, atLeast: UInt64)
         /// Every honest ranger sees a block that was sealed after round 0: the disruption's, or any after it.
         case roundChange
         /// The node ends every connection of the disruption's clients.
@@ -35,7 +36,7 @@ public struct Expectation: Sendable, Hashable {
         /// The disruption's clients are refused at least once with each of these codes (JSON-RPC's or HTTP's).
         case refused(codes: [Int64])
         /// These nodes say so.
-        case notice(Notice, by: Scope, about: Subject)
+        case notice(NoticeKind, by: Scope, about: Subject)
         /// A condition that a feature checks. It must hold for the whole span if `isHolding`, and otherwise once.
         case feature(FeatureTerm, isHolding: Bool)
     }
@@ -72,43 +73,6 @@ public struct Expectation: Sendable, Hashable {
         case atLeast(Int)
         /// So many of the culprits together, over all the ranger's faults that match.
         case together(Int)
-    }
-
-    public enum Score: String, Sendable, Hashable, CaseIterable {
-        /// Certificates without its seal: a quorum suffices, so whoever is last misses some.
-        case missingSeals = "missing-seals"
-        /// Heights at which nothing of it was heard.
-        case unheard
-        /// Rounds that it should have led and that led to nothing.
-        case missedProposals = "missed-proposals"
-        /// Its blocks that had room for a waiting transaction, once there are enough for a report.
-        case censorship
-    }
-
-    /// What nodes say of themselves and of others, in the log or by JSON-RPC.
-    public enum Notice: String, Sendable, Hashable, CaseIterable {
-        /// Somebody else uses a node's key.
-        case keyClash = "key-clash"
-        /// The vote log ended in a torn record, which was cut.
-        case voteLogRepaired = "vote-log-repaired"
-        /// The node follows the chain no further, since a bad block was sealed.
-        case stoppedFollowing = "stopped-following"
-        /// A proposal was refused.
-        case proposalRefused = "proposal-refused"
-        /// A certificate had too few seals.
-        case tooFewSeals = "too-few-seals"
-        /// A block has an override that no client requested.
-        case unrequestedOverride = "unrequested-override"
-        /// A peer was disconnected for a wrong blob that nobody had signed.
-        case blobRejected = "blob-rejected"
-        /// No peer delivers a blob of a sealed block.
-        case blobUnavailable = "blob-unavailable"
-        /// The blobs that were unavailable have arrived.
-        case blobArrived = "blob-arrived"
-        /// A peer was disconnected for an invalid message.
-        case peerDropped = "peer-dropped"
-
-        public var isAboutBlobs: Bool { self == .blobRejected || self == .blobUnavailable || self == .blobArrived }
     }
 
     /// Nodes from whom something is expected.
@@ -156,7 +120,8 @@ extension Expectation.What: CustomStringConvertible {
         case .progress(let blocks, let scope): "\(blocks.counted("new block")) on \(scope)"
         case .standstill(let scope): "no new block on \(scope)"
         case .fork: "two blocks at one height"
-        case .reportRejected(let scope): "\(scope) rejected the report and penalised its sender"
+        case .detected: "every ranger detects the fault"
+        case .notice(.reportRejected, let scope, _): "\(scope) rejected the report and penalised its sender"
         case .score(let score, _, let least): "every ranger counts \(least) \(score.rawValue)"
         case .roundChange: "a block is sealed after a round change"
         case .dropped: "the node closes every client connection"

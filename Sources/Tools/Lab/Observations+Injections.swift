@@ -1,3 +1,4 @@
+import FaultProofs
 public import Incidents
 public import Primitives
 
@@ -44,9 +45,9 @@ extension Observations {
             }
             guard outcome.isPlaced else { continue }
             (act.height, act.culprits, act.isConfirmed) = (
-                height, outcome.culprits.compactMap(name), outcome.hasOccurred
+                height, outcome.culprits.compactMap(name), outcome.hasOccurred || judgment(of: act)?.hasOccurred == true
             )
-            act.missed = outcome.miss.map { naming("\($0.node.short): \($0.reason)") }
+            act.missed = act.isConfirmed ? nil : outcome.miss.map { naming("\($0.node.short): \($0.reason)") }
             act.effect = act.effect ?? act.sightings.first { ($0.height, $0.round) >= (height, act.round ?? 0) }?.at
             // An automatic recovery can be faster than the runner.
             if outcome.hasOccurred, outcome.isDiscarded { act.effect = act.effect ?? now }
@@ -63,12 +64,14 @@ extension Observations {
         (outcome(of: act)?.unmatchedRules ?? []).map { naming("\($0.path) at \($0.node.short)") }.distinct.sorted()
     }
 
-    /// Whether the node has recorded that it misbehaved where the flag says so, for this run or for another command.
-    func admits(_ flag: Flag, _ node: Address) -> Bool {
-        records.contains { record in
-            record.node == node && record.hasMisbehaved && record.culprits?.contains(node) != false
-                && (record.forgesHeights || record.height == flag.height) && record.era ?? flag.era == flag.era
+    /// Each validator that a flag accuses, although no order of this run or of another command explains that.
+    public var unexplainedAccusations: [(flag: Flag, accused: Address)] {
+        let culprits: [Address] = acts.flatMap(\.culprits).compactMap(address)
+        let others: [(flag: Flag, accused: Address)] = flags.flatMap { flag in
+            flag.guilty.filter { !culprits.contains($0) }.map { (flag, $0) }
         }
+        let orders: [InjectionOutcome] = others.isEmpty ? [] : InjectionOutcome.all(in: records)
+        return others.filter { flag, accused in !orders.contains { $0.excuses(accused, for: flag.summary) } }
     }
 }
 
@@ -97,6 +100,17 @@ extension Observations.Act {
 
 extension Observations.Flag {
     public var summary: ProofSummary {
-        ProofSummary(id: id, rule: rule, era: era, height: height, block: block, guilty: guilty)
+        var summary: ProofSummary = .init(
+            id: id, kind: FaultProof.Kind.allCases.first { $0.name == kind } ?? .pair, rule: rule, era: era,
+            height: height, block: block, guilty: guilty)
+        summary.isSealed = isSealed
+        return summary
+    }
+
+    public init(_ proof: ProofSummary, heldBy node: String, at time: Duration) {
+        self.init(
+            node: node, at: time, id: proof.id, kind: proof.kind.name, rule: proof.rule, height: proof.height,
+            block: proof.block, guilty: proof.guilty)
+        (era, isSealed) = (proof.era, proof.isSealed)
     }
 }

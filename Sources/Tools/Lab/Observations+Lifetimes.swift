@@ -3,13 +3,11 @@ public import Primitives
 // A node loses its counters when it restarts, and must find its proofs again. So what it has shown belongs to one process.
 // A rollback has the same effect on every node: it computes its scores again, and follows the chain again.
 extension Observations {
-    /// A step has started a new process for a node.
+    /// A step has started a new process for a node, or rolled its chain back.
     struct Start: Sendable, Hashable {
         let node: String
         let step: Int
         let at: Duration
-        /// The process is still the same, but its chain was rolled back.
-        var isRollback = false
     }
 
     /// A step has rolled the chain back.
@@ -31,8 +29,8 @@ extension Observations {
     }
 
     /// The process that `node` has once `step` is executed. By default, its latest process.
-    func lifetime(of node: String, atStep step: Int = .max, spansRollbacks: Bool = false) -> Lifetime {
-        let starts = starts.filter { $0.node == node && !(spansRollbacks && $0.isRollback) }
+    func lifetime(of node: String, atStep step: Int = .max) -> Lifetime {
+        let starts = starts.filter { $0.node == node }
         return Lifetime(start: starts.last { $0.step <= step }, end: starts.first { $0.step > step }?.at)
     }
 

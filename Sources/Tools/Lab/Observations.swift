@@ -73,6 +73,7 @@ public struct Observations: Sendable, Hashable {
         public let block: Hash32
         public let guilty: [Address]
         public var era: UInt64 = 0
+        public var isSealed: Bool = false
         /// How many rollbacks of this run came before it was seen.
         fileprivate(set) var rollbacks: Int = 0
 
@@ -117,53 +118,6 @@ public struct Observations: Sendable, Hashable {
         public init(node: String, at: Duration, height: Height, hash: Hash32, round: UInt64, sealers: [Address]) {
             (self.node, self.at, self.height, self.hash) = (node, at, height, hash)
             (self.round, self.sealers) = (round, sealers)
-        }
-    }
-
-    /// A count that a node keeps about somebody.
-    public struct Score: Sendable, Hashable {
-        public let node: String
-        public let at: Duration
-        public let score: Expectation.Score
-        public let about: Address
-        /// Over a sliding window of blocks, so it can also fall.
-        public let count: UInt64
-        /// The newest height that is counted. Nil if there is none, or the node does not report it.
-        public let last: Height?
-
-        public init(
-            node: String, at: Duration, score: Expectation.Score, about: Address, count: UInt64, last: Height? = nil
-        ) {
-            (self.node, self.at, self.score, self.about) = (node, at, score, about)
-            (self.count, self.last) = (count, last)
-        }
-    }
-
-    /// How many reports and peers a node has turned away.
-    public struct Rejections: Sendable, Hashable {
-        public let node: String
-        public let at: Duration
-        public let reports: UInt64
-        public let peers: UInt64
-
-        public init(node: String, at: Duration, reports: UInt64, peers: UInt64) {
-            (self.node, self.at, self.reports, self.peers) = (node, at, reports, peers)
-        }
-    }
-
-    /// Something that a node said.
-    public struct Notice: Sendable, Hashable {
-        public let node: String
-        public let at: Duration
-        public let notice: Expectation.Notice
-        /// Set if it is about the blobs of one block.
-        public let block: Hash32?
-        public let about: Address?
-
-        public init(node: String, at: Duration, notice: Expectation.Notice, about: Address? = nil, block: Hash32? = nil)
-        {
-            self.block = block
-            (self.node, self.at, self.notice, self.about) = (node, at, notice, about)
         }
     }
 
@@ -219,7 +173,6 @@ public struct Observations: Sendable, Hashable {
         case blocks
         case flags
         case scores
-        case rejections
         case notices
         case memory
     }
@@ -240,9 +193,11 @@ public struct Observations: Sendable, Hashable {
     /// Repetitions that a node dropped before the runner fetched them.
     public var droppedProofs: Set<Hash32> = []
     public private(set) var blocks: [Block] = []
-    public private(set) var scores: [Score] = []
-    public private(set) var rejections: [Rejections] = []
-    public private(set) var notices: [Notice] = []
+    public internal(set) var signs: [Sign] = []
+    var knownSigns: Set<SignKey> = []
+    /// The latest of each node.
+    var conduct: [NodeConduct] = []
+    private(set) var heads: [Address: Height] = [:]
     public private(set) var clients: [Clients] = []
     public private(set) var memory: [Memory] = []
     public private(set) var readings: [Reading] = []
@@ -297,7 +252,8 @@ extension Observations {
     /// Notes that `step` has rolled every node back to block `height`. No discarded block may be told afterwards.
     public mutating func tellRollback(to height: Height, byStep step: Int) {
         add(Rollback(step: step, height: height), to: \.rollbacks)
-        for node in nodes { add(Start(node: node.name, step: step, at: now, isRollback: true), to: \.starts) }
+        (heads, conduct) = (heads.mapValues { min($0, height) }, [])
+        for node in nodes { add(Start(node: node.name, step: step, at: now), to: \.starts) }
     }
 
     public mutating func tell(_ flag: Flag) {
@@ -306,6 +262,7 @@ extension Observations {
         var flag: Flag = flag
         flag.rollbacks = rollbacks.count
         add(flag, to: \.flags)
+        if acts.contains(where: { !$0.isConfirmed }) { followInjections() }
     }
 
     public mutating func tell(_ proof: Proof) {
@@ -322,39 +279,7 @@ extension Observations {
             if known.hash == block.hash { return }
         }
         add(block, to: \.blocks)
-    }
-
-    /// Keeps the scores that changed, except during the wait for an injected fault, which can be long.
-    public mutating func tell(_ score: Score) {
-        if let act = acts.last, act.effect == nil { return }
-        let known = scores.last { $0.node == score.node && $0.score == score.score && $0.about == score.about }
-        if let known, (known.count, known.last) == (score.count, score.last),
-            lifetime(of: score.node).contains(known.at)
-        {
-            return
-        }
-        add(score, to: \.scores)
-    }
-
-    public mutating func tell(_ rejections: Rejections) {
-        let known = self.rejections.last { $0.node == rejections.node }
-        if let known, (known.reports, known.peers) == (rejections.reports, rejections.peers),
-            lifetime(of: known.node).contains(known.at)
-        {
-            return
-        }
-        add(rejections, to: \.rejections)
-    }
-
-    /// Keeps the first of its kind in each step.
-    public mutating func tell(_ notice: Notice) {
-        let lifetime = lifetime(of: notice.node)
-        let isOld = isKnown(notices) {
-            $0.node == notice.node && $0.notice == notice.notice && $0.about == notice.about && $0.block == notice.block
-                && lifetime.contains($0.at) && $0.at > acts.last?.at ?? .seconds(-1)
-        }
-        guard !isOld else { return }
-        add(notice, to: \.notices)
+        if let node = address(of: block.node) { heads[node] = block.height }
     }
 
     public mutating func tell(_ report: Clients) {

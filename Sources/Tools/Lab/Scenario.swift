@@ -1,3 +1,4 @@
+public import FaultCatalog
 public import Primitives
 
 /// One run of the lab: a network, what is done to it, and what must be seen.
@@ -11,7 +12,7 @@ public struct Scenario: Sendable, Hashable {
     public var summary: String
     /// The fault of the catalogue that is shown, and at which of its levels. Nil if it is about no single fault.
     public var fault: String?
-    public var level: Level?
+    public var level: FaultLevel?
     /// The validators of the genesis.
     public var council: Int
     public var rangers: Int
@@ -28,7 +29,7 @@ public struct Scenario: Sendable, Hashable {
     public var settings: NetworkSettings?
 
     public init(
-        name: String, summary: String, fault: String?, level: Level?, council: Int = 4, rangers: Int = 2,
+        name: String, summary: String, fault: String?, level: FaultLevel?, council: Int = 4, rangers: Int = 2,
         blockTime: Duration = .seconds(1), seed: UInt64 = 1, traffic: Traffic = .none, steps: [Step],
         patience: Duration = Self.usualPatience
     ) {

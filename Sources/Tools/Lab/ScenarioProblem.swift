@@ -1,7 +1,9 @@
+public import FaultCatalog
+
 /// Why a scenario makes no sense, found before anything is started.
 public enum ScenarioProblem: Error, Sendable, Hashable, CustomStringConvertible {
     case unknownFault(String)
-    case levelNotOfFault(level: Level, fault: String, known: [Level])
+    case levelNotOfFault(level: FaultLevel, fault: String, known: [FaultLevel])
     case unknownNode(String, step: Int, known: [String])
     case outOfRange(what: String, expected: ClosedRange<Int>, found: Int)
     /// Nothing would be shown.
@@ -115,11 +117,11 @@ extension Expectation {
             if case .node(let name) = subject { [name] } else { [] }
         }
         return switch what {
-        case .progress(_, let scope), .standstill(let scope), .reportRejected(let scope): names(scope)
+        case .progress(_, let scope), .standstill(let scope): names(scope)
         case .score(_, let subject, _): names(subject)
         case .alive(let name, _): [name]
         case .notice(_, let scope, let subject): names(scope) + names(subject)
-        case .flagged, .nothingFlagged, .fork, .roundChange, .dropped, .refused, .feature: []
+        case .flagged, .detected, .nothingFlagged, .fork, .roundChange, .dropped, .refused, .feature: []
         }
     }
 }

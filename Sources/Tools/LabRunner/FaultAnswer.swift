@@ -1,4 +1,5 @@
 internal import Configuration
+public import FaultCatalog
 public import Incidents
 public import JSON
 public import Lab
@@ -8,7 +9,9 @@ public import Primitives
 
 /// Who noticed a fault that was committed on purpose, when, and by which proof.
 public struct FaultAnswer: Sendable {
-    public let fault: String
+    public let fault: FaultKind
+    /// That of its fault file, or else of the fault.
+    private let name: String
     public let scheduled: FaultLab.Scheduled
     public let assessment: Assessment
     public let requirement: DetectionRequirement
@@ -30,7 +33,7 @@ public struct FaultAnswer: Sendable {
     /// By name, the nodes that those convict.
     private let accused: [String]
     /// How it shows where there is no proof.
-    private let signs: [Expectation.What]
+    private let signs: [FaultSign.Kind]
     /// By name, who say that they committed it.
     private let culprits: [String]
     /// Those of `missing` that were not running.
@@ -48,18 +51,20 @@ public struct FaultAnswer: Sendable {
         isStuck: Bool, isInterrupted: Bool
     ) {
         (fault, self.scheduled, self.isInterrupted) = (trial.order.fault, scheduled, isInterrupted)
-        (requirement, patience) = (trial.requirement, trial.patience)
+        (requirement, patience, name) = (trial.requirement, trial.patience, trial.order.custom?.name ?? fault.rawValue)
         let assessments = trial.observers.map {
-            assess(trial.scenario(scheduled, seenBy: $0), seen, observers: $0.names)
+            assess(trial.scenario(scheduled), seen, observers: $0)
         }
         assessment = assessments.first { $0.findings.contains { !$0.detections.isEmpty } } ?? assessments[0]
         let act = seen.act(of: 0)
-        let outcome: InjectionOutcome? = seen.trialOutcome
+        let judgment: Judgment? = act.flatMap { seen.judgment(of: $0, hasTimedOut: !isInterrupted) }
+        let outcome: InjectionOutcome? = judgment?.outcome
+        verdict = judgment?.verdict ?? .armed
         (self.outcome, height) = (outcome, act?.height ?? scheduled.height)
         let verified: [Observations.Flag] = seen.flags.filter { flag in
             seen.proofs.contains { $0.id == flag.id && $0.refusal == nil }
         }
-        ownFlags = verified.filter { outcome?.covers($0.summary) == true }
+        ownFlags = verified.filter { flag in judgment?.proofs.contains { $0.proof.id == flag.id } == true }
         let earlier: [Address] = (outcome?.missedAttempts ?? []).flatMap { attempt in
             verified.filter { attempt.covers($0.summary) }.flatMap(\.guilty)
         }
@@ -68,7 +73,8 @@ public struct FaultAnswer: Sendable {
         unmatchedRules = act.map(seen.unmatchedRules) ?? []
         (expectsNothing, hasOccurred) = (
             trial.order.custom?.expectedRule == "none"
-                || trial.order.custom?.mayBeHarmless == true && trial.order.custom?.expectedRule == nil
+                || (trial.isRandom || trial.order.custom?.mayBeHarmless == true)
+                    && trial.order.custom?.expectedRule == nil
                     && outcome?.isHarmless == true,
             act?.isConfirmed == true && !isStuck && !isInterrupted
         )
@@ -81,16 +87,16 @@ public struct FaultAnswer: Sendable {
         let culprits = act?.culprits ?? []
         self.culprits = culprits
         let detectors = firsts.map(\.by)
-        let expected = rangers.isEmpty ? trial.observers[0].names : rangers
+        let expected = rangers.isEmpty ? trial.observers[0] : rangers
         missing = expected.filter { !culprits.contains($0) && !detectors.contains($0) }
         stopped = missing.filter { seen.address(of: $0) == nil }
         isRequirementMet = trial.requirement.isMet(by: detectors, rangers: rangers.filter { !culprits.contains($0) })
-        signs = assessment.findings.filter { !$0.detections.isEmpty }.map(\.expectation.what)
+        signs = firsts.isEmpty ? [] : (judgment?.signs ?? []).map(\.sign.kind).distinct
         if !firsts.isEmpty {
             absence = nil
         } else if isStuck {
             absence = "no new block was sealed" + (seen.blocks.map(\.height).max().map { " after \($0)" } ?? "")
-        } else if let account = trial.order.censorship?.account, outcome?.isArmed == true, !hasOccurred, !isInterrupted
+        } else if let account = trial.order.censorship?.account, judgment?.isArmed == true, !hasOccurred, !isInterrupted
         {
             absence =
                 seen.blocks.isEmpty
@@ -99,15 +105,10 @@ public struct FaultAnswer: Sendable {
             let unreported: String? =
                 isInterrupted
                 ? nil : "\(culprits.isEmpty ? "the nodes" : culprits.enumeration) did not report it in time"
-            absence = act?.isConfirmed == false ? act?.missed ?? unreported : nil
+            absence =
+                act?.isConfirmed == false
+                ? act?.missed ?? judgment?.miss.map { "\($0.node.short): \($0.reason)" } ?? unreported : nil
         }
-        let isUnavailable: Bool = signs.contains {
-            if case .notice(.blobUnavailable, _, _) = $0 { true } else { false }
-        }
-        let detection: InjectionOutcome.Detection? =
-            !firsts.isEmpty
-            ? (assessment.isProven ? .proof : isUnavailable ? .unavailableBlob : .sign) : isInterrupted ? nil : .nothing
-        verdict = outcome?.verdict(given: ownFlags.map(\.summary), after: detection) ?? .armed
     }
 
     /// Whether the required nodes detected the fault, and no honest node was accused.
@@ -134,7 +135,9 @@ public struct FaultAnswer: Sendable {
             )
         }
         if hasOccurred, height != scheduled.height { lines.append("It occurred at block \(height).") }
-        if expectsNothing, isAsExpected { return ["As expected, nobody was accused within \(patience.text)."] }
+        if expectsNothing, isAsExpected, verdict != .harmless || scheduled.level == .conduct {
+            return ["As expected, nobody was accused within \(patience.text)."]
+        }
         if expectsNothing, !detections.isEmpty { lines.append("The fault file expects that nobody is accused.") }
         if detections.isEmpty {
             lines += silence(in: network)
@@ -143,8 +146,7 @@ public struct FaultAnswer: Sendable {
             lines.append("Detected by \(times.enumeration).")
             let running = missing.filter { !stopped.contains($0) }
             let isUnsealedBlob: Bool =
-                scheduled.level == Level.proposal.rawValue && verdict == .observed
-                && Injection.Fault(rawValue: fault)?.withholdsBlob == true
+                scheduled.level == .proposal && fault.row.observers == .validatorsIfProposed
             if isUnsealedBlob {
                 lines.append("Rangers cannot detect it, because they fetch only the blobs of sealed blocks.")
             } else if !running.isEmpty {
@@ -169,14 +171,16 @@ public struct FaultAnswer: Sendable {
             let show = network.command("faults show \(first.id.hex.prefix(10))")
             lines.append("Convicted: \(convicted.enumeration). \(show) explains it.")
         } else {
-            lines += signs.compactMap { $0.trace(of: culprits.enumeration) }
+            lines += signs.map {
+                "There is no fault proof, so nobody is convicted. The nodes \($0.text(about: culprits.enumeration))."
+            }
             if !convicted.isEmpty { lines.append("Convicted for an earlier attempt: \(convicted.enumeration).") }
         }
-        if hasOccurred, fault == Injection.Fault.censorship.rawValue {
+        if hasOccurred, fault == .censorship {
             lines.append(
                 "It lasts until \(network.command("inject --cancel")). \(network.command("status")) shows the reports.")
         }
-        if hasOccurred, scheduled.level == Level.availability.rawValue {
+        if hasOccurred, scheduled.level == .availability {
             lines.append("The chain stays live. \(network.command("inject --cancel")) releases the real blob.")
         }
         lines += assessment.unreadProofs.map { "Could not verify the result: \($0), because no node returned it." }
@@ -197,10 +201,11 @@ public struct FaultAnswer: Sendable {
                 ? lines + ["It is still armed; cancel it with \(network.command("inject --cancel"))."] : lines
         }
         switch verdict {
-        case .harmless where scheduled.level == Level.conduct.rawValue:
+        case .harmless where scheduled.level == .conduct:
             return ["The rules were harmless: nothing invalid was sent, so there was nothing to detect."]
         case .harmless: return ["The edit was harmless: block \(height) is valid, so there was nothing to detect."]
-        case .provenOtherwise:
+        case .observed, .unavailable: return ["The fault was detected, but not within \(patience.text)."]
+        case .proven, .provenOtherwise:
             let proofs: [String] = ownFlags.map { Reports.proofName(kind: $0.kind, rule: $0.rule) }.distinct
             let wanted: String = outcome?.injection.expectedRule.map { "; the fault file expects \($0)" } ?? ""
             return [
@@ -216,7 +221,7 @@ public struct FaultAnswer: Sendable {
     /// Times in milliseconds since the fault.
     public var json: JSONValue {
         [
-            "fault": .string(fault), "level": .string(scheduled.level),
+            "fault": .string(fault.rawValue), "name": .string(name), "level": .string(scheduled.level.rawValue),
             "height": .integer(Int64(clamping: height)), "round": .integer(Int64(clamping: scheduled.round)),
             "noticed": .bool(isNoticed), "interrupted": .bool(isInterrupted),
             "asExpected": .bool(isAsExpected), "unmatchedRules": .array(unmatchedRules.map { .string($0) }),
@@ -233,34 +238,5 @@ public struct FaultAnswer: Sendable {
             "unreadProofs": .texts(assessment.unreadProofs),
             "didNotHappen": absence.map { .string($0) } ?? .null,
         ]
-    }
-}
-
-extension Expectation.What {
-    /// What is left of a fault that cannot be proven.
-    fileprivate func trace(of culprits: String) -> String? {
-        switch self {
-        case .notice(.tooFewSeals, _, _):
-            "There is no fault proof, because a block without enough seals is not evidence: the rangers rejected it "
-                + "and disconnected its sender, \(culprits)."
-        case .notice(.proposalRefused, _, _):
-            "There is no fault proof: the validators rejected the proposal."
-        case .notice(.peerDropped, _, _):
-            "There is no fault proof: the validators rejected an invalid message and disconnected its sender, \(culprits)."
-        case .notice(.unrequestedOverride, _, _):
-            "There is no fault proof, because any override is valid on a development chain: the rangers logged it."
-        case .notice(.blobUnavailable, _, _):
-            "The blob is unavailable. Withholding cannot be proven, so nobody is accused."
-        case .notice(.blobRejected, _, _):
-            "There is no fault proof, because nobody signed the wrong blob: the nodes disconnected its sender."
-        case .score(.censorship, _, _):
-            "There is no fault proof, because censorship cannot be proven: the rangers report \(culprits)."
-        case .score:
-            "There is no fault proof, because silence cannot be proven: it counts against the score of \(culprits)."
-        case .reportRejected:
-            "There is no valid fault proof: the nodes rejected the forged proofs and disconnected their "
-                + "sender, \(culprits)."
-        default: nil
-        }
     }
 }

@@ -1,7 +1,8 @@
 internal import ChainClient
 internal import Configuration
+internal import FaultCatalog
 internal import Incidents
-public import Lab
+internal import Lab
 public import Launcher
 internal import Misconduct
 internal import Primitives
@@ -11,26 +12,19 @@ internal import Waiting
 /// A fault that is committed in a network that runs already, and who notices it: what `inject --wait` does, with the
 /// lab's own watch and judgement.
 public struct FaultTrial: Sendable {
-    /// Nodes that can detect the fault in the same way.
-    public struct Observers: Sendable {
-        let names: [String]
-        /// What they show when they have detected it. Any one of these is enough.
-        let signs: [Expectation.What]
-
-        public init(_ names: [String], signs: [Expectation.What]) { (self.names, self.signs) = (names, signs) }
-    }
-
     let order: FaultOrder
-    /// The trial waits for the first group. A later group counts only if no earlier one has detected the fault.
-    let observers: [Observers]
+    /// The names of the nodes that can detect it. The trial waits for the first group. A later group counts only if no earlier one has detected the fault.
+    let observers: [[String]]
     let requirement: DetectionRequirement
     /// How long after the fault somebody may notice it.
     private(set) var patience: Duration
     /// Whether the trial sends the transactions that are to be censored.
     private var sendsTransfers: Bool = false
+    /// Whether the user has not chosen the edit, so that a valid block is no failure.
+    package var isRandom: Bool = false
 
     /// - Precondition: `observers` is not empty.
-    public init(_ order: FaultOrder, observers: [Observers], requirement: DetectionRequirement, patience: Duration) {
+    public init(_ order: FaultOrder, observers: [[String]], requirement: DetectionRequirement, patience: Duration) {
         precondition(!observers.isEmpty, "a trial needs observers")
         (self.order, self.observers, self.requirement, self.patience) = (order, observers, requirement, patience)
     }
@@ -53,12 +47,7 @@ public struct FaultTrial: Sendable {
     private static let lookInterval = Duration.milliseconds(20)
 
     private var needsCounts: Bool {
-        observers.flatMap(\.signs).contains { sign in
-            switch sign {
-            case .score, .reportRejected: true
-            default: false
-            }
-        }
+        order.fault.row.signs.contains { if case .score = $0 { true } else { false } }
     }
 
     /// Orders the fault and watches until everybody who can has noticed, or it is too late for that.
@@ -99,7 +88,7 @@ public struct FaultTrial: Sendable {
                         }
                     }
                 }
-                let isStuck = await watch(scenario(scheduled, seenBy: observers[0]), network, notebook)
+                let isStuck = await watch(scenario(scheduled), network, notebook)
                 let isInterrupted = Task.isCancelled
                 var seen = await ProofReader(network: network, notebook: notebook).run()
                 await seen.readRecordsOfAccused(among: nodes, of: network)
@@ -118,7 +107,7 @@ public struct FaultTrial: Sendable {
         in network: any NetworkView, _ notebook: LabNotebook
     ) async throws(TestnetError) -> FaultLab.Scheduled {
         // What was there before must be known, or it would be taken for what comes of the fault.
-        let oracles: [Observations.Oracle] = [.flags, .notices] + (needsCounts ? [.scores, .rejections] : [])
+        let oracles: [Observations.Oracle] = [.flags, .notices] + (needsCounts ? [.scores] : [])
         await wait(notebook, atMost: Self.readingDeadline) { seen in
             seen.nodes.allSatisfy { node in
                 oracles.allSatisfy { oracle in
@@ -138,16 +127,16 @@ public struct FaultTrial: Sendable {
         return scheduled
     }
 
-    /// The trial as a scenario of one step, which expects the signs of `group`.
-    func scenario(_ scheduled: FaultLab.Scheduled, seenBy group: Observers) -> Scenario {
-        let level = Level(rawValue: scheduled.level) ?? .conduct
+    /// The trial as a scenario of one step.
+    func scenario(_ scheduled: FaultLab.Scheduled) -> Scenario {
+        let (name, level): (String, FaultLevel) = (order.fault.rawValue, scheduled.level)
         return Scenario(
-            name: order.fault, summary: "", fault: order.fault, level: level, seed: order.seed,
+            name: name, summary: "", fault: name, level: level, seed: order.seed,
             steps: [
                 Scenario.Step(
                     .height(scheduled.height, round: scheduled.round),
-                    .inject(fault: order.fault, level: level, by: .proposer),
-                    expecting: group.signs.map { Expectation($0, within: patience) })
+                    .inject(fault: name, level: level, by: .proposer),
+                    expecting: [Expectation(.detected, within: patience)])
             ])
     }
 
@@ -157,10 +146,13 @@ public struct FaultTrial: Sendable {
         var (isStuck, attempts): (Bool, Int) = (false, 0)
         await wait(notebook, atMost: nil) { seen in
             attempts = seen.missedAttemptCount
-            let findings = findings(ofStep: 0, of: scenario, seen, observers: observers[0].names)
-            guard !findings.contains(where: { $0.outcome == .met }), findings.contains(where: \.isOpen) else {
-                return true
-            }
+            let findings = findings(ofStep: 0, of: scenario, seen, observers: observers[0])
+            // One rejection ends a round, so other validators may never see the fault.
+            let isRejected: Bool =
+                scenario.level != .availability && findings.contains { !$0.detections.isEmpty && $0.flags.isEmpty }
+                && !needsCounts && seen.nodes.allSatisfy { !$0.isRanger || !observers[0].contains($0.name) }
+                && order.fault.row.observers != .everyNode
+            guard !isRejected, findings.contains(where: \.isOpen) else { return true }
             let isDown = !seen.nodes.contains { network.exists($0.name) }
             if seen.act(of: 0)?.effect == nil {
                 // Censorship occurs only if the account sends something.
@@ -206,8 +198,8 @@ extension Observations {
     /// False once a quorum has sealed the fault.
     fileprivate var needsMoreBlocks: Bool {
         guard let outcome = trialOutcome else { return true }
-        return !outcome.needsRecovery
-            && !(outcome.injection.level == Level.availability.rawValue && outcome.hasOccurred)
+        let isSealed: Bool = outcome.injection.level.map { $0.haltsChain || $0.needsQuorum } == true
+        return !isSealed || !outcome.hasOccurred || outcome.isHarmless || outcome.isDiscarded
     }
 
     fileprivate var missedAttemptCount: Int { trialOutcome?.missedAttempts.count ?? 0 }
@@ -216,7 +208,7 @@ extension Observations {
     fileprivate var hasNothingToDetect: Bool {
         guard let outcome = trialOutcome else { return false }
         let isAccepted: Bool =
-            outcome.isHarmless && outcome.injection.level != Level.conduct.rawValue
+            outcome.isHarmless && outcome.injection.level != .conduct
             && blocks.contains { outcome.blocks.contains($0.hash) }
         // A file that expects no accusation asks to watch for one.
         return outcome.miss != nil || isAccepted && outcome.injection.expectedRule != "none"

@@ -1,6 +1,7 @@
 import ChainAccess
 import ChainClient
 import Configuration
+import FaultCatalog
 import IncidentClient
 import Incidents
 import Lab
@@ -11,7 +12,8 @@ import Primitives
 extension Observations.Act {
     mutating func arm(_ order: FaultOrder, as scheduled: FaultLab.Scheduled) {
         arm(
-            order.fault, id: scheduled.id, height: scheduled.height, round: scheduled.round, actor: scheduled.actor,
+            order.fault.rawValue, id: scheduled.id, height: scheduled.height, round: scheduled.round,
+            actor: scheduled.actor,
             isFlexible: order.height.isFlexible)
         isAtAnyHeight = order.custom?.forgesHeights == true
         // A ranger needs no turn: it lies at once.
@@ -20,17 +22,17 @@ extension Observations.Act {
 }
 
 extension Observations {
-    /// A proof can be read before the record of its culprit, and would then look like an accusation of an honest node.
+    /// A proof can be read before the order of another command, and would then look like an accusation of an honest node.
     mutating func readRecordsOfAccused(among nodes: [NodeRecord], of network: any NetworkView) async {
-        let accused: Set<Address> = Set(flags.flatMap(\.guilty))
-        for node in nodes
-        where accused.contains(node.address) && !acts.contains(where: { $0.culprits.contains(node.name) }) {
+        var failures: [String] = []
+        for node in nodes where !unexplainedAccusations.isEmpty {
             let client: RPCClient = network.client(node, timeout: LabWatch.patience)
             defer { client.close() }
             do throws(ChainError) { tell(try await client.injectionRecords(of: node.address), of: node.address) } catch
             {
-                trouble("cannot read the injections of \(node.name): \(error)")
+                failures.append("cannot read the injections of \(node.name): \(error)")
             }
         }
+        if !unexplainedAccusations.isEmpty { for failure in failures { trouble(failure) } }
     }
 }

@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import Configuration
+internal import FaultCatalog
 internal import Lab
 internal import Launcher
 internal import Misconduct
@@ -191,12 +192,15 @@ struct LabHands: Sendable {
     // MARK: Faults inside nodes
 
     private func inject(
-        _ fault: String, _ level: Lab.Level, by culprit: Disruption.Culprit, at moment: Scenario.Moment,
+        _ fault: String, _ level: FaultLevel, by culprit: Disruption.Culprit, at moment: Scenario.Moment,
         _ act: inout Observations.Act
     ) async throws(TestnetError) {
+        guard let fault = FaultKind(rawValue: fault) else {
+            throw .operation("unknown fault \(fault)", reason: "`inject --list` lists all faults")
+        }
         let next = notebook.observations.nextFaultHeight
         var order = FaultOrder(
-            fault: fault, level: level.rawValue, node: nil,
+            fault: fault, level: level, node: nil,
             height: next.isForced ? .earliest(next.height) : .ahead(Observations.faultLead), seed: scenario.seed)
         if case .height(let height, let round) = moment {
             (order.height, order.round) = (

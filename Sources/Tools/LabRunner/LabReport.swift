@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import Configuration
+internal import FaultCatalog
 public import JSON
 public import Lab
 internal import Launcher

@@ -24,7 +24,7 @@ struct LabWatch: Sendable {
     let nodes: [NodeRecord]
     /// Whether only what comes from now on counts, in a network that has a past of its own.
     let skipsPast: Bool
-    /// Scores and rejected reports are costly to read, and no event announces all of their changes.
+    /// Scores are costly to read, and no event announces all of their changes.
     let readsCounts: Bool
 
     /// - Parameter nodes: nil: all of them.
@@ -42,7 +42,7 @@ struct LabWatch: Sendable {
     private static let calmInterval = Duration.milliseconds(250)
     private static let calmHeights: Height = 50
     private static let countsInterval: Duration = .milliseconds(80)
-    /// Without events, a node's log and process are checked this often.
+    /// Without events, a node's process is checked this often.
     private static let idleInterval: Duration = .milliseconds(500)
     /// A node that is silent for longer has nothing to say this time.
     static let patience = Duration.seconds(2)
@@ -77,9 +77,9 @@ struct LabWatch: Sendable {
         var starts = 0
         /// The rollbacks that `head` takes into account.
         var rollbacks = 0
-        /// Nil for a node that began after the watch.
+        /// For a node without `council_notices`. Nil if it began after the watch.
         var log: LogCursor?
-        /// The number of the latest notice, if the log is not on this machine.
+        /// The number of the latest notice.
         var notice: UInt64 = 0
         var eventCursor: UInt64?
         /// The version of its injection records.
@@ -113,9 +113,7 @@ struct LabWatch: Sendable {
                 {
                     known.injections = injections
                 }
-                if network.launched == nil, let notices = try await newNotices(client, &known) {
-                    tell(notices, of: node)
-                }
+                if let notices = try await newNotices(of: node, client, &known) { tell(notices, of: node) }
                 if readsCounts, isCounting { try await readCounts(node, client) }
             } catch {
                 // It does not answer: then nothing was read, which counts against the run.
@@ -125,7 +123,6 @@ struct LabWatch: Sendable {
                     notebook.tell { $0.trouble("\(node.name): \(error)") }
                 }
             }
-            if isBegun { readLog(node, &known) }
             if isBegun, isCounting { readProcess(node) }
             let isFar = notebook.awaited.contains { ($0.height ?? 0) > known.head + Self.calmHeights }
             let rest = (isFar ? Self.calmInterval : Self.interval) - (ContinuousClock.now - begin)
@@ -150,8 +147,11 @@ struct LabWatch: Sendable {
     /// Returns whether the node has answered. An injection without records counts as not having occurred.
     private func readRecords(_ node: NodeRecord, _ client: RPCClient, _ known: Known) async -> Bool {
         do throws(ChainError) {
-            let records: [InjectionRecord] = try await client.injectionRecords(of: node.address, from: known.past + 1)
-            notebook.tell { $0.tell(records.filter { $0.era ?? .max >= known.era ?? 0 }, of: node.address) }
+            let records: [InjectionRecord] = try await client.injectionRecords(of: node.address).filter {
+                // A repeating order may have begun before the watch.
+                ($0.height > known.past || $0.repeats) && $0.era ?? .max >= known.era ?? 0
+            }
+            notebook.tell { $0.tell(records, of: node.address) }
             return true
         } catch {
             if case .malformed = error { notebook.tell { $0.trouble("\(node.name): \(error)") } }
@@ -169,7 +169,7 @@ struct LabWatch: Sendable {
         known.faults = UInt64(try results.value(of: RangerAPI.status()).faultCount)
         known.pastFaults = known.faults
         known.log = network.launched.map { LogCursor(atEndOf: $0.folder.logPath(of: node.name)) }
-        if known.log == nil { _ = try await newNotices(client, &known) }
+        _ = try await newNotices(of: node, client, &known)
         return known
     }
 
@@ -205,11 +205,7 @@ struct LabWatch: Sendable {
             // A node that has just come back is told old ones again.
             for fault in faults where fault.height > known.past {
                 if let first = known.era, let era = fault.era, era < first { continue }
-                var flag: Observations.Flag = .init(
-                    node: node.name, at: seen.now, id: fault.id, kind: fault.kind.name, rule: fault.rule,
-                    height: fault.height, block: fault.block, guilty: fault.guilty)
-                if let era = fault.era { flag.era = era }
-                seen.tell(flag)
+                seen.tell(Observations.Flag(ProofSummary(fault), heldBy: node.name, at: seen.now))
             }
             seen.tellReading(of: .flags, at: node.name)
         }
@@ -236,44 +232,31 @@ struct LabWatch: Sendable {
     // MARK: Counts
 
     private func readCounts(_ node: NodeRecord, _ client: RPCClient) async throws(RPCClientError) {
-        let status: RangerReport = try await client.call(RangerAPI.status())
-        let (reports, peers): (UInt64, UInt64) = (UInt64(status.rejectedReports), UInt64(status.penalisedPeers))
+        let conduct: NodeConduct = try await client.conduct(of: node.address)
         notebook.tell { seen in
-            seen.tell(Observations.Rejections(node: node.name, at: seen.now, reports: reports, peers: peers))
-            seen.tellReading(of: .rejections, at: node.name)
-            seen.tell(status.scores, of: node.name)
+            seen.tell(conduct)
             seen.tellReading(of: .scores, at: node.name)
         }
     }
 
-    // MARK: Log and process
+    // MARK: Notices and process
 
-    private func readLog(_ node: NodeRecord, _ known: inout Known) {
-        guard let folder = network.launched?.folder else { return }
-        if known.log == nil { known.log = LogCursor(folder.logPath(of: node.name)) }
-        tell((known.log?.nextLines() ?? []).flatMap(LoggedNotice.all), of: node)
-    }
-
-    /// Nil if the node runs an earlier release. Its notices then count as unread.
-    private func newNotices(_ client: RPCClient, _ known: inout Known) async throws(RPCClientError) -> [LoggedNotice]? {
-        var notices: [LoggedNotice]?
-        // Earlier releases refuse the second parameter.
-        for request in [LoggedNotice.method(known.notice, true), LoggedNotice.method(known.notice, nil)]
-        where notices == nil {
-            notices = try await client.mixedBatch([request.raw]).valueUnlessRefused(of: request)
+    /// Nil if the node's release serves none, and its log is not on this machine. Its notices then count as unread.
+    private func newNotices(of node: NodeRecord, _ client: RPCClient, _ known: inout Known) async throws(RPCClientError)
+        -> [NoticeReport]?
+    {
+        if let notices = try await client.notices(after: known.notice) {
+            known.notice = notices.last?.number ?? known.notice
+            return notices
         }
-        known.notice = notices?.last?.number ?? known.notice
-        return notices
+        known.log = known.log ?? network.launched.map { LogCursor($0.folder.logPath(of: node.name)) }
+        return known.log?.nextLines().flatMap(NoticeReport.all(inLegacyLog:))
     }
 
-    private func tell(_ notices: [LoggedNotice], of node: NodeRecord) {
+    private func tell(_ notices: [NoticeReport], of node: NodeRecord) {
         notebook.tell { seen in
-            for logged in notices {
-                let about = seen.nodes.first { other in logged.subjects.contains { $0.hasPrefix(other.address.short) } }
-                seen.tell(
-                    Observations.Notice(
-                        node: node.name, at: seen.now, notice: logged.notice, about: about?.address, block: logged.block
-                    ))
+            for notice in notices {
+                for sign in notice.signs(among: seen.nodes.map(\.address)) { seen.tell(sign, at: node.name) }
             }
             seen.tellReading(of: .notices, at: node.name)
         }

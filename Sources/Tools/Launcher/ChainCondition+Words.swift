@@ -20,7 +20,7 @@ extension ChainCondition {
         (height, lastBlock) = (leader?.height, leader?.headTime)
         goesOn = assembly.canAgree && !isLate
         conduct = statuses.conduct
-        states = words.states(convicted: conduct.filter { $0.proven != nil }.map(\.score.validator))
+        states = words.states(convicted: conduct.validators.filter { $0.proven != nil }.map(\.score.validator))
         names = [Address: String](
             statuses.map { ($0.node.address, $0.node.name) }, uniquingKeysWith: { first, _ in first })
 

@@ -1,7 +1,7 @@
 internal import Configuration
 import Incidents
 internal import JSON
-internal import NodeAPI
+package import NodeAPI
 public import Primitives
 
 /// Whether a network's chain goes on, judged by what all its nodes say at one moment.
@@ -36,7 +36,7 @@ public struct ChainCondition: Sendable {
     let states: [String: String]
     let names: [Address: String]
     /// Of the members of the council.
-    let conduct: [ValidatorConduct]
+    package let conduct: CouncilConduct
 
     /// For `status --json`.
     var json: JSONValue {

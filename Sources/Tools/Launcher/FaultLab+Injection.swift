@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import Configuration
+internal import FaultCatalog
 internal import IncidentClient
 internal import JSON
 package import Misconduct
@@ -25,7 +26,7 @@ extension FaultLab {
         let actor: NodeRecord? = try actor(of: order, among: running)
         if let actor { try network.requireReachable(actor) }
         guard !running.isEmpty else { throw network.unavailable() }
-        var plan: InjectionPlan = try .init(order: order, actor: actor, nodes: running, all: network.record.nodes)
+        var plan: InjectionPlan = .init(order: order, actor: actor, nodes: running, all: network.record.nodes)
         if try await keepRecords(running) { plan.id = .random(in: 1..<1 << 48) }
         guard plan.id != 0 || !order.repeats else {
             throw .operation(
@@ -36,13 +37,34 @@ extension FaultLab {
                 "cannot inject censorship", reason: "a node runs an older version; restart it with this one")
         }
         plan = try await avoidingPartition(plan)
+        var informed: [NodeRecord] = []
+        do throws(TestnetError) { return try await schedule(plan, informing: &informed) } catch {
+            // An order that any node has refused must not occur at the others.
+            var kept: [String] = []
+            for node in informed where plan.id != 0 {
+                do throws(TestnetError) { _ = try await call(TestnetAPI.cancelInjections(plan.id), on: [node]) } catch {
+                    kept.append(node.name)
+                }
+            }
+            guard !kept.isEmpty else { throw error }
+            throw .operation(
+                "\(error)",
+                reason: "\(kept.enumeration) may still have the order; run \(network.command("inject --cancel"))")
+        }
+    }
+
+    /// - Parameter informed: The nodes that may have accepted the order, even if this fails.
+    private func schedule(_ plan: InjectionPlan, informing informed: inout [NodeRecord]) async throws(TestnetError)
+        -> Scheduled
+    {
+        let order: FaultOrder = plan.order
         var (failures, earliest): (Height, Height) = (0, 0)
         while true {
             let head: Height = try await head(of: plan.nodes)
             let margin: Height = (1 << failures) - 1
             let height: Height = max(order.height.height(from: head) + margin, earliest)
             guard height > head else { throw Self.cannotInject(at: height, "block \(head) is already sealed") }
-            switch try await attempt(plan, at: height, after: head) {
+            switch try await attempt(plan, at: height, after: head, informing: &informed) {
             case .scheduled(let scheduled): return scheduled
             case .tooLate(let missed, let error):
                 (failures, earliest) = (failures + 1, missed + 1)
@@ -92,12 +114,31 @@ extension FaultLab {
         guard let node = network.reachable(network.record.council).first else {
             throw network.unavailable("the council", network.record.council)
         }
-        let plan: InjectionPlan = try .init(order: order, actor: nil, nodes: [], all: [])
+        let plan: InjectionPlan = .init(order: order, actor: nil, nodes: [], all: [])
         return try await call(TestnetAPI.dryRun(plan.request(at: 1, onlyChecking: false)), on: [node])[0]
     }
 
+    /// A random edit can be impossible to build. It is then only proposed, or loses one edit after the other.
+    package func buildable(_ order: FaultOrder, keepingLevel: Bool) async throws(TestnetError) -> FaultOrder {
+        guard let drawn = order.custom, drawn.editsBlock else { return order }
+        let proposed: FaultDefinition? = keepingLevel ? nil : drawn.proposed
+        let smaller: [FaultDefinition] = drawn.reductions + drawn.reductions.flatMap(\.reductions)
+        for definition in ([drawn, proposed].compactMap(\.self) + smaller) where definition.editsBlock {
+            var candidate: FaultOrder = order
+            (candidate.custom, candidate.level) = (definition, definition.level)
+            do throws(TestnetError) {
+                _ = try await dryRun(candidate)
+                return candidate
+            } catch {
+                guard case .unanswered(_, .refused) = error else { throw error }
+            }
+        }
+        // The nodes say why it fails.
+        return order
+    }
+
     private func attempt(
-        _ plan: InjectionPlan, at wanted: Height, after head: Height
+        _ plan: InjectionPlan, at wanted: Height, after head: Height, informing informed: inout [NodeRecord]
     ) async throws(TestnetError) -> Attempt {
         let (order, actor, nodes): (FaultOrder, NodeRecord?, [NodeRecord]) = (plan.order, plan.actor, plan.nodes)
         var height: Height = wanted
@@ -115,6 +156,7 @@ extension FaultLab {
             // The initiator is last. If it is in time, so are all others, and if not, the block is valid.
             let initiator: [NodeRecord] = nodes.filter { $0.address == previews.first?.initiator }
             if let late = Self.lateness(in: previews) { return late }
+            informed = nodes
             var responses: [ScheduledFault] = try await send(to: nodes.filter { !initiator.contains($0) })
             responses += try await send(to: initiator)
             if let late = Self.lateness(in: responses) { return late }
@@ -122,13 +164,13 @@ extension FaultLab {
             return .scheduled(
                 Scheduled(
                     height: height, round: responses.compactMap(\.round).max() ?? 0,
-                    level: responses.compactMap(\.level).first?.rawValue ?? order.level ?? "",
+                    level: responses.compactMap(\.level).first ?? order.level ?? order.fault.levels[0],
                     isAtOnce: actor?.role == .ranger, actor: actor?.address, nodes: nodes.map(\.name), id: plan.id,
                     mayMove: responses.contains(where: \.mayMove)))
         } catch {
             if order.height.isFlexible, try await self.head(of: nodes) >= height { return .tooLate(for: height, error) }
             guard case .unanswered(_, .refused(let refusal)) = error else { throw error }
-            throw .operation("cannot inject \(order.fault)", reason: explain(refusal.message))
+            throw .operation("cannot inject \(order.fault.rawValue)", reason: explain(refusal.message))
         }
     }
 
@@ -160,7 +202,7 @@ extension FaultLab {
     /// Who is named; nil leaves it to the nodes. Of the rangers one lies: were it all, nobody would be left to ask.
     private func actor(of order: FaultOrder, among running: [NodeRecord]) throws(TestnetError) -> NodeRecord? {
         if let name = order.node { return try network.record.node(name) }
-        return order.fault == "lying-ranger" ? running.first { $0.role == .ranger } : nil
+        return order.fault.row.author == .ranger ? running.first { $0.role == .ranger } : nil
     }
 }
 

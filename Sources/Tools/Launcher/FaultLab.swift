@@ -2,6 +2,7 @@ internal import Chain
 internal import ChainAccess
 internal import ChainClient
 internal import Configuration
+public import FaultCatalog
 internal import FaultProofs
 package import IncidentClient
 public import JSON
@@ -12,9 +13,9 @@ internal import Ranger
 
 /// A fault to be committed on purpose.
 public struct FaultOrder: Sendable {
-    public var fault: String
-    /// "P", "S", "F", "G" or "C" (faults.md); nil: the fault's usual one.
-    public var level: String?
+    public var fault: FaultKind
+    /// nil: the fault's usual one.
+    public var level: FaultLevel?
     /// Who commits it; nil: the proposer of the height.
     public var node: String?
     public var height: HeightWish
@@ -27,7 +28,7 @@ public struct FaultOrder: Sendable {
     package var censorship: CensorshipTarget?
 
     public init(
-        fault: String, level: String?, node: String?, height: HeightWish, round: UInt64? = nil, seed: UInt64
+        fault: FaultKind, level: FaultLevel?, node: String?, height: HeightWish, round: UInt64? = nil, seed: UInt64
     ) {
         (self.fault, self.level, self.node, self.height) = (fault, level, node, height)
         (self.round, self.seed) = (round, seed)
@@ -78,8 +79,7 @@ public struct FaultLab: Sendable {
         /// Where the fault is going to happen: for a proposer's fault, at the acting node's turn.
         public let height: Height
         public let round: UInt64
-        /// "P", "S", "F", "G" or "C".
-        public let level: String
+        public let level: FaultLevel
         /// Whether it happens now, whatever the height: a lying ranger does not wait for its turn.
         public let isAtOnce: Bool
         /// Who was named; nil where it is whose turn it is.
@@ -97,7 +97,7 @@ public struct FaultLab: Sendable {
     /// - Returns: How many faults that were.
     public func callOff() async throws(TestnetError) -> UInt64 {
         let nodes = try network.requireReachableNodes()
-        return UInt64(try await call(TestnetAPI.cancelInjections(), on: nodes).max() ?? 0)
+        return UInt64(try await call(TestnetAPI.cancelInjections(nil), on: nodes).max() ?? 0)
     }
 
     /// Sets a node's clock ahead, or behind if `skew` is negative.
@@ -122,20 +122,6 @@ public struct FaultLab: Sendable {
     {
         try await together(nodes) { node throws(TestnetError) in
             try await ask(node) { client throws(RPCClientError) in try await client.call(request) }
-        }
-    }
-
-    /// A fault that nodes can commit.
-    public struct Kind: Sendable {
-        public let name: String
-        /// The usual one first.
-        public let levels: [String]
-        /// The usual proof of it, such as "EXEC stateRoot"; nil where there can be none.
-        public let proof: String?
-        public let summary: String
-
-        public init(name: String, levels: [String], proof: String?, summary: String) {
-            (self.name, self.levels, self.proof, self.summary) = (name, levels, proof, summary)
         }
     }
 
@@ -194,7 +180,7 @@ public struct FaultLab: Sendable {
         /// A round change can name only one of two commits, so after a double commit it also proves amnesia.
         package func follows(from cause: Flag) -> Bool {
             fault.rule == Contradiction.amnesia.rawValue && cause.covers(self)
-                && Injection.Fault.doubleCommit.proofs.contains {
+                && FaultKind.doubleCommit.proofs.contains {
                     $0.fits(kind: cause.fault.kind.name, rule: cause.fault.rule)
                 }
         }

@@ -1,4 +1,4 @@
-internal import JSON
+internal import FaultCatalog
 internal import Misconduct
 internal import NodeAPI
 internal import Primitives
@@ -11,22 +11,12 @@ struct InjectionPlan: Sendable {
     let all: [NodeRecord]
     /// Zero to send only what nodes of earlier releases understand.
     var id: UInt64 = 0
-    private let level: FaultLevel?
-
-    init(order: FaultOrder, actor: NodeRecord?, nodes: [NodeRecord], all: [NodeRecord]) throws(TestnetError) {
-        (self.order, self.actor, self.nodes, self.all) = (order, actor, nodes, all)
-        let name: String? = order.level ?? order.custom?.level.rawValue
-        level = name.flatMap(FaultLevel.init(named:))
-        if let name, level == nil {
-            throw .operation(
-                "cannot inject \(order.fault)",
-                reason: "level: expected \(JSONFormat<FaultLevel>.choice.expected), found \(name)")
-        }
-    }
 
     func request(at height: Height, onlyChecking: Bool) -> FaultRequest {
-        var request: FaultRequest = .init(fault: order.fault)
-        (request.level, request.height, request.seed) = (level, .absolute(height), order.seed)
+        var request: FaultRequest = .init(fault: order.fault.rawValue)
+        (request.level, request.height, request.seed) = (
+            order.level ?? order.custom?.level, .absolute(height), order.seed
+        )
         (request.actor, request.isOnlyChecking) = (actor?.address, onlyChecking)
         request.round = order.round ?? order.custom.map { $0.round ?? 0 }
         let own: [String] = ["height", "level", "round"]

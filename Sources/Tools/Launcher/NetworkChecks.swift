@@ -52,7 +52,7 @@ package struct NetworkChecks {
     /// A validator that is down or cut off has a finding that explains its silence.
     var conduct: [HealthCheck] {
         func name(_ validator: Address) -> String { condition.names[validator] ?? validator.hex }
-        var accounts: [ValidatorConduct] = condition.conduct
+        var accounts: [ValidatorConduct] = condition.conduct.validators
         for index in accounts.indices where hindrances[name(accounts[index].score.validator)] != nil {
             accounts[index].score.observed.removeAll { $0.kind != .censorship }
         }

@@ -126,7 +126,7 @@ public struct NodeStatus: Sendable {
             "links": links.map { .texts($0) } ?? .null,
             "silentThrough": number(watch?.silentThrough), "hasSeat": hasSeat.map { .bool($0) } ?? .null,
             "chain": condition.json,
-            "conduct": condition.conduct.first { $0.score.validator == node.address }?.json ?? .null,
+            "conduct": condition.conduct.validators.first { $0.score.validator == node.address }?.json ?? .null,
         ]
         members.merge(fields) { $1 }
         guard node.role == .ranger else { return .object(members) }

@@ -1,8 +1,9 @@
 import Configuration
+internal import FaultCatalog
 internal import FaultProofs
 package import Incidents
 internal import JSON
-internal import NodeAPI
+package import NodeAPI
 internal import Primitives
 
 // What commands print of faults.
@@ -96,10 +97,12 @@ extension Reports {
     }
 
     /// The faults that can be injected, and what their levels mean.
-    public static func faultKinds(_ kinds: [FaultLab.Kind]) -> [String] {
+    package static func faultKinds(_ kinds: [FaultDescription]) -> [String] {
         var table = Table("FAULT", "LEVELS", "PROOF", "WHAT HAPPENS")
         for kind in kinds {
-            table.add(kind.name, kind.levels.joined(separator: ", "), kind.proof ?? "-", kind.summary)
+            table.add(
+                kind.name, kind.row.levels.map(\.rawValue).joined(separator: ", "), kind.row.proofName ?? "-",
+                kind.row.summary)
         }
         return table.lines + [""] + levels
     }
@@ -116,24 +119,16 @@ extension Reports {
     }
 
     /// What the levels of faults mean, one line each.
-    public static let levels = [
-        "S  sealed: a quorum signs the block; honest nodes halt before it",
-        "P  proposal: honest validators reject the block; the chain stays live",
-        "F  fork: two blocks are sealed at the same height",
-        "G  gossip: the block is sent to rangers without enough seals",
-        "C  conduct: the fault is in a node's messages or silence, not in a block",
-        "A  availability: a quorum seals a valid block without its blob; the chain stays live",
-    ]
+    public static let levels: [String] = FaultLevel.injectable.map { "\($0.rawValue)  \($0.name): \($0.summary)" }
 }
 
 extension FaultLab.Flag {
     var proofName: String { Reports.proofName(kind: fault.kind.name, rule: fault.rule) }
 
     fileprivate var proof: ProofSummary? {
-        guard let era = fault.era, !isDrill else { return nil }
-        var proof: ProofSummary = .init(
-            id: id, rule: fault.rule, era: era, height: height, block: fault.block, guilty: fault.guilty)
-        (proof.isDiscarded, proof.refutesBlock) = (isDiscarded, fault.kind.refutesBlock)
+        guard fault.era != nil, !isDrill else { return nil }
+        var proof: ProofSummary = .init(fault)
+        proof.isDiscarded = isDiscarded
         return proof
     }
 }

@@ -94,7 +94,7 @@ package struct WatchFrame {
         }
     }
 
-    private var guilty: [Address] { condition.conduct.filter { $0.proven != nil }.map(\.score.validator) }
+    private var guilty: [Address] { condition.conduct.validators.filter { $0.proven != nil }.map(\.score.validator) }
 
     /// What the rangers have observed and cannot prove.
     var observations: [HealthFinding] {

@@ -1,5 +1,6 @@
 internal import Chain
 internal import Configuration
+internal import FaultCatalog
 internal import JSON
 internal import Lab
 internal import Misconduct
@@ -101,22 +102,22 @@ extension ScenarioOutline {
 
     private var injection: ScenarioKeys<Scenario.Step> {
         let faultKey: ScenarioKeys<String?> = .optional("fault", .string)
-        let levelKey: ScenarioKeys<Level?> = .optional("level", .keyword)
+        let levelKey: ScenarioKeys<FaultLevel?> = .optional("level", .keyword)
         let nodes: ScenarioKeys<[String]?> = .optional("nodes", .nodeNames)
         let edits: ScenarioKeys<FaultDefinition?> = .optional("edits", .scenarioValue("a fault", read: faultDefinition))
         return .init(
             faultKey.excluding(edits), levelKey, .defaulted("by", .culprit, .proposer), edits,
             .defaulted("repeat", .bool, false), .defaulted("flexible", .bool, false), nodes
         ) { ownFault, ownLevel, culprit, edits, repeats, isFlexible, censors throws(TermRejection) in
-            guard let fault = edits == nil ? ownFault ?? fault : Injection.Fault.custom.rawValue else {
+            guard let fault = edits == nil ? ownFault ?? fault : FaultKind.custom.rawValue else {
                 throw faultKey.rejection(expected: "the name of a fault, because the scenario has none")
             }
-            guard let level = ownLevel ?? edits.flatMap({ Level(rawValue: $0.level.rawValue) }) ?? level else {
+            guard let level = ownLevel ?? edits?.level ?? level else {
                 throw levelKey.rejection(expected: "the level of the fault, because the scenario has none")
             }
             var step: Scenario.Step = .init(.inject(fault: fault, level: level, by: culprit))
             (step.edits, step.repeats, step.isFlexible) = (edits?.settings, repeats, isFlexible)
-            if fault == Injection.Fault.censorship.rawValue { step.censors = step.disruption.names + (censors ?? []) }
+            if fault == FaultKind.censorship.rawValue { step.censors = step.disruption.names + (censors ?? []) }
             guard censors == nil || step.censors?.allSatisfy(validators.contains) == true else {
                 throw nodes.rejection(expected: "the names of validators, and only for censorship")
             }

@@ -1,4 +1,5 @@
 internal import Configuration
+internal import FaultCatalog
 internal import FaultProofs
 internal import JSON
 internal import Lab
@@ -35,8 +36,11 @@ extension ScenarioOutline {
         see("progress", .deadline, .init(.required("blocks", count), by(.everyNode)) { .progress(blocks: $0, by: $1) })
         see("standstill", alias: "stall", .length, .init(by(.everyNode)) { .standstill(by: $0) })
         see("fork", .deadline, .constant(.fork))
-        see("report-rejected", .deadline, .init(by(.everyHonestNode)) { .reportRejected(by: $0) })
-        let score: ScenarioKeys<Expectation.Score> = .required("score", .keyword)
+        see(
+            "report-rejected", .deadline,
+            .init(by(.everyHonestNode)) { .notice(.reportRejected, by: $0, about: .anybody) })
+        see("detected", .deadline, .constant(.detected))
+        let score: ScenarioKeys<ScoreKind> = .required("score", .keyword)
         see(
             "score", .deadline,
             .init(score, .defaulted("of", .subject, .culprits), .defaulted("atLeast", count, UInt64(1))) {
@@ -48,7 +52,7 @@ extension ScenarioOutline {
             "alive", .length,
             .init(.required("node", .string), .required("growthMax", growth)) { .alive($0, growthMax: $1) })
         see("refused", .deadline, .init(.required("codes", codes)) { .refused(codes: $0) })
-        let notice: ScenarioKeys<Expectation.Notice> = .required("notice", .keyword)
+        let notice: ScenarioKeys<NoticeKind> = .required("notice", .keyword)
         see(
             "notice", .deadline,
             .init(notice, by(.everyRanger), .defaulted("about", .subject, .anybody)) { .notice($0, by: $1, about: $2) })

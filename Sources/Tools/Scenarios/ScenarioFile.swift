@@ -1,4 +1,5 @@
 package import Configuration
+internal import FaultCatalog
 package import JSON
 package import Lab
 internal import Platform
@@ -11,7 +12,7 @@ extension Scenario {
     /// The keys besides the steps and the manifest.
     private static var heading: ScenarioKeys<Scenario> {
         let faultKey: ScenarioKeys<String?> = .optional("fault", .string)
-        let levelKey: ScenarioKeys<Level?> = .optional("level", .keyword)
+        let levelKey: ScenarioKeys<FaultLevel?> = .optional("level", .keyword)
         let seed: ScenarioKeys<UInt64> = .defaulted("seed", .integer(in: 0...UInt64.max), 1)
         let traffic: ScenarioKeys<Traffic> = .defaulted("traffic", .keyword, .none)
         return .init(
@@ -19,7 +20,9 @@ extension Scenario {
             .optional("timeout", .duration), .optional("patience", .duration)
         ) { name, summary, fault, level, seed, traffic, timeout, patience throws(TermRejection) in
             if fault == nil, level != nil { throw faultKey.rejection(expected: JSONFormat.string.expected) }
-            if fault != nil, level == nil { throw levelKey.rejection(expected: JSONFormat<Level>.keyword.expected) }
+            if fault != nil, level == nil {
+                throw levelKey.rejection(expected: JSONFormat<FaultLevel>.keyword.expected)
+            }
             guard timeout == nil || patience == nil else {
                 throw .conflict("timeout and patience are two names for one setting: set only timeout")
             }

@@ -1,4 +1,5 @@
 package import Configuration
+internal import FaultCatalog
 internal import JSON
 internal import Lab
 
@@ -56,7 +57,7 @@ package struct ScenarioOutline: Sendable {
     let vocabulary: ScenarioVocabulary
     /// The defaults of an inject step.
     let fault: String?
-    let level: Level?
+    let level: FaultLevel?
     /// The actions so far, including that of an expectation's own step.
     var disruptions: [Disruption] = []
 

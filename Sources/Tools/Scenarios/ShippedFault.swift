@@ -1,4 +1,5 @@
 package import Configuration
+package import FaultCatalog
 import FaultProofs
 package import Lab
 import Misconduct
@@ -24,34 +25,29 @@ package struct ShippedFault: Sendable {
         return faults
     }
 
-    package var summary: String { definition.summary ?? "" }
-
-    /// The rule that its proof names. Nil if it has no proof.
-    package var rule: String? { definition.expectedRule }
-
-    /// The default comes first.
-    package var levels: [Level] { definition.level == .sealed ? [.sealed, .proposal] : [.proposal] }
+    package var row: FaultRow { definition.row(named: name) }
 
     /// One for each level, named like the scenarios of the catalog.
     package var scenarios: [Scenario] {
-        levels.map { level in
+        row.levels.map { level in
             var step: Scenario.Step = .init(
-                .height(5), .inject(fault: Injection.Fault.custom.rawValue, level: level, by: .proposer),
+                .height(5), .inject(fault: FaultKind.custom.rawValue, level: level, by: .proposer),
                 expecting: signs(at: level).map { Expectation($0, within: Self.deadline) })
             step.edits = definition.settings.merging(["name": name, "level": level.rawValue]) { $1 }
             step.isFlexible = true
             return Scenario(
-                name: level == levels[0] ? name : "\(name)-proposed", summary: summary, fault: nil, level: level,
+                name: level == row.levels[0] ? name : "\(name)-proposed", summary: row.summary, fault: nil,
+                level: level,
                 steps: [step])
         }
     }
 
     /// How the nodes detect the fault, and whether the chain continues.
-    private func signs(at level: Level) -> [Expectation.What] {
+    private func signs(at level: FaultLevel) -> [Expectation.What] {
         let consequence: Expectation.What =
             level == .sealed
             ? .notice(.stoppedFollowing, by: .everyRanger, about: .anybody) : .progress(blocks: 1, by: .everyNode)
-        if let rule {
+        if let rule = definition.expectedRule {
             let kinds: [String] = FaultProof.Kind.allCases.filter(\.refutesBlock).map(\.name)
             let guilty: Expectation.Guilty = level == .sealed ? .sealers : .proposer
             return [.flagged(.init(kinds: kinds, rules: [rule], guilty: guilty)), consequence]

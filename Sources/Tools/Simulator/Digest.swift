@@ -54,6 +54,7 @@ extension Message {
         case .sidecars(.absent(let transaction, let height)): 24 ^ transaction.word0 ^ height << 8
         case .tokenProof(let proof): 25 ^ proof.word0
         case .tokenRequired: 26
+        case .admission(let message): 27 ^ UInt64(message.rlp.count) << 8
         case .evidence(let evidence): 19 ^ UInt64(evidence.rlp.count) << 8
         case .overrides(let batch): 17 ^ batch.serial << 8 ^ UInt64(batch.overrides.count) << 48
         case .overridesReceived(let serial, let height): 18 ^ serial << 8 ^ height << 32

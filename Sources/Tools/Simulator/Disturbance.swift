@@ -1,3 +1,4 @@
+import FaultCatalog
 import Incidents
 package import Misconduct
 import Node
@@ -67,7 +68,7 @@ extension World {
     /// Takes the last record off the vote log of a machine that is off. Returns whether there was one.
     mutating func tearVoteLog(of index: Int) -> Bool {
         guard !machines[index].isOn, !machines[index].disk.votes.isEmpty else { return false }
-        machines[index].disk.votes.removeLast()
+        machines[index].disk.tornVoteBytes = machines[index].disk.votes.removeLast().rlp.count
         return true
     }
 
@@ -86,7 +87,7 @@ extension World {
         for record in machines[index].byzantine?.injectionRecords ?? [] {
             guard let culprits = record.culprits else { continue }
             oracle.liars.formUnion(culprits)
-            if record.level == Injection.Level.sealed.rawValue { oracle.laxHeights.insert(record.height) }
+            if record.level == .sealed { oracle.laxHeights.insert(record.height) }
         }
     }
 }

@@ -2,6 +2,7 @@ import ABI
 import Chain
 import ChainAccess
 import Crypto
+import FaultCatalog
 import Governance
 import Lab
 import Misconduct
@@ -23,7 +24,7 @@ extension LabRun {
     static func origin(of scenario: Scenario, names: [String]) throws(LabRefusal) -> SimulatedNetwork.Origin? {
         let needsBlobs: Bool = scenario.steps.contains { step in
             guard case .inject(let fault, _, _) = step.disruption else { return false }
-            return Injection.Fault(rawValue: fault)?.needsBlobs == true
+            return FaultKind(rawValue: fault)?.needsBlobs == true
         }
         guard
             needsBlobs || scenario.hasCensorship || scenario.settings != nil

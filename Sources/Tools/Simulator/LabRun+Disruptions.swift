@@ -1,6 +1,7 @@
 import Chain
 import Consensus
 import Crypto
+import FaultCatalog
 import Incidents
 import Lab
 import Misconduct
@@ -12,7 +13,7 @@ import Ranger
 extension LabRun {
     mutating func act(_ step: Int) {
         var act = Observations.Act(step: step, at: seen.now, effect: nil)
-        act.refusal = perform(scenario.steps[step], &act)
+        if step == skippedStep { act.effect = seen.now } else { act.refusal = perform(scenario.steps[step], &act) }
         seen.tell(act)
     }
 
@@ -50,7 +51,6 @@ extension LabRun {
             }
         case .tearVoteLog(let name):
             guard world.tearVoteLog(of: named[0]) else { return "\(name) is running, or its vote log is empty" }
-            torn.append(named[0])
         case .recover(let keepsValidators):
             if let refusal = recover(keepingValidators: keepsValidators, act.step) { return refusal }
         case .snapshot: act.head = head
@@ -68,15 +68,14 @@ extension LabRun {
         return nil
     }
 
-    private mutating func kill(_ index: Int) {
+    mutating func kill(_ index: Int) {
         guard world.machines[index].isOn else { return }
         let durable: [Injection] = world.machines[index].byzantine?.durableInjections ?? []
         world.machines[index].disk.injections = durable
         world.machines[index].clockError = 0
         world.powerOff(index)
-        // The next process is not paused, and has no torn record to repair.
+        // The next process is not paused.
         world.resume(index)
-        torn.removeAll { $0 == index }
     }
 
     private mutating func start(_ name: String, byStep step: Int) {
@@ -84,7 +83,7 @@ extension LabRun {
         guard !world.machines[index].isOn, let place = indices.firstIndex(of: index) else { return }
         seen.tellStart(of: name, byStep: step)
         // A restarted node must show that it still has its faults.
-        (progress[place].faults, progress[place].penalties) = (0, 0)
+        (progress[place].faults, progress[place].notices) = (0, [])
         world.powerOn(index)
     }
 
@@ -153,13 +152,13 @@ extension LabRun {
     // MARK: Faults inside nodes
 
     private mutating func inject(
-        _ fault: String, _ level: Lab.Level, by culprit: Disruption.Culprit, in step: Scenario.Step,
+        _ fault: String, _ level: FaultLevel, by culprit: Disruption.Culprit, in step: Scenario.Step,
         _ act: inout Observations.Act
     ) -> String? {
         var (height, round) = (seen.nextFaultHeight.height, UInt64?.none)
         if case .height(let given, let givenRound) = step.moment { (height, round) = (given, givenRound) }
         if step.isFlexible { height = max(height, head + 2) }
-        guard let kind = Injection.Fault(rawValue: fault), let place = Injection.Level(rawValue: level.rawValue) else {
+        guard let kind = FaultKind(rawValue: fault), FaultLevel.injectable.contains(level) else {
             return "\(fault) cannot be injected into a node"
         }
         var actor: Address?
@@ -177,7 +176,7 @@ extension LabRun {
             }
         } catch { return "\(error)" }
         var injection = Injection(
-            fault: kind, level: place, height: height, round: round, actor: actor, seed: scenario.seed, custom: custom)
+            fault: kind, level: level, height: height, round: round, actor: actor, seed: scenario.seed, custom: custom)
         injection.id = UInt64(act.step + 1)
         injection.censorship = step.censors.map { names in
             CensorshipTarget(
@@ -193,7 +192,7 @@ extension LabRun {
             isFlexible: isFlexible)
         act.isAtAnyHeight = custom?.forgesHeights == true
         // A ranger needs no turn: it lies at once.
-        if kind == .lyingRanger { act.effect = seen.now }
+        if kind.row.duration == .instant { act.effect = seen.now }
         return nil
     }
 

@@ -11,15 +11,15 @@ import Ranger
 // What is read off the simulated network, as a watch reads it off processes.
 extension LabRun {
     mutating func observe() {
-        readNotes()
+        readNotices()
         for (place, name) in scenario.nodeNames.enumerated() {
             let index = indices[place]
             guard world.machines[index].isOn, !world.paused.contains(index) else { continue }
             readBlocks(place, name, index)
             readFlags(place, name, index)
-            readNode(place, name, index)
+            if let node = world.machines[index].node, node.isRanger { seen.tell(node.conduct) }
             readInjections(place, index)
-            for oracle in [Observations.Oracle.blocks, .flags, .scores, .rejections, .notices] {
+            for oracle in [Observations.Oracle.blocks, .flags, .scores, .notices] {
                 seen.tellReading(of: oracle, at: name)
             }
         }
@@ -46,11 +46,7 @@ extension LabRun {
         let faults = world.machines[index].disk.faults
         let total: Int = faults.count + world.machines[index].disk.droppedFaults
         for (id, fault) in faults.suffix(max(0, total - progress[place].faults)) {
-            var flag: Observations.Flag = Observations.Flag(
-                node: name, at: seen.now, id: id, kind: fault.kind.name, rule: fault.rule, height: fault.height,
-                block: fault.block, guilty: fault.guilty)
-            flag.era = fault.era
-            seen.tell(flag)
+            seen.tell(Observations.Flag(ProofSummary(id, fault), heldBy: name, at: seen.now))
             check(id, of: fault, at: index)
         }
         progress[place].faults = total
@@ -66,53 +62,13 @@ extension LabRun {
 
     // MARK: What nodes say
 
-    private mutating func readNode(_ place: Int, _ name: String, _ index: Int) {
-        guard let node = world.machines[index].node else { return }
-        seen.tell(
-            Observations.Rejections(
-                node: name, at: seen.now, reports: node.ranger.desk.refusedCount, peers: progress[place].penalties))
-        if node.isRanger { seen.tell(node.scores, of: name) }
-
-        if node.halted != nil || node.standstill != nil {
-            seen.tell(Observations.Notice(node: name, at: seen.now, notice: .stoppedFollowing))
+    private mutating func readNotices() {
+        for (machine, sign) in world.notices ?? [] {
+            guard let place = indices.firstIndex(of: machine) else { continue }
+            progress[place].notices.append(sign)
+            seen.tell(sign, at: scenario.nodeNames[place])
         }
-        if let rejection = node.ranger.rejections.last, rejection != progress[place].rejection {
-            progress[place].rejection = rejection
-            seen.tell(Observations.Notice(node: name, at: seen.now, notice: .tooFewSeals, about: rejection.from))
-        }
-        if torn.contains(index) {
-            torn.removeAll { $0 == index }
-            seen.tell(Observations.Notice(node: name, at: seen.now, notice: .voteLogRepaired))
-        }
-    }
-
-    private mutating func readNotes() {
-        for entry in world.notes.dropFirst(notesRead) {
-            guard let place = indices.firstIndex(of: entry.machine) else { continue }
-            switch entry.note {
-            case .peerPenalised(let peer, _):
-                progress[place].penalties += 1
-                seen.tell(
-                    Observations.Notice(
-                        node: scenario.nodeNames[place], at: seen.now, notice: .peerDropped, about: peer))
-            case .proposalRefused(_, _, let proposer, _):
-                seen.tell(
-                    Observations.Notice(
-                        node: scenario.nodeNames[place], at: seen.now, notice: .proposalRefused, about: proposer))
-            case .blobs(let note): seen.tell(notice(of: note, at: scenario.nodeNames[place]))
-            default: break
-            }
-        }
-        notesRead = world.notes.count
-    }
-
-    private func notice(of note: BlobNote, at name: String) -> Observations.Notice {
-        switch note {
-        case .rejected(let sender, let block):
-            .init(node: name, at: seen.now, notice: .blobRejected, about: sender, block: block)
-        case .unavailable(_, let block): .init(node: name, at: seen.now, notice: .blobUnavailable, block: block)
-        case .arrived(_, let block): .init(node: name, at: seen.now, notice: .blobArrived, block: block)
-        }
+        world.notices = []
     }
 
     // MARK: Injections

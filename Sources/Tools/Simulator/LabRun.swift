@@ -1,13 +1,13 @@
 import Chain
 import Consensus
 import Crypto
+import FaultCatalog
 import FaultProofs
 import Incidents
 public import Lab
 import Misconduct
 import Node
 import Primitives
-import Ranger
 
 /// Why the simulator cannot run a scenario of the lab. Found before anything is started.
 public enum LabRefusal: Error, Hashable, Sendable, CustomStringConvertible {
@@ -70,24 +70,23 @@ struct LabRun {
     var start = Duration.zero
     var time = Duration.zero
     var progress: [Progress]
-    /// Notes of the world that were read.
-    var notesRead = 0
     var nextTransfer = Duration.zero
-    /// Machines whose vote logs were torn.
-    var torn: [Int] = []
+    /// For a control: this step does nothing.
+    var skippedStep: Int?
     /// The sides of the present partition.
     var sides: [[String]] = []
 
     /// What was told about one node.
     struct Progress {
         var blocks = 0
-        var rejection: RangerState.Rejection?
         var faults = 0
-        var penalties: UInt64 = 0
+        /// Those of its present process.
+        var notices: [FaultSign] = []
         var records: [InjectionRecord] = []
     }
 
-    init(_ scenario: Scenario) throws(LabRefusal) {
+    /// - Parameter strictPools: The validators whose pools refuse a tip of 1 gwei.
+    init(_ scenario: Scenario, strictPools: [String] = []) throws(LabRefusal) {
         if let problem = scenario.problem { throw .problem(problem) }
         for step in scenario.steps { try Self.check(step) }
         if let key = scenario.settings?.processKeys.first { throw .feature("the setting \(key)") }
@@ -99,6 +98,7 @@ struct LabRun {
         // The launcher numbers validators by address, and turns follow that order.
         let addresses: [Address] = (0..<setting.council).map { SimulatedNetwork.nodeKey($0).address }
         setting.councilNames = addresses.map { own in "cn\(addresses.count { $0 <= own })" }
+        setting.strictPools = strictPools.compactMap(setting.councilNames.firstIndex)
         var world =
             try Self.origin(of: scenario, names: setting.councilNames).map { World(setting, on: $0) } ?? World(setting)
         world.keepsProofs = true
@@ -121,14 +121,14 @@ struct LabRun {
             if let kind = step.disruption.kind { throw .disruption(kind) }
         case .feature(let term): throw .feature("the action \(term.name)")
         case .inject(let fault, let level, _):
-            guard Injection.Fault(rawValue: fault) != nil, Injection.Level(rawValue: level.rawValue) != nil else {
+            guard FaultKind(rawValue: fault) != nil, FaultLevel.injectable.contains(level) else {
                 throw .unknownFault(fault)
             }
         default: break
         }
         for expectation in step.expectations {
             switch expectation.what {
-            case .dropped, .refused, .alive, .notice(.keyClash, _, _), .notice(.unrequestedOverride, _, _):
+            case .dropped, .refused, .alive, .notice(.keyClash, _, _):
                 throw .expectation("\(expectation.what)")
             case .feature(let term, _): throw .feature("the expectation \(term.name)")
             default: break
@@ -155,6 +155,7 @@ struct LabRun {
     }
 
     mutating func begin() -> Bool {
+        world.notices = []
         while time < Self.startPatience {
             advance()
             if world.machines.allSatisfy({ ($0.node?.tail.height ?? 0) >= 1 }) {

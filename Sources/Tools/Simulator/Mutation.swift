@@ -1,6 +1,7 @@
 import Chain
 import Consensus
 import Crypto
+import FaultCatalog
 import FaultProofs
 public import Misconduct
 import Node

@@ -52,7 +52,7 @@ extension Note {
         case .roundChanged: .roundChange
         case .sealed(_, let round, _, _) where round > 0: .laterRound
         case .proposalRefused: .refusedProposal
-        case .blockRefused: .refusedBlock
+        case .blockRefused, .sealsRejected: .refusedBlock
         case .conflict: .conflict
         case .fault: .fault
         case .proofRefused: .refusedProof

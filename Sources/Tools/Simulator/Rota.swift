@@ -1,6 +1,7 @@
 import Chain
 import Crypto
 import EVM
+import FaultCatalog
 import Misconduct
 public import Primitives
 import Validation

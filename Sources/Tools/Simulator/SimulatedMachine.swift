@@ -30,6 +30,7 @@ public struct SimulatedMachine: Sendable {
         var votes: [VoteRecord] = []
         /// Whether there is no vote log, or an empty one that stands for it.
         var lacksVotes = false
+        var tornVoteBytes: Int = 0
         /// The last height that may hold lost votes, once that is known.
         var silentThrough: Height?
         package var faults: [(id: Hash32, fault: ProvenFault)] = []
@@ -156,6 +157,7 @@ public struct SimulatedMachine: Sendable {
         memory.heightRecords = disk.heightRecords.values.sorted { $0.key < $1.key }
         memory.seals = disk.seals
         memory.sidecars = disk.sidecars.inventory
+        (memory.tornVoteBytes, disk.tornVoteBytes) = (disk.tornVoteBytes, 0)
         run(Node(settings: settings.rolledBack(by: disk.eras), scheme: SimulatedScheme(), memory: memory))
     }
 

@@ -1,5 +1,6 @@
 import Chain
 import Crypto
+import FaultCatalog
 import Misconduct
 import Node
 package import Primitives
@@ -76,7 +77,7 @@ extension SimulatedScenario {
 
     /// A council that is lax as a whole, at one height.
     private static func drawSealedFault(_ generator: inout SeededGenerator) -> Injection {
-        let faults = Injection.Fault.withoutBlobs.filter { $0.levels.contains(.sealed) }
+        let faults = FaultKind.withoutBlobs.filter { $0.levels.contains(.sealed) }
         return Injection(
             fault: generator.oneOf(faults), level: .sealed, height: generator.pick(2...8), seed: generator.next())
     }
@@ -135,11 +136,11 @@ extension SimulatedScenario {
         for liar in liars {
             for height: Height in 2...8 where generator.chance(50) {
                 let fault = generator.oneOf([
-                    Injection.Fault.equivocatingProposer, .doubleCommit, .silentValidator, .silentProposer,
+                    FaultKind.equivocatingProposer, .doubleCommit, .silentValidator, .silentProposer,
                     .wrongProposer, .wrongTransactionsRoot, .wrongStateRoot, .wrongReward, .tooFewSeals, .amnesia,
                     .unjustifiedProposal,
                 ])
-                let level = fault.levels.contains(.proposal) ? Injection.Level.proposal : fault.levels[0]
+                let level = fault.levels.contains(.proposal) ? FaultLevel.proposal : fault.levels[0]
                 injections.append(
                     Injection(fault: fault, level: level, height: height, actor: liar, seed: generator.next()))
             }

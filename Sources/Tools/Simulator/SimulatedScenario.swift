@@ -1,4 +1,5 @@
 public import Chain
+import FaultCatalog
 public import Misconduct
 public import Primitives
 
@@ -31,6 +32,8 @@ public struct SimulatedScenario: Sendable, Hashable {
     public var transferTime = Duration.zero
     /// Whether every second transfer has blobs.
     var sendsBlobs: Bool = false
+    /// The machines whose pools refuse the tip of the usual transfers.
+    var strictPools: [Int] = []
     /// How long a machine takes to verify a blob.
     var blobTime: Duration = .milliseconds(10)
     /// Nil for the default of nodes.

@@ -2,6 +2,7 @@ import Blobs
 public import Chain
 import Consensus
 import Crypto
+import FaultCatalog
 import FaultProofs
 import Misconduct
 public import Node
@@ -22,6 +23,8 @@ public struct World: Sendable {
     public package(set) var now: Duration = .zero
     public package(set) var oracle: Oracle
     /// What the nodes told people, up to `notesMax` notes.
+    /// Those that the lab has not read yet, if it reads them.
+    var notices: [(machine: Int, sign: FaultSign)]?
     public internal(set) var notes: [(time: Duration, machine: Int, note: Note)] = []
     static let notesMax = 100_000
     /// Whether the notes are kept; oracles and digest take them in in either case.
@@ -153,6 +156,7 @@ public struct World: Sendable {
         let endpoint = Self.name(of: index, in: scenario)
         var pool = PoolLimits()
         if genesis.rules.hasFixedBaseFee { pool.tipMin = 0 }
+        if scenario.strictPools.contains(index) { pool.tipMin = 2_000_000_000 }
         var settings = NodeSettings(
             name: name, chain: origin.spec, publicKey: key, listen: endpoint,
             bootstrap: (0..<scenario.council + scenario.rangers).filter { $0 != index }.map {
@@ -330,6 +334,7 @@ public struct World: Sendable {
         if case .unrequestedOverride = note { detection?.hasReportedOverride = true }
         if let reach = note.reach { count(reach) }
         if keepsNotes, notes.count < Self.notesMax { notes.append((now, index, note)) }
+        if notices != nil, let sign = machines[index].node?.notice(of: note) { notices?.append((index, sign)) }
         oracle.noted(note, by: name(index), address: machines[index].address)
     }
 }

@@ -52,7 +52,8 @@ def every_fault_is_offered(page, network):
     page.find("#fault")
     names = {fault["fault"] for fault in node.ask("testnet_listFaults")} | files.keys()
     differing = names ^ set(page.attributes("#fault option", "value"))
-    expect(not differing, f"fault-files.js and configs/faults differ in {differing}")
+    expect(not differing, f"the menu and configs/faults differ in {differing}")
+    expect(page.count("#fault optgroup option") == len(names) and page.count("#fault optgroup") > 1, "the menu has no groups")
     for name, file in files.items():
         page.fill("#fault", name)
         page.find(f"#injection button[data-action^='inject {name} ']")
@@ -61,7 +62,7 @@ def every_fault_is_offered(page, network):
         levels = page.attributes("#level option", "value")
         expect(levels == (["S", "P"] if can_seal else ["P"]), f"{name} is offered at the levels {levels}")
         rule, summary = file.get("expect", {}).get("rule"), page.text("#injection .hint")
-        expect(f"the rule {rule}." in summary if rule else "the rule" not in summary, f"{name}: {summary}")
+        expect(f"rule {rule}." in summary if rule else "a proof" not in summary, f"{name}: {summary}")
     page.fill("#fault", "wrong-bloom")
     page.fill("#level", "P")
     page.act("inject wrong-bloom --level P")

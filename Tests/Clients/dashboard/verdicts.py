@@ -123,10 +123,34 @@ def censorship_is_observed(page, network):
     picture(page, "censorship")
     page.go("")
     page.find(".timeline [data-kind='validator.censoring'][data-state=active]")
+    expect("healthy" not in page.text("#health"), "the badge contradicts the incident")
+    page.find("#headline button[data-action='inject --cancel']")
     page.expect_first_screen("censorship")
     page.go("controls")
     page.act("inject --cancel")
     node.wait("the censored transaction", lambda: not has_pending(node, account))
+
+
+def skipped_turns_are_on_every_page(page, network):
+    page.go("controls")
+    for selector, value in [("#fault", "silent-proposer"), ("#culprit", "cn3")]:
+        page.fill(selector, value)
+    expect(not page.count(".timeline [data-kind^=injection]"), "nothing was injected")
+    page.press("#repeat")
+    page.act("inject silent-proposer --node cn3 --repeat")
+    page.wait("a second turn", lambda: len(network.json("inject", "--status")[0]["occurrences"]) > 1)
+    page.act("inject --cancel")
+    page.wait("the end", lambda: not network.json("inject", "--status")[0]["armed"])
+    network.nodes["cn1"].ask("evm_setAutomine", True)
+    network.run("inject", "too-few-seals", "--node", "cn2", "--wait", "60s")
+    height = network.json("inject", "--status")[1]["occurrences"][-1]
+    for node in network.clients:
+        page.open(node.url)
+        expect("cn3" in page.find(f".timeline [data-kind=round] a[href='#/consensus/{height}']"), "the turn has no name")
+        page.wait("both injections", lambda: page.count(".timeline [data-kind='injection.observed']") == 2)
+        expect("cn2" in page.find(".timeline [data-kind=tooFewSeals]"), "the notice names no sender")
+    page.go("consensus")
+    page.find(f".strip a[href$='/{height}'][data-round='1']")
 
 
 def has_pending(node, account):
@@ -230,6 +254,7 @@ def limit_drops_repetitions_first(page, _):
 
 
 SERIES = [
+    ({"rangers": 1, "blockTime": "500ms"}, [skipped_turns_are_on_every_page]),
     ({"rangers": 0, "blockTime": "250ms"},
      [honest_validators_are_unmarked, silence_is_observed, stall_is_diagnosed_by_the_nodes]),
     ({"rangers": 1, "blockTime": "250ms"},

@@ -153,7 +153,7 @@ class EveryFault(Case):
                     with self.subTest(name, level=level):
                         answer = self.result(name, "--level", level, wait="60s")
                         self.assertTrue(answer["asExpected"], answer)
-        for seed in range(1, 51):
+        for seed in [*range(1, 51), 103, 112]:
             with self.subTest(seed=seed):
                 answer = self.result("random", "--seed", seed, wait="4s")
-                self.assertTrue(answer["asExpected"] or answer["verdict"] == "harmless", answer)
+                self.assertTrue(answer["asExpected"], answer)

@@ -5,6 +5,7 @@ import ChildChainAgents
 import ChildChainContracts
 import Crypto
 import EVM
+import FaultCatalog
 import FaultProofs
 import Misconduct
 import NativeCalls

@@ -3,6 +3,7 @@ import Chain
 import ChildChainContracts
 import Crypto
 import EVM
+import FaultCatalog
 import FaultProofs
 import Governance
 import Misconduct
@@ -26,8 +27,8 @@ struct `A refutation with a staged proof` {
             "\(load): \(proof.rlp.count) bytes, \(tree.parent.head.number - height) blocks, \(tree.gasUsed - gas) gas")
     }
 
-    @Test(arguments: Injection.Fault.withoutBlobs.filter { $0.levels.contains(.sealed) })
-    func `covers every sealed fault`(fault: Injection.Fault) throws {
+    @Test(arguments: FaultKind.withoutBlobs.filter { $0.levels.contains(.sealed) })
+    func `covers every sealed fault`(fault: FaultKind) throws {
         var tree = try StagingTree()
         let proof = try tree.forgery(try sabotage(fault, on: tree.child), among: .oneCostlyTransaction)
         try tree.stage(proof)
@@ -227,7 +228,7 @@ struct `A refutation with a staged proof` {
         #expect(try !tree.send(ProofStaging.prepay.data((.zero, 1))).succeeded)
     }
 
-    private func sabotage(_ fault: Injection.Fault, on chain: SampleChain) throws -> Sabotage {
+    private func sabotage(_ fault: FaultKind, on chain: SampleChain) throws -> Sabotage {
         let stranger = Address(Bytes(repeating: 7, count: 20))
         let delegated = try chain.klaytn(.valueTransfer, .byFeePayer)
         switch fault {

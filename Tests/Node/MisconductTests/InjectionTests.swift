@@ -1,6 +1,7 @@
 import Chain
 import Consensus
 import Crypto
+import FaultCatalog
 import Primitives
 import SystemContracts
 import Testing
@@ -52,7 +53,7 @@ import Testing
     @Test(arguments: 1...22)
     func `at level S exactly a quorum looks away, its proposer first, in any round`(count: Int) throws {
         let committee = try Self.council(of: count).committee(at: 9, parent: .zero, sizeMax: Council.memberMax)
-        for round in Injection.Fault.wrongReward.rounds {
+        for round in FaultKind.wrongReward.rounds {
             let injection = Injection(fault: .wrongReward, level: .sealed, height: 9, round: round)
             let cast = try #require(InjectionCast(injection, in: committee))
             #expect(cast.liars.count == committee.quorum && Set(cast.liars).count == committee.quorum)
@@ -68,7 +69,7 @@ import Testing
         count: Int
     ) throws {
         let committee = try Self.council(of: count).committee(at: 9, parent: .zero, sizeMax: Council.memberMax)
-        for fault in [Injection.Fault.fork, .crossRoundFork] {
+        for fault in [FaultKind.fork, .crossRoundFork] {
             let injection = Injection(fault: fault, level: .fork, height: 9)
             guard let cast = InjectionCast(injection, in: committee) else {
                 #expect(count < 4)
@@ -102,7 +103,7 @@ import Testing
         var council = 4
 
         init(
-            _ fault: Injection.Fault, _ level: Injection.Level, height: Height = 5, round: UInt64? = nil,
+            _ fault: FaultKind, _ level: FaultLevel, height: Height = 5, round: UInt64? = nil,
             actor: Address? = nil, council: Int = 4, _ reason: String
         ) {
             injection = Injection(fault: fault, level: level, height: height, round: round, actor: actor)
@@ -140,7 +141,7 @@ import Testing
         throws
     {
         let (validator, ranger) = (try node(), try node(isRanger: true))
-        for fault in Injection.Fault.withoutBlobs where fault != .nonceReplay {
+        for fault in FaultKind.withoutBlobs where fault != .nonceReplay {
             for level in fault.levels {
                 for round in fault.rounds {
                     let injection = Injection(fault: fault, level: level, height: 5, round: round)
@@ -169,8 +170,7 @@ import Testing
 
     @Test func `a block has room for one fault, and a fork takes up its height`() throws {
         var node = try node()
-        func order(_ fault: Injection.Fault, _ level: Injection.Level, _ height: Height, round: UInt64 = 0) -> Injection
-        {
+        func order(_ fault: FaultKind, _ level: FaultLevel, _ height: Height, round: UInt64 = 0) -> Injection {
             Injection(fault: fault, level: level, height: height, round: round)
         }
         _ = node.inject(order(.wrongReward, .sealed, 5), at: .zero)
@@ -232,7 +232,7 @@ import Testing
     func `with one validator absent, every fault moves to a height at which the others can cause it`(count: Int) throws
     {
         let (node, committee) = (try node(council: count), try Self.council(of: count).whole)
-        for fault in Injection.Fault.withoutBlobs where ![.nonceReplay, .lyingRanger].contains(fault) {
+        for fault in FaultKind.withoutBlobs where ![.nonceReplay, .lyingRanger].contains(fault) {
             for absent in committee.members.map(\.address) {
                 var order = Injection(fault: fault, level: fault.levels[0], height: 5)
                 (order.id, order.absent) = (1, [absent])

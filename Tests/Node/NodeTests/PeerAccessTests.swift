@@ -3,6 +3,7 @@ import Chain
 import Crypto
 import FaultProofs
 import Primitives
+import Ranger
 import SampleChain
 import Testing
 
@@ -50,6 +51,8 @@ import Testing
             .evidence(.unannouncedOverride(block: .zero)), .evidence(.attestation(attestation)),
             .sidecars(.request(transaction: .zero)), .sidecars(.response(transaction: .zero, .constant(1))),
             .sidecars(.absent(transaction: .zero, expiredThrough: 0)),
+            .admission(.request(accounts: [vote.validator], unreached: [])),
+            .admission(.report(AdmissionReport(by: vote.validator, height: 1, round: 0))),
             .accessList(block: MessageTag.positionRequest.block, list: []),
             .accessList(block: MessageTag.positionResponse.block, list: []),
         ]

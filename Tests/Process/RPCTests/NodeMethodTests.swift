@@ -235,7 +235,7 @@ import Testing
         try await TestServer.run(testnet: true) { world in
             try world.growChain()
             let catalogue = try await world.result("testnet_listFaults")
-            #expect(catalogue.array?.first?["levels"] == .array([.string("P"), .string("S")]))
+            #expect(catalogue.array?.first?["levels"] == .array([.string("S"), .string("P")]))
             #expect(catalogue.array?.first?["id"] == .string("B1"))
             #expect(catalogue.array?.first?["rounds"]?.array?.count == 5)
             #expect(try await world.result("testnet_injections") == .array([]))

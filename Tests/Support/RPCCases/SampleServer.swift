@@ -171,7 +171,7 @@ final class SampleNode: NodeService, TestnetService {
         RangerReport(validatedHeight: 0, followedHeight: 0, faultCount: 0, rejectedReports: 0, penalisedPeers: 0)
     }
 
-    func faultCatalogue() async -> [FaultDescription] { [] }
+    func faultFiles() -> Result<[FaultDescription], FaultRefusal> { .success([]) }
 
     func inject(_ request: FaultRequest, at height: Height) async -> Result<ScheduledFault, FaultRefusal> {
         .failure(FaultRefusal("there is no fault \(request.fault)"))
@@ -181,6 +181,6 @@ final class SampleNode: NodeService, TestnetService {
 
     func holdDrill() async -> FaultRefusal? { FaultRefusal("there is no council") }
 
-    func callOff() async -> Int { 0 }
+    func callOff(_ id: UInt64?) async -> Int { 0 }
     func setLinks(_ orders: [LinkOrder], seed: UInt64) async -> Result<Int, FaultRefusal> { .success(orders.count) }
 }

@@ -1,3 +1,4 @@
+import FaultCatalog
 import Incidents
 import Lab
 import Primitives
@@ -60,6 +61,13 @@ private struct Run {
                 sealers: ["cn1", "cn2", "cn3"].map(Self.address)))
     }
 
+    mutating func unheard(_ heights: [Height], by ranger: String, at seconds: Int) {
+        seen.now = .seconds(seconds)
+        for height in heights {
+            seen.tell(FaultSign(.score(.unheard), about: Self.address("cn4"), height: height), at: ranger)
+        }
+    }
+
     /// Reads everything at all nodes, so late after the disruption.
     mutating func readAll(after milliseconds: Int = 5_000, except: [String] = []) {
         seen.now = .seconds(3) + .milliseconds(milliseconds)
@@ -107,10 +115,10 @@ struct AssessmentTests {
     {
         let records = zip(liars, [proposer, .applied, .applied]).map { name, status in
             var record = InjectionRecord(node: Run.address(name), fault: "overspend", height: 9, status: status)
-            (record.id, record.level, record.culprits) = (7, "S", liars.map(Run.address))
+            (record.id, record.level, record.culprits) = (7, .sealed, liars.map(Run.address))
             return record
         }
-        #expect(InjectionOutcome(records)?.verdict(given: [], after: .nothing) == verdict)
+        #expect(InjectionOutcome(records).map { Judgment($0, FaultEvidence(), hasTimedOut: true).verdict } == verdict)
     }
 
     @Test
@@ -257,48 +265,21 @@ struct AssessmentTests {
     }
 
     @Test
-    func `a count grows from what it was before the disruption`() {
-        let score = Expectation(.score(.missingSeals, of: .node("cn4"), atLeast: 2), within: .seconds(4))
-        var run = Run([score])
-        for (time, count) in [(Duration.seconds(1), 5 as UInt64), (.seconds(4), 6), (.seconds(5), 7)] {
-            for ranger in ["rn1", "rn2"] where ranger == "rn1" || count < 7 {
-                run.seen.tell(
-                    Observations.Score(
-                        node: ranger, at: time, score: .missingSeals, about: Run.address("cn4"), count: count))
-            }
-        }
+    func `only the heights after a disruption count for it`() {
+        var run = Run([Expectation(.score(.unheard, of: .node("cn4"), atLeast: 2), within: .seconds(4))])
+        run.block("cn1", 5, at: 2_000)
+        for (ranger, heights) in [("rn1", [Height(6), 7]), ("rn2", [5, 6])] { run.unheard(heights, by: ranger, at: 4) }
         run.readAll()
-        #expect(run.assessment.reasons.contains { $0.contains("rn2 counts 1 missing-seals, expected 2") })
-        run.seen.tell(
-            Observations.Score(
-                node: "rn2", at: .seconds(6), score: .missingSeals, about: Run.address("cn4"), count: 7))
+        #expect(run.assessment.reasons.contains { $0.contains("rn2 counts 1 unheard, expected 2") })
+        run.unheard([7], by: "rn2", at: 6)
         #expect(run.assessment.reasons == [] && run.assessment.all == .seconds(3))
     }
 
-    /// Before the fault at height 300, the count is 5 and the newest miss is at height 280.
-    @Test(
-        arguments: [
-            // An old miss leaves the window while the new one enters it, or before.
-            ([(5, 300)], 1, true), ([(4, 280), (5, 300)], 1, true), ([(5, 300), (4, 301)], 2, true),
-            ([(5, 300), (4, 300)], 2, false),
-            // A miss below the fault's height is not caused by the fault.
-            ([(6, 299)], 1, false),
-            // The vote for block 301 was only late.
-            ([(6, 301), (5, 280), (6, 302)], 2, false),
-        ] as [([(UInt64, Height)], UInt64, Bool)])
-    func `misses are recognized by their height, although the counts cover a sliding window`(
-        readings: [(UInt64, Height)], least: UInt64, isGreen: Bool
-    ) {
-        let score = Expectation(.score(.unheard, of: .culprits, atLeast: least), within: .seconds(4))
+    @Test(arguments: [(299, false), (300, true), (301, false)] as [(Height, Bool)])
+    func `a miss counts for a fault only at its height`(height: Height, isGreen: Bool) {
+        let score = Expectation(.score(.unheard, of: .culprits, atLeast: 1), within: .seconds(4))
         var run = Run(injection, [score], culprits: ["cn4"], height: 300)
-        for (index, (count, last)) in ([(5, 280)] + readings).enumerated() {
-            for ranger in ["rn1", "rn2"] {
-                run.seen.tell(
-                    Observations.Score(
-                        node: ranger, at: .milliseconds(2_500 + 1_000 * index), score: .unheard,
-                        about: Run.address("cn4"), count: count, last: last))
-            }
-        }
+        for ranger in ["rn1", "rn2"] { run.unheard([height], by: ranger, at: 4) }
         run.readAll()
         #expect(run.assessment.isGreen == isGreen, "\(run.assessment.reasons)")
     }
@@ -314,21 +295,16 @@ struct AssessmentTests {
     }
 
     @Test
-    func `the counts of a restarted node rise from its first new reading`() {
+    func `the old misses that a restarted node computes again do not count`() {
         var run = goodRun()
-        func count(_ count: UInt64, at seconds: Int, by ranger: String) {
-            run.seen.tell(
-                Observations.Score(
-                    node: ranger, at: .seconds(seconds), score: .unheard, about: Run.address("cn4"), count: count))
-        }
-        for ranger in ["rn1", "rn2"] { count(7, at: 8, by: ranger) }
+        run.block("cn1", 7, at: 8_000)
         let score = Expectation(.score(.unheard, of: .node("cn4"), atLeast: 1), within: .seconds(4))
         run.restart("rn1", expecting: [score])
-        count(8, at: 10, by: "rn2")
-        count(2, at: 10, by: "rn1")
+        run.unheard([8], by: "rn2", at: 10)
+        run.unheard([6, 7], by: "rn1", at: 10)
         run.readAll(after: 8_000)
         #expect(run.assessment.findings.last?.isOpen == true)
-        count(3, at: 11, by: "rn1")
+        run.unheard([9], by: "rn1", at: 11)
         #expect(run.assessment.reasons == [])
     }
 
@@ -409,18 +385,6 @@ struct AssessmentTests {
     }
 
     @Test
-    func `a false report counts only where its sender is penalised too`() {
-        let rejected = Expectation(.reportRejected(by: .nodes(["cn1"])), within: .seconds(2))
-        for (reports, peers, isGreen) in [(1, 1, true), (1, 0, false), (0, 1, false)] as [(UInt64, UInt64, Bool)] {
-            var run = Run([rejected])
-            run.seen.tell(Observations.Rejections(node: "cn1", at: .seconds(1), reports: 0, peers: 0))
-            run.seen.tell(Observations.Rejections(node: "cn1", at: .seconds(4), reports: reports, peers: peers))
-            run.readAll()
-            #expect(run.assessment.isGreen == isGreen, "\(run.assessment.reasons)")
-        }
-    }
-
-    @Test
     func `convictions add up over a ranger's proofs where several are expected together`() {
         let together = Expectation(
             .flagged(Expectation.Flagging(kinds: ["PAIR"], guilty: .together(2))), within: .seconds(1))
@@ -449,7 +413,7 @@ struct ScenarioTests {
         #expect(goodRun().scenario.problem == nil)
         for (words, scenario) in [
             ("unknown fault", Self.spoiled { $0.fault = "earthquake" }),
-            ("supports level S, P, not G", Self.spoiled { $0.level = .ranger }),
+            ("supports level S, P, not G", Self.spoiled { $0.level = .gossip }),
             ("unknown node cn9", Self.spoiled { $0.steps[0].disruption = .kill(["cn9"]) }),
             ("council: expected 1 to 100", Self.spoiled { $0.council = 101 }),
             ("no step has an expectation", Self.spoiled { $0.steps[0].expectations = [] }),
@@ -483,8 +447,8 @@ struct ObservationsTests {
         seen.tell(block(1))
         #expect(seen.blocks.count == 1)
         for count in 0..<Observations.entriesMax + 1 {
-            seen.tell(Observations.Rejections(node: "cn1", at: .zero, reports: UInt64(count), peers: 0))
+            seen.tell(Observations.Memory(node: "cn1", at: .zero, bytes: UInt64(count)))
         }
-        #expect(seen.rejections.count == Observations.entriesMax && seen.troubles.count == 1)
+        #expect(seen.memory.count == Observations.entriesMax && seen.troubles.count == 1)
     }
 }

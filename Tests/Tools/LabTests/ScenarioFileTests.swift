@@ -1,5 +1,6 @@
 import Chain
 import Configuration
+import FaultCatalog
 import Fixtures
 import Foundation
 import JSON

@@ -1,4 +1,5 @@
 import Configuration
+import FaultCatalog
 import Incidents
 import JSON
 import Lab
@@ -7,9 +8,6 @@ import Testing
 
 @testable import LabRunner
 @testable import Launcher
-
-// Testing has one too.
-private typealias Expectation = Lab.Expectation
 
 /// What is made of all that was seen of one fault in a network that runs.
 struct `The answer to a fault` {
@@ -31,11 +29,10 @@ struct `The answer to a fault` {
         require requirement: DetectionRequirement = .any, running: [String] = names,
         _ change: (inout Observations) -> Void = { _ in }
     ) -> FaultAnswer {
-        let flagged = Expectation.What.flagged(.init(kinds: ["PAIR"], rules: ["E1"], guilty: .atLeast(1)))
         let groups = ["rn", "cn"].map { role in running.filter { $0.hasPrefix(role) } }.filter { !$0.isEmpty }
         let trial = FaultTrial(
-            FaultOrder(fault: "double-commit", level: nil, node: nil, height: .absolute(9), seed: 0),
-            observers: groups.map { FaultTrial.Observers($0, signs: [flagged]) }, requirement: requirement,
+            FaultOrder(fault: .doubleCommit, level: nil, node: nil, height: .absolute(9), seed: 0),
+            observers: groups, requirement: requirement,
             patience: .seconds(1))
         var seen = Observations(
             nodes: running.map {
@@ -60,7 +57,7 @@ struct `The answer to a fault` {
         seen.now = .seconds(2)
         change(&seen)
         let scheduled = FaultLab.Scheduled(
-            height: 9, round: 0, level: "C", isAtOnce: false, actor: nil, nodes: Self.names)
+            height: 9, round: 0, level: .conduct, isAtOnce: false, actor: nil, nodes: Self.names)
         return FaultAnswer(trial, scheduled, seen, rangers: ["rn1", "rn2"], isStuck: isStuck, isInterrupted: false)
     }
 

@@ -1,3 +1,4 @@
+import FaultCatalog
 import JSON
 import NodeAPI
 import Testing
@@ -5,19 +6,16 @@ import Testing
 @testable import Launcher
 
 struct `An injection plan` {
-    private func plan(level: String) throws -> InjectionPlan {
-        let order: FaultOrder = .init(fault: "wrong-state-root", level: level, node: nil, height: .ahead(2), seed: 7)
-        return try InjectionPlan(order: order, actor: nil, nodes: [], all: [])
+    @Test
+    func `takes only the levels that can be injected`() {
+        #expect(["Q", "N", "S", "gossip"].map(FaultLevel.init(named:)) == [nil, nil, .sealed, .gossip])
     }
 
     @Test
-    func `rejects an unknown level`() {
-        #expect(throws: TestnetError.self) { try plan(level: "Q") }
-    }
-
-    @Test
-    func `without an id sends only the fields that earlier releases know`() throws {
+    func `without an id sends only the fields that earlier releases know`() {
+        let order: FaultOrder = .init(fault: .wrongStateRoot, level: .sealed, node: nil, height: .ahead(2), seed: 7)
+        let plan = InjectionPlan(order: order, actor: nil, nodes: [], all: [])
         let expected: JSONValue = ["fault": "wrong-state-root", "level": "S", "height": "0x9", "seed": "0x7"]
-        #expect(try plan(level: "S").request(at: 9, onlyChecking: false).json.json() == expected.json())
+        #expect(plan.request(at: 9, onlyChecking: false).json.json() == expected.json())
     }
 }

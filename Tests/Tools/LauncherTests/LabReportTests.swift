@@ -1,4 +1,5 @@
 import Configuration
+import FaultCatalog
 import JSON
 import Lab
 import Primitives

@@ -1,8 +1,7 @@
-import Chain
 import ChainAccess
-import Lab
-import Network
+import FaultCatalog
 import Node
+import NodeAPI
 import Primitives
 import Testing
 
@@ -13,16 +12,11 @@ import Testing
 
 /// The lab and the load generator recognize some messages of a node by their text. Rewording one must fail a test.
 struct `Wording that tools match on` {
-    private func notices(in line: String) -> [Lab.Expectation.Notice] {
-        LoggedNotice.words.filter { line.contains($0.text) }.map(\.notice)
-    }
-
-    @Test func `is found in a node's log`() {
-        let refusal = Note.proposalRefused(height: 5, round: 0, proposer: .zero, why: "wrong state root")
-        #expect(notices(in: refusal.logText) == [.proposalRefused])
-        #expect(notices(in: Note.keyClash(address: .zero, first: "a", second: "b").logText) == [.keyClash])
-        #expect(notices(in: DisconnectReason.selfConnection.description) == [.keyClash])
-        #expect(notices(in: CertificateError.notEnoughSeals(expected: 3, found: 1).description) == [.tooFewSeals])
+    @Test func `is found in the log of a release without notices`() {
+        let line = "refused the proposal of \(Address.zero.short) for height 5, round 0: wrong state root"
+        let signs = NoticeReport.all(inLegacyLog: line).flatMap { $0.signs(among: [.zero]) }
+        #expect(signs == [FaultSign(.notice(.proposalRefused), about: .zero)])
+        #expect(NoticeReport.all(inLegacyLog: "console.log [0x00] " + line).isEmpty)
     }
 
     @Test func `makes a load try another node`() {

@@ -35,7 +35,7 @@ extension Processes {
                 async let proposal = run(
                     network, "inject", "wrong-transactions-root", "--height", "+8", "--wait", "10s")
                 for (run, words) in [
-                    (try await silence, "silence cannot be proven"),
+                    (try await silence, "There is no fault proof"),
                     (try await proposal, "BODY transactionsRoot"),
                 ] {
                     #expect(run.status == 0 && run.output.contains("Detected by rn"), "\(run.testDescription)")

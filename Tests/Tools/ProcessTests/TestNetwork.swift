@@ -2,6 +2,7 @@ import Chain
 import ChainClient
 import Configuration
 import Crypto
+import FaultCatalog
 import Fixtures
 import Foundation
 import JSON
@@ -176,7 +177,9 @@ struct TestNetwork: Sendable {
     func inject(
         _ fault: String, level: String? = nil, node: String? = nil, round: UInt64? = nil
     ) async throws -> Height {
-        let order = FaultOrder(fault: fault, level: level, node: node, height: .ahead(4), round: round, seed: 1)
+        let order = FaultOrder(
+            fault: try #require(FaultKind(rawValue: fault)), level: level.flatMap(FaultLevel.init(named:)), node: node,
+            height: .ahead(4), round: round, seed: 1)
         return try await FaultLab(network).inject(order).height
     }
 

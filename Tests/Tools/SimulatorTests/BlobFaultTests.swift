@@ -1,3 +1,4 @@
+import FaultCatalog
 import FaultProofs
 import Incidents
 import Lab
@@ -13,7 +14,7 @@ struct BlobFaultTests {
     private static let progress: Lab.Expectation = .init(.progress(blocks: 2, by: .everyRanger), within: .seconds(15))
     private static let withhold: Disruption = .inject(fault: "withheld-blob", level: .availability, by: .proposer)
 
-    private func notice(_ notice: Lab.Expectation.Notice) -> Lab.Expectation {
+    private func notice(_ notice: NoticeKind) -> Lab.Expectation {
         .init(.notice(notice, by: .everyRanger, about: .anybody), within: .seconds(10))
     }
 
@@ -31,8 +32,8 @@ struct BlobFaultTests {
         return run
     }
 
-    @Test(arguments: Injection.Fault.builtIn.filter { $0.needsBlobs && $0.isProvable })
-    func `a provable blob fault ends in the proof that the catalog names`(fault: Injection.Fault) throws {
+    @Test(arguments: FaultKind.builtIn.filter { $0.needsBlobs && $0.isProvable })
+    func `a provable blob fault ends in the proof that the catalog names`(fault: FaultKind) throws {
         for level in try #require(Catalogue.fault(named: fault.rawValue)).levels {
             let flagging: Lab.Expectation.Flagging = .init(
                 kinds: fault.proofs.map(\.kind.name), rules: fault.proofs.flatMap(\.rules),
@@ -57,7 +58,7 @@ struct BlobFaultTests {
     @Test func `each withheld blob is reported until it arrives`() throws {
         let step: Scenario.Step = then(Self.withhold, notice(.blobUnavailable), Self.progress)
         let lab: LabRun = try run(step, step, then(.cancel, notice(.blobArrived), Self.quiet))
-        #expect(lab.seen.notices.count { $0.node == "rn1" && $0.notice == .blobArrived } == 2)
+        #expect(lab.seen.signs.count { $0.node == "rn1" && $0.sign.notice == .blobArrived } == 2)
         #expect(lab.world.machines.allSatisfy { $0.node?.unavailableBlobs.isEmpty == true })
     }
 
@@ -67,7 +68,7 @@ struct BlobFaultTests {
         let lab: LabRun = try run(
             then(.kill(["rn1"])), then(Self.withhold, report), then(.cancel),
             then(.start(["rn1"]), Self.progress, Self.quiet))
-        #expect(!lab.seen.notices.contains { $0.node == "rn1" && $0.notice.isAboutBlobs })
+        #expect(!lab.seen.signs.contains { $0.node == "rn1" && $0.sign.notice?.isAboutBlobs == true })
         #expect(lab.world.machines.allSatisfy { $0.node?.missingSidecars.isEmpty == true })
     }
 

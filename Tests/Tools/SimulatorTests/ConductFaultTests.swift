@@ -1,4 +1,5 @@
 import Chain
+import FaultCatalog
 import FaultProofs
 import Misconduct
 import Node
@@ -59,9 +60,9 @@ import Testing
 
     @Test(
         arguments: FaultRun.seeds,
-        [(Injection.Fault.doubleCommit, "E1"), (.equivocatingProposer, "E6")])
+        [(FaultKind.doubleCommit, "E1"), (.equivocatingProposer, "E6")])
     func `a fault of round 1 happens in round 1, to which the proposer of round 0 leaves the way`(
-        seed: UInt64, example: (fault: Injection.Fault, rule: String)
+        seed: UInt64, example: (fault: FaultKind, rule: String)
     ) throws {
         let run = try FaultRun(example.fault, .conduct, round: 1, seed: seed)
         #expect((1...2).contains(run.sealed.certificate.round))
@@ -109,14 +110,14 @@ import Testing
 
     @Test(arguments: FaultRun.seeds)
     func `a block with too few seals is refused by rangers, and is a fault of its sender only`(seed: UInt64) throws {
-        let run = try FaultRun(.tooFewSeals, .ranger, seed: seed)
+        let run = try FaultRun(.tooFewSeals, .gossip, seed: seed)
         let culprit = try run.culprit
         try run.expectApplied()
         for ranger in run.rangers {
-            let rejections = try run.node(ranger).ranger.rejections
-            #expect(rejections.map(\.height) == [FaultRun.height])
-            #expect(rejections.map(\.from) == [culprit])
-            #expect(rejections.allSatisfy { $0.reason.contains("3") })
+            let node = try run.node(ranger)
+            let signs = run.world.notes.filter { $0.machine == ranger.index }.compactMap { node.notice(of: $0.note) }
+                .filter { $0.notice == .tooFewSeals }
+            #expect(signs.map(\.height) == [FaultRun.height] && signs.map(\.about) == [culprit])
         }
         #expect(run.world.oracle.faults.isEmpty)
         #expect(Set(run.penalised) == [culprit])

@@ -1,4 +1,5 @@
 import Configuration
+import FaultCatalog
 import Fixtures
 import Lab
 import Scenarios
@@ -19,9 +20,8 @@ struct ControlScenarioTests {
                 // These need processes.
                 case .dropped, .refused, .notice(.keyClash, _, _), .notice(.unrequestedOverride, _, _), .feature: []
                 case .notice(let notice, _, _): [.notice(notice, by: .someone, about: .anybody)]
-                case .reportRejected: [.reportRejected(by: .someone)]
                 case .fork, .roundChange, .standstill: [expectation.what]
-                case .nothingFlagged, .progress, .alive: []
+                case .detected, .nothingFlagged, .progress, .alive: []
                 }
             return loosened.map { Lab.Expectation($0, within: expectation.span) }
         }
@@ -58,6 +58,19 @@ struct ControlScenarioTests {
             let findings = run.runSteps().findings
             #expect(run.seen.troubles == [] && run.seen.acts.first?.effect != nil)
             for finding in findings { #expect(finding.outcome != .met && !finding.isOpen, "\(finding.expectation)") }
+        }
+    }
+
+    @Test(arguments: ScoreKind.allCases)
+    func `no score is met by an honest validator, or by the fault of an earlier step`(score: ScoreKind) throws {
+        let expected = Lab.Expectation(.score(score, of: .node("cn4"), atLeast: 1), within: .seconds(8))
+        let silence = Disruption.inject(fault: "silent-validator", level: .conduct, by: .node("cn4"))
+        for first in [Disruption.nothing, silence] {
+            let steps: [Scenario.Step] = [
+                .init(.height(7), first, expecting: []), .init(.height(7), .nothing, expecting: [expected]),
+            ]
+            let result = try Simulation.run(Scenario(name: "test", summary: "", fault: nil, level: nil, steps: steps))
+            #expect(result.findings.map { $0.outcome == .met || $0.isOpen } == [false])
         }
     }
 

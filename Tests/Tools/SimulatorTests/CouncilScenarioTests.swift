@@ -1,4 +1,5 @@
 import Chain
+import FaultCatalog
 import Incidents
 import Lab
 import Primitives
@@ -64,6 +65,6 @@ struct CouncilScenarioTests {
         step.repeats = true
         let (run, result) = try run(
             [step, .init(.height(5), .vote(.remove("cn1")), expecting: [Self.progress])], council: 4)
-        #expect(result.reasons == [] && run.seen.outcome(of: run.seen.acts[0])?.isArmed == false)
+        #expect(result.reasons == [] && run.seen.judgment(of: run.seen.acts[0])?.isArmed == false)
     }
 }

@@ -1,3 +1,4 @@
+import FaultCatalog
 import FaultProofs
 import Misconduct
 import Node
@@ -9,22 +10,22 @@ import Testing
 /// What people read of each fault of the catalogue, after it was committed in a network.
 @Suite struct ExplainedFaultTests {
     struct Example: Sendable, CustomTestStringConvertible {
-        let fault: Injection.Fault
-        let level: Injection.Level
+        let fault: FaultKind
+        let level: FaultLevel
         /// In the headline.
         let words: String
 
         var testDescription: String { "\(fault.rawValue) \(level.rawValue)" }
     }
 
-    static let examples = Injection.Fault.withoutBlobs.flatMap { fault in
+    static let examples = FaultKind.withoutBlobs.flatMap { fault in
         fault.levels.compactMap { level in
             words(for: fault, level).map { Example(fault: fault, level: level, words: $0) }
         }
     }
 
     /// Nil where nothing can be proven.
-    private static func words(for fault: Injection.Fault, _ level: Injection.Level) -> String? {
+    private static func words(for fault: FaultKind, _ level: FaultLevel) -> String? {
         switch fault {
         case .wrongStateRoot, .hiddenMint: "but its state root does not match its transactions"
         case .wrongTransactionsRoot: "but its transactions root does not match its transactions"
@@ -54,7 +55,7 @@ import Testing
     }
 
     /// A fork breaks what every other run is held to, so it has one of its own.
-    private func forked(by fault: Injection.Fault) -> World {
+    private func forked(by fault: FaultKind) -> World {
         var scenario = SimulatedScenario(seed: Seed(1))
         (scenario.council, scenario.rangers) = (4, 2)
         scenario.delay = 1...30

@@ -1,5 +1,6 @@
 import Chain
 import Crypto
+import FaultCatalog
 import FaultProofs
 import Fixtures
 import Misconduct
@@ -19,7 +20,7 @@ struct FaultRun {
 
     /// Runs it; every oracle must hold.
     init(
-        _ fault: Injection.Fault, _ level: Injection.Level, round: UInt64? = nil, seed: UInt64, council: Int = 4,
+        _ fault: FaultKind, _ level: FaultLevel, round: UInt64? = nil, seed: UInt64, council: Int = 4,
         sourceLocation: SourceLocation = #_sourceLocation
     ) throws {
         injection = Injection(fault: fault, level: level, height: Self.height, round: round, seed: seed)

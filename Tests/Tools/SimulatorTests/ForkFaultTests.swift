@@ -1,4 +1,5 @@
 import Chain
+import FaultCatalog
 import FaultProofs
 import Misconduct
 import Node
@@ -10,7 +11,7 @@ import Testing
 /// Level F: more liars than the council withstands show each half of the honest another block.
 @Suite struct ForkFaultTests {
     struct Example: Sendable, CustomTestStringConvertible {
-        let fault: Injection.Fault
+        let fault: FaultKind
         let council: Int
         var round: UInt64 = 0
 

@@ -1,3 +1,4 @@
+import FaultCatalog
 import Incidents
 import Lab
 import Primitives
@@ -10,7 +11,7 @@ struct InjectionScenarioTests {
     private static let progress = Lab.Expectation(.progress(blocks: 2, by: .everyRanger), within: .seconds(15))
 
     private static func overspend(
-        _ level: Lab.Level, at moment: Scenario.Moment = .afterwards(), expecting: [Lab.Expectation]? = nil
+        _ level: FaultLevel, at moment: Scenario.Moment = .afterwards(), expecting: [Lab.Expectation]? = nil
     ) -> Scenario.Step {
         let proof = Lab.Expectation(.flagged(.init(kinds: ["EXEC"], guilty: .culprits)), within: .seconds(5))
         return .init(moment, .inject(fault: "overspend", level: level, by: .proposer), expecting: expecting ?? [proof])
@@ -48,7 +49,8 @@ struct InjectionScenarioTests {
         let proofs = run.seen.flags.map(\.summary)
         #expect(run.world.oracle.violation == nil)
         return (
-            outcome.verdict(given: proofs), outcome.missedAttempts.count, Set(proofs.flatMap(\.guilty)),
+            try #require(run.seen.judgment(of: run.seen.acts[0])).verdict, outcome.missedAttempts.count,
+            Set(proofs.flatMap(\.guilty)),
             outcome.culprits
         )
     }
@@ -93,8 +95,8 @@ struct InjectionScenarioTests {
     }
 
     /// cn1 sleeps through its turn at height 4, and is far behind when it resumes.
-    @Test(arguments: [Lab.Level.proposal, .sealed], [true, false])
-    func `a missed turn is tried again, unless its height was given`(level: Lab.Level, isFlexible: Bool) throws {
+    @Test(arguments: [FaultLevel.proposal, .sealed], [true, false])
+    func `a missed turn is tried again, unless its height was given`(level: FaultLevel, isFlexible: Bool) throws {
         let (run, result) = try run([
             Self.overspend(level, at: isFlexible ? .afterwards() : .height(4), expecting: []),
             Self.then(.pause(["cn1"])),
@@ -104,7 +106,7 @@ struct InjectionScenarioTests {
         ])
         let outcome = try #require(run.seen.outcome(of: run.seen.acts[0]))
         #expect(outcome.missedAttempts.map(\.injection.height) == (isFlexible ? [4] : []))
-        #expect(outcome.verdict(given: run.seen.flags.map(\.summary)) == (isFlexible ? .proven : .missed))
+        #expect(run.seen.judgment(of: run.seen.acts[0])?.verdict == (isFlexible ? .proven : .missed))
         #expect(result.isGreen == isFlexible, "\(result.reasons)")
     }
 

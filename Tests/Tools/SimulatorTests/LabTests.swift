@@ -1,3 +1,4 @@
+import FaultCatalog
 import Lab
 import Misconduct
 import Testing
@@ -10,14 +11,14 @@ private typealias Expectation = Lab.Expectation
 /// Scenarios of the lab mean the same here as on processes: one set of disruptions, one way to assess them.
 @Suite struct LabRunTests {
     private static func scenario(
-        _ fault: String, _ level: Lab.Level, _ steps: [Scenario.Step], council: Int = 4
+        _ fault: String, _ level: FaultLevel, _ steps: [Scenario.Step], council: Int = 4
     ) -> Scenario {
         Scenario(
             name: fault, summary: "", fault: fault, level: level, council: council, blockTime: .milliseconds(500),
             steps: steps)
     }
 
-    private static func inject(_ fault: String, _ level: Lab.Level, by culprit: Disruption.Culprit) -> Disruption {
+    private static func inject(_ fault: String, _ level: FaultLevel, by culprit: Disruption.Culprit) -> Disruption {
         .inject(fault: fault, level: level, by: culprit)
     }
 
@@ -210,13 +211,6 @@ private typealias Expectation = Lab.Expectation
         let problem = Self.scenario("wrong-state-root", .sealed, steps).problem
         let index: Int? = if case .impossibleStep(let index, _) = problem { index } else { nil }
         #expect(index == steps.count - 1)
-    }
-
-    @Test(arguments: Injection.Fault.builtIn)
-    func `the lab shows what nodes can be told to commit, at every level`(fault: Injection.Fault) {
-        let shown = Catalogue.fault(named: fault.rawValue)
-        #expect(shown?.id == fault.catalogueID)
-        #expect(Set(shown?.levels.map(\.rawValue) ?? []) == Set(fault.levels.map(\.rawValue)))
     }
 
     @Test func `a scenario that expects what does not happen is red`() throws {

@@ -1,3 +1,4 @@
+import FaultCatalog
 import Fixtures
 import Misconduct
 import Primitives

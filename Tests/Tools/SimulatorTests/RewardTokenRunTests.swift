@@ -3,6 +3,7 @@ import Chain
 import ChainAccess
 import ChildChainContracts
 import Crypto
+import FaultCatalog
 import Misconduct
 import Primitives
 import Testing

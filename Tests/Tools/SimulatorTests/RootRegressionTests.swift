@@ -3,6 +3,7 @@ import ChainAccess
 import Consensus
 import Crypto
 import EVM
+import FaultCatalog
 import FaultProofs
 import Misconduct
 import Node

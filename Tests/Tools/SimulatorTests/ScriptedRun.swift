@@ -3,6 +3,7 @@ import ChainAccess
 import ChildChainAgents
 import Configuration
 import Crypto
+import FaultCatalog
 import Misconduct
 import Primitives
 import Testing
@@ -88,7 +89,7 @@ struct ScriptedRun {
 
     /// Orders a fault, and returns its height.
     @discardableResult
-    mutating func inject(_ kind: SimulatedOperation, _ fault: Injection.Fault = .wrongStateRoot) throws -> Height {
+    mutating func inject(_ kind: SimulatedOperation, _ fault: FaultKind = .wrongStateRoot) throws -> Height {
         let level = kind == .childForgery ? 1 : 0
         let isOrdered = simulation.injectFault(kind, fault, on: level, mayFreeze: true)
         try require("the fault to be accepted", isOrdered)

@@ -1,4 +1,5 @@
 import Chain
+import FaultCatalog
 import FaultProofs
 import Misconduct
 import Node
@@ -10,14 +11,14 @@ import Testing
 
 /// A fault in a block, and what an honest node finds wrong with it.
 struct BlockFaultExample: Sendable, CustomTestStringConvertible {
-    let fault: Injection.Fault
+    let fault: FaultKind
     let rule: String
     var council = 4
     var round: UInt64 = 0
 
     var testDescription: String { "\(fault.rawValue), council of \(council), round \(round)" }
 
-    static let rules: [(Injection.Fault, String)] = [
+    static let rules: [(FaultKind, String)] = [
         (.wrongStateRoot, "stateRoot"), (.hiddenMint, "stateRoot"), (.wrongStorageWrite, "accessListRoot"),
         (.wrongReward, "accessListRoot"), (.overspend, "balance"), (.nonceReplay, "nonce"),
         (.wrongFeePayer, "accessListRoot"), (.forgedFeePayer, "feePayerKey"), (.replacedKey, "senderKey"),

@@ -1,3 +1,4 @@
+import FaultCatalog
 import Fixtures
 import Misconduct
 import Node
@@ -41,7 +42,7 @@ import Testing
         #expect(accidents.contains { if case .oneWayLoss = $0 { true } else { false } })
         let faults = Set(scenarios.flatMap(\.injections).map(\.fault))
         // Forks need more liars: `ForkTests`.
-        #expect(faults.union([.fork, .crossRoundFork]) == Set(Injection.Fault.withoutBlobs))
+        #expect(faults.union([.fork, .crossRoundFork]) == Set(FaultKind.withoutBlobs))
     }
 }
 

@@ -1,3 +1,6 @@
+import Chain
+import FaultCatalog
+import Fixtures
 import Incidents
 import Lab
 import Node
@@ -31,7 +34,7 @@ struct VerdictTests {
         var lab = try LabRun(
             Scenario(
                 name: "test", summary: "", fault: nil, level: nil, rangers: 1, blockTime: .milliseconds(200),
-                steps: steps))
+                steps: steps, patience: .seconds(120)))
         let result = lab.runSteps()
         return (lab, result)
     }
@@ -39,6 +42,45 @@ struct VerdictTests {
     @Test(arguments: Array(UInt64(1)...8) + [257, 1_200])
     func `reports blame only the faulty, and name each lasting fault in time`(seed: UInt64) {
         #expect(Simulation.runConduct(seed: Seed(seed)).violation == nil)
+    }
+
+    @Test(arguments: UInt64(1)...SearchSize.of(60))
+    func `the verdict on an injection is the truth, also without its culprits`(seed: UInt64) {
+        #expect(Simulation.runVerdicts(seed: Seed(seed)).violation == nil)
+    }
+
+    private func observations(_ lab: LabRun) -> [String: [ConductObservation.Kind]] {
+        let scores = MergedConduct(lab.views(of: nil).compactMap(\.conduct)).scores.filter { !$0.observed.isEmpty }
+        return Dictionary(
+            uniqueKeysWithValues: scores.map { (lab.seen.name(of: $0.validator) ?? "", $0.observed.map(\.kind)) })
+    }
+
+    @Test(arguments: UInt64(1)...3)
+    func `nobody fails its turns because all links were slow`(blocksAfter: UInt64) throws {
+        let slow = Self.step(.delay(.all, by: .milliseconds(800), jitter: .zero), Self.blocks(14), seconds: 90)
+        let (lab, result) = try run(slow, Self.step(.heal, Self.blocks(blocksAfter)))
+        #expect(result.reasons == [] && observations(lab) == [:])
+    }
+
+    @Test func `a proposer that informs only one validator fails its turns`() throws {
+        var step = Self.step(.inject(fault: "custom", level: .conduct, by: .proposer), Self.blocks(20), seconds: 30)
+        step.edits = ["node": "cn2", "when.kind": "proposal", "when.to": "cn3,cn4", "do": "drop", "optional": "true"]
+            .reduce(into: [:]) { $0["messages.0.\($1.key)"] = $1.value }
+        step.repeats = true
+        let lab = try run(step).lab
+        #expect(observations(lab) == ["cn2": [.failedTurns]])
+        let height = try #require(lab.seen.blocks.last { $0.round == 1 }?.height)
+        #expect(lab.explanation(of: height).rounds[0].missingProposal == ["cn3", "cn4"])
+    }
+
+    @Test func `a halted validator misses no turns on the invalid branch`() throws {
+        let lab = try run(
+            Self.step(
+                .inject(fault: "hidden-mint", level: .sealed, by: .proposer), .standstill(by: .everyRanger), seconds: 10
+            )
+        ).lab
+        let ranger = try #require(lab.world.machines[lab.index(of: "rn1")].node)
+        #expect(ranger.followedHead > ranger.tail.height + 4 && ranger.scores.map(\.proposalsMissed) == [0, 0, 0, 0])
     }
 
     @Test func `a recovered fork meets no later expectation, and starts no deadline`() throws {

@@ -4,6 +4,7 @@ import ChainClient
 import ChildChainAgents
 import ChildChainContracts
 import Configuration
+import FaultCatalog
 import IncidentClient
 import Incidents
 import JSON
@@ -94,21 +95,21 @@ struct ForgeAction: ScenarioAction {
     }
 
     let child: ScenarioChild
-    private let fault: String
+    private let fault: FaultKind
 
     private static let blocksAhead: UInt64 = 3
     private static let timeout = Duration.seconds(120)
 
     static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
-        let known: [Injection.Fault] = Injection.Fault.withoutBlobs.filter { $0.levels.contains(.sealed) }
-        let fault: ScenarioKeys<Injection.Fault> = .defaulted(
+        let known: [FaultKind] = FaultKind.withoutBlobs.filter { $0.levels.contains(.sealed) }
+        let fault: ScenarioKeys<FaultKind> = .defaulted(
             "fault", .keyword(among: known) { $0.rawValue }, .hiddenMint)
         return .init(.required("child", ScenarioChild.format(in: outline)), fault) {
-            Self(child: $0, fault: $1.rawValue)
+            Self(child: $0, fault: $1)
         }
     }
 
-    var description: String { "seal a block with \(fault) on \(child.name)" }
+    var description: String { "seal a block with \(fault.rawValue) on \(child.name)" }
 
     func perform(on network: ScenarioNetwork) async throws {
         let chain = try network.chain(child.name)
@@ -121,7 +122,7 @@ struct ForgeAction: ScenarioAction {
             with: network.chain(child.parent).record.chainID
         ).received
         network.note(Forgery(child: child, identity: standing.identity, received: received))
-        let order = FaultOrder(fault: fault, level: "S", node: nil, height: .ahead(Self.blocksAhead), seed: 1)
+        let order = FaultOrder(fault: fault, level: .sealed, node: nil, height: .ahead(Self.blocksAhead), seed: 1)
         let scheduled: FaultLab.Scheduled = try await FaultLab(chain).inject(order)
         try await chain.wait(
             within: Self.timeout, orSay: "the fault did not occur",
@@ -132,7 +133,7 @@ struct ForgeAction: ScenarioAction {
                 try await inquiry.injection(scheduled.id, from: scheduled.height)
             }
             if let reason = summary?.reason { throw .operation("the fault did not occur", reason: reason) }
-            return summary?.outcome.hasOccurred == true
+            return summary?.judgment.hasOccurred == true
         }
     }
 }

@@ -4,6 +4,7 @@ import ChainClient
 import ChildChainAgents
 import ChildChainContracts
 import Configuration
+import FaultCatalog
 import Launcher
 import Primitives
 
@@ -96,7 +97,7 @@ struct ServiceChainDemo: Sendable {
 
     private func offence(of game: Stage, below main: Stage) async throws {
         let order = FaultOrder(
-            fault: "hidden-mint", level: "S", node: nil, height: .ahead(4), round: nil, seed: 1)
+            fault: .hiddenMint, level: .sealed, node: nil, height: .ahead(4), round: nil, seed: 1)
         let height = try await FaultLab(game.network).inject(order).height
         var found: RegistryCall.Verdict?
         try await until("main to accept the fault proof") { () throws(ChainError) in

@@ -1,3 +1,4 @@
+import FaultCatalog
 import Misconduct
 import Primitives
 import Simulator

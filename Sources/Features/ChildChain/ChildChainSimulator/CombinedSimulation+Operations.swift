@@ -6,6 +6,7 @@ import Crypto
 import EVM
 import EconomyAgents
 import EconomyContracts
+import FaultCatalog
 import FaultProofs
 import Governance
 import Misconduct
@@ -219,7 +220,7 @@ extension CombinedSimulation {
 
     /// - Parameter chosen: Nil to draw the fault.
     mutating func injectFault(
-        _ kind: SimulatedOperation, _ chosen: Injection.Fault? = nil, on level: Int, mayFreeze: Bool = false
+        _ kind: SimulatedOperation, _ chosen: FaultKind? = nil, on level: Int, mayFreeze: Bool = false
     ) -> Bool {
         // A child whose whole council is guilty is frozen.
         guard let council = steadyCouncil(on: level), kind == .sealedFault || mayFreeze || council.members.count >= 4
@@ -227,11 +228,11 @@ extension CombinedSimulation {
             return false
         }
         let rules = worlds[level].genesis.rules
-        let sealable = Injection.Fault.withoutBlobs.filter {
+        let sealable = FaultKind.withoutBlobs.filter {
             $0.levels.contains(.sealed) && ($0 != .wrongReward || level == 0 || rules.rewardToken != nil)
-                && (!$0.takesFeePayer || rules.hasKlaytnTransactions)
+                && ($0.row.requires != .feePayer || rules.hasKlaytnTransactions)
         }
-        let unsealed: [Injection.Fault] = [
+        let unsealed: [FaultKind] = [
             .doubleCommit, .equivocatingProposer, .wrongStateRoot, .wrongTransactionsRoot,
         ]
         let isOfToken: Bool = rules.rewardToken != nil && generator.chance(30)

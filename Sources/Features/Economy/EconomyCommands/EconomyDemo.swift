@@ -5,6 +5,7 @@ import Configuration
 import Crypto
 import EconomyContracts
 import EconomyService
+import FaultCatalog
 import Governance
 import JSON
 import Launcher
@@ -190,7 +191,7 @@ struct EconomyDemo: Sendable {
     private func offence(_ cast: Cast) async throws {
         let liar = try node("cn3")
         let order = try await FaultLab(network).inject(
-            FaultOrder(fault: "double-commit", level: nil, node: liar.name, height: .ahead(3), seed: 0))
+            FaultOrder(fault: .doubleCommit, level: nil, node: liar.name, height: .ahead(3), seed: 0))
         narrator.say("\(liar.name) signs two different blocks at height \(order.height).")
         guard
             case .convicted(let finder, _, _, let guilty, let lost, let toFinder)? = try await event(

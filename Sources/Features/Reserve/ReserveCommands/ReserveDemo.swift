@@ -4,6 +4,7 @@ import ChainClient
 import Commands
 import Configuration
 import Crypto
+import FaultCatalog
 import JSON
 import Launcher
 import NodeAPI
@@ -89,7 +90,7 @@ struct ReserveDemo {
         let transfer = ContractCall(ReserveABI.transfer, (bob.address, Self.coins(10)), to: reserve.address)
         try await chain.submit(reserve.sponsored(transfer, from: alice, by: reserve.dealer))
         _ = try await lab.inject(
-            FaultOrder(fault: "wrong-storage-write", level: "S", node: nil, height: .ahead(1), seed: 1))
+            FaultOrder(fault: .wrongStorageWrite, level: .sealed, node: nil, height: .ahead(1), seed: 1))
         // The node that is asked may halt instead of responding. The rangers' proof shows that there was a block.
         let mining = Task { try await chain.requestOnce(CheatCodeAPI.mine(nil)) }
         defer { mining.cancel() }

@@ -4,6 +4,7 @@ import ChildChainAgents
 import ChildChainContracts
 import Commands
 import Configuration
+import FaultCatalog
 import JSON
 import Launcher
 import Load
@@ -71,7 +72,7 @@ struct ShardDemo {
 
     private func attack() async throws {
         let (shard, root) = (try network.shard(Self.attackedShard), network.root.chainClient())
-        let order = FaultOrder(fault: "hidden-mint", level: "S", node: nil, height: .ahead(4), round: nil, seed: 1)
+        let order = FaultOrder(fault: .hiddenMint, level: .sealed, node: nil, height: .ahead(4), round: nil, seed: 1)
         let height: Height = try await FaultLab(shard).inject(order).height
         try await network.wait(for: "the standby committee to take over") {
             let shards: [IndexReport.Shard] = try await network.ask(ShardAPI.status()).index?.shards ?? []

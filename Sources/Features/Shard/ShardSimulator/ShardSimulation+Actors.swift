@@ -4,6 +4,7 @@ import ChainAccess
 import ChildChainContracts
 import Crypto
 import EVM
+import FaultCatalog
 import Misconduct
 import Primitives
 import ShardAgents
@@ -131,8 +132,8 @@ extension ShardSimulation {
             }
             return
         }
-        let faults = Injection.Fault.withoutBlobs.filter {
-            $0.levels.contains(.sealed) && $0 != .wrongReward && !$0.takesFeePayer
+        let faults = FaultKind.withoutBlobs.filter {
+            $0.levels.contains(.sealed) && $0 != .wrongReward && $0.row.requires != .feePayer
         }
         let injection = Injection(
             fault: generator.oneOf(faults), level: .sealed, height: height, seed: generator.next())

@@ -1,5 +1,6 @@
 import Chain
 import Crypto
+import FaultCatalog
 import Primitives
 
 extension Injection {
@@ -43,7 +44,11 @@ extension Injection {
         case .tooManyBlobs: transaction(blob, ["blobs": "6", "copies": "\(BlobRules.blockBlobsLimit / 6 + 1)"])
         case .lowBlobFeeCap: transaction(blob, ["set.maxFeePerBlobGas": "-1"])
         case .unpaidBlobFee: transaction(blob).merging(["execution.freeBlobs": "true"]) { $1 }
-        default: nil
+        // There is no default, so that the compiler asks how a new fault is committed.
+        case .wrongBlob, .unsignedWrongBlob, .withheldBlob, .wrongProposer, .tooFewSeals, .fork, .crossRoundFork,
+            .equivocatingProposer, .doubleCommit, .amnesia, .silentValidator, .silentProposer, .unjustifiedProposal,
+            .lyingRanger, .censorship, .custom:
+            nil
         }
     }
 

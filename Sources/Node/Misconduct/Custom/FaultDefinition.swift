@@ -1,4 +1,5 @@
 import Chain
+public import FaultCatalog
 import FaultProofs
 public import Primitives
 import Validation
@@ -32,7 +33,7 @@ public struct FaultDefinition: Hashable, Sendable {
     private(set) var conduct: Conduct = Conduct()
     /// By path, the names of validators that `resolved` has yet to replace by their reward accounts.
     public private(set) var namedAccounts: [String: String] = [:]
-    private let chosenLevel: Injection.Level?
+    private let chosenLevel: FaultLevel?
 
     public init(_ settings: FaultSettings) throws(FaultFileError) {
         var reader: FaultReader = try FaultReader(settings)
@@ -43,9 +44,9 @@ public struct FaultDefinition: Hashable, Sendable {
                 ("sealed", .sealed), ("proposal", .proposal), ("conduct", .conduct), ("S", .sealed), ("P", .proposal),
                 ("C", .conduct),
             ])
-        round = try reader.count("round", max: Int(Injection.roundMax)).map(UInt64.init)
+        round = try reader.count("round", max: Int(FaultKind.roundMax)).map(UInt64.init)
         expectedRule = try reader.choice("expect.rule", among: (["none"] + ProvenFault.rules).map { ($0, $0) })
-        let guilty: Injection.Level? = try reader.choice(
+        let guilty: FaultLevel? = try reader.choice(
             "expect.guilty", among: [("sealers", .sealed), ("proposer", .proposal)])
         (recipients, signers) = (
             reader.names("recipients").map(NodePattern.init), reader.names("signers").map(NodePattern.init)
@@ -91,8 +92,15 @@ public struct FaultDefinition: Hashable, Sendable {
         if editsResults { conduct.waived = Set(BlockRule.allCases) }
     }
 
-    public var level: Injection.Level {
+    public var level: FaultLevel {
         chosenLevel ?? (!editsBlock ? .conduct : refusal(of: .sealed) == nil ? .sealed : .proposal)
+    }
+
+    /// Its row in lists of faults, if it is a file that edits a block.
+    public func row(named name: String) -> FaultRow {
+        .file(
+            named: name, summary: summary ?? "", levels: level == .sealed ? [.sealed, .proposal] : [level],
+            rule: expectedRule)
     }
 
     public var editsBlock: Bool {
@@ -117,7 +125,7 @@ public struct FaultDefinition: Hashable, Sendable {
         header.keys.contains { $0 != "stateRoot" } || !blockExtension.isEmpty || !receipts.isEmpty
     }
 
-    func refusal(of level: Injection.Level) -> String? {
+    func refusal(of level: FaultLevel) -> String? {
         guard editsBlock == (level != .conduct) else {
             return "block edits have level sealed or proposal, and message rules alone have level conduct"
         }

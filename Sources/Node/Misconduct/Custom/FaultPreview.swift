@@ -1,5 +1,6 @@
 public import Chain
 import Crypto
+import FaultCatalog
 import FaultProofs
 public import Incidents
 public import Node

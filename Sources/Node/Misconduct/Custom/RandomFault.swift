@@ -1,4 +1,5 @@
 import Chain
+import FaultCatalog
 import Primitives
 
 extension FaultDefinition {
@@ -27,6 +28,9 @@ extension FaultDefinition {
         if !editsBlock, !forgesMessages { result["expect.rule"] = "none" }
         return result
     }
+
+    /// The same block edits at the level proposal. Nil if there are none.
+    public var proposed: FaultDefinition? { try? FaultDefinition(settings.merging(["level": "proposal"]) { $1 }) }
 
     /// The valid faults that lack one edit or rule of this one.
     public var reductions: [FaultDefinition] {

@@ -10,7 +10,6 @@ public enum BlobNote: Sendable, Hashable {
     case unavailable(height: Height, block: Hash32)
     case arrived(height: Height, block: Hash32)
 
-    /// The lab matches the first words, and reads the block's hash.
     package var text: String {
         switch self {
         case .rejected(let sender, let block):

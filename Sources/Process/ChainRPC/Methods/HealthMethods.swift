@@ -9,21 +9,24 @@ import RPCServer
 
 func healthMethods(_ context: RPCContext) -> [RPCMethod] {
     [
-        .asking(CouncilAPI.health) { await context.healthReport() },
+        .asking(CouncilAPI.health) { await context.verdict().health },
+        .asking(CouncilAPI.conduct) { await context.verdict().conduct },
         .asking(CouncilAPI.nodeHealth) { HealthReport(await context.nodeChecks()) },
     ]
 }
 
 extension RPCContext {
     /// The verdict on the network. A node that does not know the addresses of the others has only its own checks.
-    func healthReport() async -> HealthReport {
-        guard let networkHealth else {
-            return await HealthReport(nodeChecks() + ignoredFault() + HealthCheck.conduct(of: conduct(), named: \.hex))
-        }
-        if let report = await networkHealth() { return report }
+    func verdict() async -> NetworkVerdict {
+        if let verdict = await networkHealth?() { return verdict }
+        var own: CouncilConduct = .init()
+        (own.witnesses, own.validators) = ([identity?.address].compactMap(\.self), await conduct())
         let reason: String = "this node cannot query the nodes at the JSON-RPC addresses in its roster"
-        return await HealthReport(
-            nodeChecks() + ignoredFault() + [HealthCheck(HealthCheck.nodes, inconclusive: reason)])
+        let others: [HealthCheck] =
+            networkHealth == nil
+            ? HealthCheck.conduct(of: own.validators, named: \.hex)
+            : [HealthCheck(HealthCheck.nodes, inconclusive: reason)]
+        return (await HealthReport(nodeChecks() + ignoredFault() + others), own)
     }
 
     /// This is not among the node's checks, because the network's know whether a rollback has discarded the block.

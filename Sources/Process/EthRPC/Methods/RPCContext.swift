@@ -3,6 +3,7 @@ package import Chain
 import EthereumChain
 package import Health
 package import JSON
+package import NodeAPI
 package import Primitives
 package import RPCServer
 import Validation
@@ -86,7 +87,7 @@ package final class RPCContext: ChainQueries {
         return checks
     }
 
-    package var networkHealth: (@Sendable () async -> HealthReport?)? { configuration.networkHealth }
+    package var networkHealth: (@Sendable () async -> NetworkVerdict?)? { configuration.networkHealth }
 
     /// The same over another chain.
     func over(_ chain: PendingChain) -> RPCContext {

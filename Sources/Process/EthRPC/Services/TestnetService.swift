@@ -18,8 +18,8 @@ extension Result where Failure == FaultRefusal {
 
 /// Faults on purpose. The server has it only where the manifest allows it; else `testnet_*` does not exist.
 public protocol TestnetService: Sendable {
-    /// Every fault that `inject` knows, in the order in which to show them.
-    func faultCatalogue() async -> [FaultDescription]
+    /// The fault files inside the program.
+    func faultFiles() -> Result<[FaultDescription], FaultRefusal>
 
     /// Arms the fault and returns it as it will be committed, with the level and height filled in.
     ///
@@ -29,10 +29,10 @@ public protocol TestnetService: Sendable {
     /// What became of the orders that this node was given since it started, oldest first.
     func injections() async -> [FaultStatus]
 
-    /// Withdraws every fault that was ordered and has not begun.
+    /// Withdraws every fault that was ordered and has not begun, or the one with this id.
     ///
     /// - Returns: How many there were.
-    func callOff() async -> Int
+    func callOff(_ id: UInt64?) async -> Int
 
     /// Has this member of the council hold a drill soon: it tells the chain, circulates a wrong block among rangers, and
     /// tells everybody.

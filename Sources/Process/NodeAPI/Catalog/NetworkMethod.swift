@@ -9,7 +9,7 @@ package enum NetworkMethod: String, CatalogMethod {
     case council_nodeHealth, council_notices, council_parent, council_position, council_proposer, council_publicKey
     case council_relay, council_roster, council_roundSummary, council_scores, council_sealedBlock, council_status
     case council_skipEmptyBlocks, council_storedFaults, council_subscribe, council_unsubscribe, council_waitForChange
-    case council_replacedFaults
+    case council_conduct, council_replacedFaults
     case debug_setHead
     case economy_contributions, economy_status
     case fork_fixNextBlock, fork_status
@@ -38,7 +38,7 @@ package enum NetworkMethod: String, CatalogMethod {
             .council_nodeHealth, .council_notices, .council_parent, .council_position, .council_proposer,
             .council_publicKey, .council_roster, .council_roundSummary, .council_scores, .council_sealedBlock,
             .council_skipEmptyBlocks, .council_status, .council_storedFaults, .council_subscribe, .council_unsubscribe,
-            .council_waitForChange, .council_replacedFaults:
+            .council_waitForChange, .council_conduct, .council_replacedFaults:
             .init(.read)
         // It delays the next block, so it needs the token.
         // The calls that it carries have effects of their own, which the relay and the gateway check.

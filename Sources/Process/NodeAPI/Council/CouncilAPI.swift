@@ -23,6 +23,11 @@ package enum CouncilAPI {
             + "degraded or failing), the findings, and the checks that were run.",
         result: "object", HealthReport.format)
 
+    package static let conduct: MethodDeclaration<Void, CouncilConduct> = .init(
+        NetworkMethod.council_conduct,
+        "Returns the conduct of each validator according to all rangers, as health and the metrics show it.",
+        result: "object", CouncilConduct.format)
+
     package static let nodeHealth: MethodDeclaration<Void, HealthReport> = .init(
         NetworkMethod.council_nodeHealth,
         "Returns only this node's checks. council_health combines those of all nodes.",

@@ -18,6 +18,11 @@ extension ValidatorScore: JSONDocument {
         fields.required("equivocations", \.equivocations, .quantity)
         fields.defaulted(
             "observed", \.observed, .array(ConductObservation.format), "Lasting misbehavior that cannot be proven.")
+        fields.defaulted(
+            "refusals", \.refusals, .array(ConductObservation.format),
+            "Transactions that its blocks have left out because its pool has not admitted them.")
+        fields.defaulted("unheardHeights", \.unheardHeights, .array(.quantity), "The latest 16.")
+        fields.defaulted("missedProposalHeights", \.missedProposalHeights, .array(.quantity), "The latest 16.")
     }
 }
 
@@ -30,6 +35,7 @@ extension ConductObservation: JSONDocument {
         fields.optional("account", \.account, .address, "The censored sender.")
         fields.optional("transaction", \.transaction, .hash, "Its latest omitted transaction.")
         fields.optional("waitedMilliseconds", \.waitedMilliseconds, .quantity, "The longest wait of one of them.")
+        fields.optional("reason", \.reason, .string, "Why the pool has refused it, as the validator says.")
         fields.derived("text", .string) { $0.text }
     }
 }

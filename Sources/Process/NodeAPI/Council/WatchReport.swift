@@ -30,6 +30,10 @@ public struct WatchReport: Sendable {
     package var stopped: StopReport? { condition.stopped }
     package var haltedBecause: String? { condition.haltedBecause }
 
+    package func conduct(of node: Address, scores: [ValidatorScore]) -> NodeConduct {
+        NodeConduct(of: node, era: clock.rolledBackAt ?? 0, head: headHeight, hasHalted: stopped != nil, scores: scores)
+    }
+
     package static let format: JSONFormat<Self> = .object("CouncilStatus", blank: .init()) { fields in
         fields.required("headHeight", \.headHeight, .quantity)
         fields.nullable(
@@ -90,7 +94,7 @@ extension WatchReport: JSONDocument {
 extension HeightView {
     package mutating func read(_ status: WatchReport) {
         (peers, disturbances) = (status.peers, status.disturbances)
-        blocksLackingBlobs = status.unavailableBlobs.map(\.block)
+        blocksLackingBlobs = status.unavailableBlobs.map { ($0.height, $0.block) }
         halt = status.stopped.map { ($0.lastGoodHeight, $0.cause == .fork, $0.reason) }
         setInability(hasFailed: status.haltedBecause != nil, hasLostVotes: status.silentThrough != nil)
     }

@@ -41,6 +41,11 @@ extension RoundAccount {
         fields.derived("recorded", .bool) { $0.isRecorded }
         fields.derived("blocks", .array(.hash)) { $0.blocks }
         fields.derived("rejections", .array(rejection)) { $0.rejections }
+        fields.derived(
+            "missingProposal", .array(.string), "The validators that a failed round's proposal did not reach."
+        ) {
+            $0.missingProposal
+        }
         fields.derived("missingPrepares", .array(.string)) { $0.missingPrepares }
         fields.derived("missingCommits", .array(.string)) { $0.missingCommits }
         fields.derived("votes", .array(blockVotes), "Only votes that another node has received.") { $0.votes }

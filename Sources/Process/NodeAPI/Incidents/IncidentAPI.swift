@@ -22,6 +22,15 @@ package enum IncidentAPI {
             + "survive restarts and rollbacks.",
         .optional("fromHeight", .quantityArgument), result: "array of objects", .array(InjectionRecord.format))
 
+    /// Clients use `RPCClient.notices(after:)`, which also works with earlier releases.
+    package static let notices: MethodDeclaration<(UInt64?, Bool?, Bool?), [NoticeReport]> = .init(
+        NetworkMethod.council_notices,
+        "Returns the latest signs of faults that this node has seen, such as rejected proposals, whatever its log level. "
+            + "peerDropped needs droppedPeers or all, and reportRejected needs all.",
+        .optional("after", .quantityArgument), .optional("droppedPeers", .flagArgument),
+        .optional("all", .flagArgument),
+        result: "array of objects", .array(NoticeReport.format))
+
     package static let waitForEvent: MethodDeclaration<(UInt64?, Duration?), EventCursor> = .init(
         NetworkMethod.testnet_waitForEvent,
         "Returns a new cursor as soon as this node has seen a proposal, a timeout, a block or a proof since the given "

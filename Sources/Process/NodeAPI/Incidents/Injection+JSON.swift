@@ -1,3 +1,4 @@
+import FaultCatalog
 package import Incidents
 package import JSON
 package import Primitives
@@ -21,7 +22,8 @@ extension InjectionRecord {
         fields.defaulted("id", \.id, .quantity)
         fields.required("fault", \.fault, .string)
         fields.optional("name", \.name, .string, "The name in a fault file.")
-        fields.defaulted("level", \.level, .string)
+        fields.computed(
+            "level", .string, get: { $0.level?.rawValue ?? "" }, set: { $0.level = FaultLevel(rawValue: $1) })
         fields.nullable("era", \.era, .quantity)
         fields.required("height", \.height, .quantity)
         fields.defaulted("round", \.round, .quantity)
@@ -30,6 +32,11 @@ extension InjectionRecord {
         fields.computed("reason", .string, get: { $0.miss?.reason }, set: { $0.miss?.reason = $1 })
         fields.computed("cause", .choice, get: { $0.miss?.cause }, set: { $0.miss?.cause = $1 })
         fields.nullable("culprits", \.culprits, .array(.address))
+        fields.sparse("silenced", \.silenced, .array(.address), "The proposers that stay silent to reach its round.")
+        fields.optional(
+            "sealedRound", \.sealedRound, .quantity, "For an edited block: the round that sealed its height.")
+        fields.optional("account", \.account, .address, "The censored sender.")
+        fields.sparse("censors", \.censors, .array(.address))
         fields.defaulted("blocks", \.blocks, .array(.hash))
         fields.defaulted(
             "matches", \.matches, .dictionary(.string, .quantity), "The number of messages that each rule has matched.")
@@ -61,22 +68,31 @@ extension InjectionRecord.Status {
 }
 
 extension InjectionSummary: JSONDocument {
+    private static let detector: JSONFormat<String> = .output("Detector") { $0.derived("node", .string) { $0 } }
+
     package static let format: JSONFormat<Self> = .output("InjectionSummary") { fields in
-        fields.derived("id", .integer) { $0.outcome.injection.id }
-        fields.derived("fault", .string) { $0.outcome.injection.fault }
+        fields.derived("id", .integer) { $0.injection.id }
+        fields.derived("fault", .string) { $0.injection.fault }
         fields.derived("name", .string, "The name in the fault file, or else the fault.") { $0.name }
-        fields.derived("level", .string) { $0.outcome.injection.level }
-        fields.derived("era", .nullable(.integer)) { $0.outcome.injection.era }
-        fields.derived("height", .integer) { $0.outcome.injection.height }
-        fields.derived("round", .integer) { $0.outcome.injection.round }
-        fields.derived("verdict", .choice) { $0.verdict }
-        fields.derived("armed", .bool) { $0.outcome.isArmed }
-        fields.derived("discarded", .bool) { $0.outcome.isDiscarded }
+        fields.derived("level", .string) { $0.injection.level?.rawValue ?? "" }
+        fields.derived("era", .nullable(.integer)) { $0.injection.era }
+        fields.derived("height", .integer) { $0.injection.height }
+        fields.derived("round", .integer) { $0.injection.round }
+        fields.derived("verdict", .choice) { $0.judgment.verdict }
+        fields.derived("armed", .bool) { $0.judgment.isArmed }
+        fields.derived("discarded", .bool) { $0.judgment.outcome.isDiscarded }
         fields.derived("culprits", .array(.string)) { $0.culprits }
-        fields.derived("blocks", .array(.hash)) { ($0.outcome.blocks + $0.occurrences.flatMap(\.blocks)).distinct }
-        fields.derived("occurrences", .array(.integer)) { $0.occurrences.map(\.injection.height) }
-        fields.derived("proofs", .array(.hash)) { $0.proofs.map(\.id).distinct }
+        fields.derived("blocks", .array(.hash)) {
+            ($0.judgment.outcome.blocks + $0.judgment.occurrences.flatMap(\.blocks)).distinct
+        }
+        fields.derived("occurrences", .array(.integer)) { $0.judgment.occurrences.map(\.injection.height) }
+        fields.derived("proofs", .array(.hash)) { $0.judgment.proofs.map(\.proof.id).distinct }
         fields.derived("knownTo", .array(.string), "The nodes that have a proof.") { $0.holders }
+        fields.derived("detectedBy", .array(detector), "The nodes that have a proof or a sign of it.") { $0.detectors }
+        fields.derived("attempts", .integer) { $0.judgment.outcome.missedAttempts.count + 1 }
+        fields.derived("silenced", .array(.string), "The proposers that stay silent to reach its round.") {
+            $0.silenced
+        }
         fields.derived("unavailableTo", .array(.string), "The nodes that cannot get its blob.") { $0.nodesLackingBlobs }
         fields.derived("reason", .nullable(.string)) { $0.reason }
         fields.derived("text", .string) { $0.text }

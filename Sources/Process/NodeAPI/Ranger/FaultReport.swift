@@ -1,4 +1,5 @@
 package import FaultProofs
+import Incidents
 package import JSON
 package import Primitives
 
@@ -75,5 +76,15 @@ extension [FaultReport] {
     /// Where the next page begins, if this one was requested from `start`.
     package func nextPosition(after start: UInt64) -> UInt64 {
         last?.position.map { $0 &+ 1 } ?? start &+ UInt64(count)
+    }
+}
+
+extension ProofSummary {
+    package init(_ fault: FaultReport) {
+        self.init(
+            id: fault.id, kind: fault.kind, rule: fault.rule, era: fault.era ?? 0, height: fault.height,
+            block: fault.block, guilty: fault.guilty)
+        (expected, found, headline) = (fault.expected, fault.found, fault.summary ?? fault.rule)
+        (isDiscarded, isSealed) = (fault.isDiscarded == true, fault.isSealed ?? (fault.guilty.count > 1))
     }
 }

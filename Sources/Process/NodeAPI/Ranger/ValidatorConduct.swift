@@ -1,4 +1,5 @@
 package import Health
+import Incidents
 package import JSON
 package import Primitives
 package import Ranger
@@ -44,12 +45,14 @@ package struct ValidatorConduct: JSONDocument {
                 advice: "See `firetower faults show \($0.proof.hex.prefix(10))`.")
         }
         return [conviction].compactMap(\.self)
-            + score.observed.map { observation in
+            + (score.observed + score.refusals).map { observation in
                 let (code, advice): (HealthFinding.Code, String) =
                     switch observation.kind {
                     case .silence: (.validatorSilent, "See `firetower logs \(name)`.")
                     case .failedTurns: (.validatorFailingTurns, "See `firetower explain \(observation.last)`.")
-                    case .censorship: (.validatorCensoring, "The method ranger_conduct lists all such accounts.")
+                    case .censorship:
+                        (.validatorCensoring, "To remove it from the council, run `firetower remove \(name)`.")
+                    case .refusal: (.validatorRefusing, "Compare the limits of its pool with those of the rangers.")
                     }
                 return HealthFinding(
                     code, .notice, subject: name, "the validator \(observation.text) (observed, not proven)",
@@ -58,11 +61,43 @@ package struct ValidatorConduct: JSONDocument {
     }
 }
 
+/// The merged conduct of the validators, with their convictions.
+package struct CouncilConduct: JSONDocument {
+    package var witnesses: [Address] = []
+    package var validators: [ValidatorConduct] = []
+
+    package init() {}
+
+    package init(_ reports: [(node: Address, status: WatchReport, validators: [ValidatorConduct])]) {
+        let accounts: [NodeConduct] = reports.map { $0.status.conduct(of: $0.node, scores: $0.validators.map(\.score)) }
+        let (merged, era): (MergedConduct, UInt64?) = (MergedConduct(accounts), accounts.map(\.era).max())
+        // A proof holds whoever reports it, unless a rollback has undone the fault.
+        let all: [ValidatorConduct] = zip(reports, accounts).filter { $1.era == era }.flatMap(\.0.validators)
+        witnesses = merged.witnesses
+        validators = merged.scores.map { score in
+            var validator: ValidatorConduct = .init(score, proven: nil)
+            validator.proven = all.filter { $0.score.validator == score.validator }.compactMap(\.proven).max {
+                $0.height < $1.height
+            }
+            return validator
+        }
+    }
+
+    package static let format: JSONFormat<Self> = .object("CouncilConduct", blank: .init()) { fields in
+        fields.required("witnesses", \.witnesses, .array(.address), "The counts are those of the first.")
+        fields.required("validators", \.validators, .array(ValidatorConduct.format))
+    }
+}
+
+/// What a node has found by asking all nodes.
+package typealias NetworkVerdict = (health: HealthReport, conduct: CouncilConduct)
+
 extension HealthFinding.Code {
     package static let validatorConvicted: Self = .init("validator.convicted")
     package static let validatorSilent: Self = .init("validator.silent")
     package static let validatorFailingTurns: Self = .init("validator.failingTurns")
     package static let validatorCensoring: Self = .init("validator.censoring")
+    package static let validatorRefusing: Self = .init("validator.refusing")
 }
 
 extension HealthCheck {

@@ -1,40 +1,38 @@
+public import FaultCatalog
 package import Incidents
 package import JSON
 public import Primitives
 
-/// A fault that this node can be told to commit.
+/// A built-in fault or a shipped fault file.
 public struct FaultDescription: Sendable {
     public let name: String
-    /// Its row in the catalogue of faults, such as "B1".
-    public let id: String
-    /// The usual one first.
-    public let levels: [FaultLevel]
-    /// The rounds in which it can be committed, the usual one first.
-    public let rounds: ClosedRange<UInt64>
-    /// The role that performs the fault: "proposer", "validator", "liars" or "ranger".
-    public let deed: String
-    public let summary: String
-    /// What is to be seen when it happens.
-    public let observable: String
+    public let row: FaultRow
 
-    public init(
-        name: String, id: String, levels: [FaultLevel], rounds: ClosedRange<UInt64>, deed: String, summary: String,
-        observable: String
-    ) {
-        (self.name, self.id, self.levels, self.rounds) = (name, id, levels, rounds)
-        (self.deed, self.summary, self.observable) = (deed, summary, observable)
+    public init(name: String, row: FaultRow) { (self.name, self.row) = (name, row) }
+
+    package static let builtIn: [FaultDescription] = FaultKind.builtIn.map { Self(name: $0.rawValue, row: $0.row) }
+
+    private static let level: JSONFormat<FaultLevel> = .output("LevelDescription") { fields in
+        fields.derived("code", FaultLevel.format) { $0 }
+        fields.derived("name", .string) { $0.name }
+        fields.derived("summary", .string) { $0.summary }
     }
-}
 
-extension FaultDescription {
     static let format: JSONFormat<Self> = .output("FaultDescription") { fields in
         fields.derived("fault", .string) { $0.name }
-        fields.derived("id", .string) { $0.id }
-        fields.derived("levels", .array(FaultLevel.format)) { $0.levels }
-        fields.derived("rounds", .array(.quantity)) { Array($0.rounds) }
-        fields.derived("deed", .string) { $0.deed }
-        fields.derived("summary", .string) { $0.summary }
-        fields.derived("observable", .string) { $0.observable }
+        fields.derived("id", .string) { $0.row.id }
+        fields.derived("title", .string) { $0.row.title }
+        fields.derived("group", .string) { $0.row.group.rawValue }
+        fields.derived("levels", .array(FaultLevel.format)) { $0.row.levels }
+        fields.derived("levelDescriptions", .array(level)) { $0.row.levels }
+        fields.derived("rounds", .array(.quantity)) { Array((FaultKind(rawValue: $0.name) ?? .custom).rounds) }
+        fields.derived("repeatable", .array(FaultLevel.format), "The levels at which it can repeat.") { fault in
+            fault.row.levels.filter(fault.row.mayRepeat)
+        }
+        fields.derived("duration", .choice) { $0.row.duration }
+        fields.derived("deed", .string) { $0.row.author.rawValue }
+        fields.derived("summary", .string) { $0.row.summary }
+        fields.derived("observable", .string) { $0.row.observable }
     }
 }
 

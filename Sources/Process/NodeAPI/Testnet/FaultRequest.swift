@@ -1,27 +1,6 @@
+public import FaultCatalog
 package import JSON
 public import Primitives
-
-/// Where an injected fault strikes.
-public enum FaultLevel: String, Sendable, CaseIterable {
-    /// A bad proposal: honest peers refuse it.
-    case proposal = "P"
-    /// Sealed by a lax council.
-    case sealed = "S"
-    /// Two sealed blocks at one height.
-    case fork = "F"
-    /// Pushed to a ranger without valid seals.
-    case gossip = "G"
-    /// In what somebody says or does not say, not in a block.
-    case conduct = "C"
-    /// A valid block is sealed without its blob.
-    case availability = "A"
-
-    /// By name or by code.
-    package init?(named text: String) {
-        guard let level = Self.allCases.first(where: { $0.rawValue == text || "\($0)" == text }) else { return nil }
-        self = level
-    }
-}
 
 /// The height at which a fault is requested.
 public enum FaultHeight: Sendable, Hashable {
@@ -60,7 +39,7 @@ public struct FaultRequest: Sendable, Hashable {
 }
 
 extension FaultRequest: JSONDocument {
-    private static let custom: String = "custom"
+    private static let custom: String = FaultKind.custom.rawValue
 
     /// Defaults are not written, because nodes of earlier releases reject the fields that they do not know.
     package static let format: JSONFormat<Self> = .object("FaultRequest", blank: Self(fault: custom)) { fields in
@@ -101,8 +80,9 @@ extension FaultRequest: JSONDocument {
 }
 
 extension FaultLevel {
-    static let format: JSONFormat<Self> = .text(
-        JSONFormat<Self>.choice.expected, parse: { Self(named: $0) }, write: { $0.rawValue })
+    package static let format: JSONFormat<Self> = .text(
+        JSONFormat<Self>.choice(among: injectable) { $0.rawValue }.expected, parse: { Self(named: $0) },
+        write: { $0.rawValue })
 }
 
 extension FaultHeight {

@@ -1,3 +1,4 @@
+package import FaultCatalog
 package import JSON
 import Primitives
 
@@ -5,8 +6,10 @@ import Primitives
 package enum TestnetAPI {
     private static let fault: JSONFormat<FaultRequest> = FaultRequest.format.described(as: "fault request object")
 
-    package static let listFaults: MethodDeclaration<Void, [FaultDescription]> = .init(
-        NetworkMethod.testnet_listFaults, "Returns the faults that can be injected into this node.",
+    package static let listFaults: MethodDeclaration<Bool?, [FaultDescription]> = .init(
+        NetworkMethod.testnet_listFaults,
+        "Returns the faults that can be injected into this node. With files, it adds the fault files that `inject` "
+            + "knows by name.", .optional("files", .flagArgument),
         result: "array of objects", .array(FaultDescription.format))
 
     package static let inject: MethodDeclaration<FaultRequest, ScheduledFault> = .init(
@@ -22,8 +25,10 @@ package enum TestnetAPI {
         "Returns the status of each fault injected into this node: waiting, bystander, applied or missed.",
         result: "array of objects", .array(FaultStatus.format))
 
-    package static let cancelInjections: MethodDeclaration<Void, Int> = .init(
-        NetworkMethod.testnet_callOff, "Cancels all injected faults on this node that have not started yet.",
+    package static let cancelInjections: MethodDeclaration<UInt64?, Int> = .init(
+        NetworkMethod.testnet_callOff,
+        "Cancels all injected faults on this node that have not started yet, or the one with this id.",
+        .optional("id", .quantityArgument),
         result: "the number of canceled faults", .quantity)
 
     package static let drill: MethodDeclaration<Void, Void> = .init(

@@ -22,13 +22,15 @@ export function drawBlockStrip(path, selected) {
     blocks
       .slice(-shownMax)
       .reverse()
-      .map(({ height, count, load, miner }) => {
+      .map(({ height, count, load, miner, round }) => {
         const fill = count ? Math.max(0.06, load) : 0;
+        const remark = faulty.has(height) ? "! fault" : round ? `↻ round ${round}` : partyName(miner);
         return el(
           "a",
           {
             href: `#/${path}/${height}`,
             class: isRejected(height) && "rejected",
+            "data-round": round,
             "aria-current": height === selected && "true",
           },
           svg(
@@ -38,7 +40,7 @@ export function drawBlockStrip(path, selected) {
           ),
           el("strong", {}, grouped(height)),
           el("small", {}, `${grouped(count)} tx`),
-          el("small", {}, isRejected(height) ? "✕ rejected" : faulty.has(height) ? "! fault" : partyName(miner)),
+          el("small", {}, isRejected(height) ? "✕ rejected" : remark),
         );
       }),
   );

@@ -3,16 +3,19 @@
 import { afterEachPoll, on } from "./events.js";
 import { hex, number, range } from "./format.js";
 import { network } from "./network.js";
-import { call } from "./rpc.js";
+import { call, tryCall } from "./rpc.js";
 
-/** @typedef {{height: number, hash: string, timestamp: number, miner: string, load: number, count: number}} Block */
+/**
+ * @typedef {{height: number, hash: string, timestamp: number, miner: string, load: number, count: number, round: number}} Block
+ */
 
 const blocksMax = 60;
 /** On a chain that is faster than this, the list has gaps. */
 const blocksPerPollMax = 12;
 
 /**
- * Oldest first. `load` is the share of the gas limit that was used, and `count` the transactions.
+ * Oldest first. `load` is the share of the gas limit that was used, `count` the transactions, and `round` the one that
+ * sealed it.
  * @type {Block[]}
  */
 export const blocks = [];
@@ -30,11 +33,16 @@ on("connected", clear);
 
 /** @param {number} height @returns {Promise<Block[]>} */
 async function readBlock(height) {
-  const header = await call("eth_getHeaderByNumber", hex(height));
+  const [header, certificate] = await Promise.all([
+    call("eth_getHeaderByNumber", hex(height)),
+    network.isExternal ? null : tryCall("council_certificate", hex(height)),
+  ]);
   if (!header) return [];
   const count = number(header.gasUsed) ? number(await call("eth_getBlockTransactionCountByHash", header.hash)) : 0;
   const load = number(header.gasUsed) / number(header.gasLimit);
-  return [{ height, hash: header.hash, timestamp: number(header.timestamp), miner: header.miner, load, count }];
+  // The blocks that one request to mine has skipped share a certificate.
+  const round = number(certificate?.height) === height ? number(certificate.round) : 0;
+  return [{ height, hash: header.hash, timestamp: number(header.timestamp), miner: header.miner, load, count, round }];
 }
 
 afterEachPoll(async () => {

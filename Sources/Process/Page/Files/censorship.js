@@ -70,9 +70,5 @@ export const censorshipFields = () => [
 
 export function censorshipButtons() {
   const sender = network.accounts.find((address, index) => [address, `${index}`].includes(form.account.toLowerCase()));
-  return [
-    actionButton(censorAction(), true),
-    sender && actionButton(sendAction(sender)),
-    actionButton(commandAction("Cancel injections", "inject", "--cancel")),
-  ];
+  return [actionButton(censorAction(), true), sender && actionButton(sendAction(sender))];
 }

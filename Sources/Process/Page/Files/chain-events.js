@@ -1,14 +1,13 @@
-// Timeline entries of the chain itself: council votes, failed rounds, rollbacks and bursts of transactions.
+// Timeline entries of the chain itself: council votes, rollbacks and bursts of transactions.
 
 import { blocks } from "./blocks.js";
 import { systemAddress } from "./contracts.js";
 import { afterEachPoll, on } from "./events.js";
 import { register } from "./extensions.js";
-import { grouped, now, number, plural } from "./format.js";
+import { grouped, now, plural } from "./format.js";
 import { chainLog } from "./logs.js";
-import { nodeName, withNames } from "./names.js";
+import { nodeName } from "./names.js";
 import { network, wallTime } from "./network.js";
-import { connection } from "./rpc.js";
 
 /** @typedef {import("./extensions.js").Entry} Entry */
 
@@ -16,36 +15,10 @@ const rememberedMax = 20;
 /** Blocks with transactions that are at most this many seconds apart share an entry. */
 const burstGapSeconds = 10;
 
-/**
- * The last failed round of each height.
- * @type {Map<number, Entry & {round: number}>}
- */
-const failedRounds = new Map();
 /** @type {{first: number, last: number, count: number, time: number}[]} */
 const bursts = [];
 
-const ownName = () => network.nodes.find(({ url }) => url === connection.url)?.name ?? "This node";
-
-on("rounds", ({ sealed, height, round, verdict }) => {
-  // The connected node may have been cut off while the others sealed the block in that very round.
-  const hasFailed = (failedRounds.get(number(height))?.round ?? Infinity) < number(round);
-  if (sealed && !hasFailed) failedRounds.delete(number(height));
-  if (sealed || number(height) <= network.latest.height) return;
-  failedRounds.set(number(height), {
-    id: `round-${height}`,
-    kind: "round",
-    round: number(round),
-    time: now(),
-    href: `#/consensus/${number(height)}`,
-    title: `${ownName()} gave up round ${number(round)} of block ${grouped(number(height))}: ${withNames(verdict)}`,
-  });
-  if (failedRounds.size > rememberedMax) failedRounds.delete(failedRounds.keys().next().value);
-});
-
-on("rollback", () => {
-  failedRounds.clear();
-  bursts.length = 0;
-});
+on("rollback", () => (bursts.length = 0));
 
 afterEachPoll(() => {
   for (const { height, count, timestamp } of blocks) {
@@ -96,7 +69,6 @@ register({
     return [
       { id: "opened", kind: "opened", time: openedAt, title: "The dashboard was opened" },
       ...(network.rolledBackAt ? [rollback] : []),
-      ...failedRounds.values(),
       ...bursts.map(burstEntry),
       ...eventEntries(council, "Joined", ({ node }) => `${nodeName(node)} joined the council`),
       ...eventEntries(council, "Left", ({ node }) => `${nodeName(node)} left the council`),

@@ -195,7 +195,7 @@ export const comparison = (...sides) =>
 
 /**
  * A drop-down list.
- * @param {string} id @param {string} label @param {string[][]} options Pairs of a value and its text.
+ * @param {string} id @param {string} label @param {string[][]} options A value, its text and optionally its group.
  * @param {string} value @param {(value: string) => void} change
  */
 export const choice = (id, label, options, value, change) =>
@@ -206,7 +206,12 @@ export const choice = (id, label, options, value, change) =>
     el(
       "select",
       { id, onchange: (event) => change(event.target.value) },
-      options.map(([key, text]) => el("option", { value: key, selected: key === value }, text)),
+      [...new Set(options.map(([, , group]) => group))].map((group) => {
+        const members = options
+          .filter((option) => option[2] === group)
+          .map(([key, text]) => el("option", { value: key, selected: key === value }, text));
+        return group ? el("optgroup", { label: group }, members) : members;
+      }),
     ),
   );
 

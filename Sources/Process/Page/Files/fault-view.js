@@ -1,16 +1,15 @@
 // The Faults view: all incidents, the health findings, and the evidence of each fault.
 
-import { notFound } from "./cache.js";
-import { loadFromRanger } from "./conduct.js";
+import { load, notFound } from "./cache.js";
 import { card, code, columns, comparison, el, facts, heading, hint, link, saveFile, table } from "./dom.js";
 import { redraw } from "./events.js";
 import { register } from "./extensions.js";
 import { externalIncident, faultComparison, faultGroups, faultIncident, listedFaultGroups } from "./fault-incidents.js";
 import { externalFindings, witnessOf } from "./faults.js";
-import { bytesOfHex, grouped, klay, messageOf, number, plural, sentence } from "./format.js";
+import { bytesOfHex, grouped, klay, messageOf, now, number, plural, sentence } from "./format.js";
 import { accountLink, blockLink, partyName, transactionLink, withNames } from "./names.js";
-import { network } from "./network.js";
-import { callAt, connection } from "./rpc.js";
+import { network, respondingNodes } from "./network.js";
+import { ask, callAt, connection } from "./rpc.js";
 import { drawTimeline, incidentCard, withCommands } from "./timeline.js";
 
 /** @typedef {import("./faults.js").Fault} Fault */
@@ -104,10 +103,17 @@ function drawFault(id) {
   return [incidentCard({ ...faultIncident(group), figure: undefined }, false), group.map(drawEvidence)];
 }
 
-/** @param {import("./health.js").Health} health */
-function drawOmissions(health) {
+/** The status of the node that has dropped the most proofs. */
+async function readDropped() {
+  const all = await Promise.all(
+    respondingNodes().map(async ({ name, url }) => ({ source: name, result: (await ask(url, ["ranger_status"]))[0] })),
+  );
+  return all.sort((one, other) => number(other.result?.droppedFaults) - number(one.result?.droppedFaults))[0];
+}
+
+function drawOmissions() {
   if (network.isExternal) return null;
-  const { source, result } = loadFromRanger("ranger_status", health).value ?? {};
+  const { source, result } = load("dropped proofs", readDropped, Math.floor(now()), 2).value ?? {};
   const [dropped, listed] = [number(result?.droppedFaults), listedFaultGroups().length];
   const isLimited = listed < faultGroups().length;
   return el(
@@ -137,7 +143,7 @@ function drawList({ health, entries }) {
       card(
         "incidents",
         "Incidents",
-        drawOmissions(health),
+        drawOmissions(),
         drawTimeline(
           entries.filter(({ state }) => state),
           "There has been no incident.",

@@ -57,14 +57,14 @@ function partition(health, isStalled) {
   const banned = subjects(health, /^ranger\.banned$/);
   const cutOff = subjects(health, /\.cutOff$/).filter((name) => !banned.includes(name));
   const { groups } = health;
-  const isInjected = network.links.some(({ cut }) => cut);
+  const isCut = network.links.some(({ cut }) => cut);
   const shared = {
     id: "partition",
     kind: "partition",
     isBlameless: true,
     ending: "The nodes can reach each other again",
-    advice: isInjected ? "Restore the links." : "Wait for the nodes to reconnect, or see `firetower logs`.",
-    actions: isInjected ? [commandAction("Heal the partition", "heal")] : [],
+    advice: isCut ? "Restore the links." : "Wait for the nodes to reconnect, or see `firetower logs`.",
+    actions: isCut ? [commandAction("Heal the partition", "heal")] : [],
   };
   if (isStalled && groups.length > 1) {
     return [
@@ -180,6 +180,10 @@ function unavailableBlobs(health) {
   ];
 }
 
+/** @param {string} name */
+const isInjected = (name) =>
+  nodeNamed(name)?.status?.disturbances?.some((/** @type {any} */ { kind }) => kind === "fault");
+
 /**
  * One incident for each kind of observation. A conviction needs none, because its fault is an incident already.
  * @param {Health} health @returns {Problem[]}
@@ -202,6 +206,7 @@ const observedConduct = (health) =>
       detail: `${subject}: ${sentence(withNames(message))}`,
       parties: [{ label: "Observed", names }],
       advice: advice ?? `See \`firetower logs ${subject}\`.`,
+      actions: names.some(isInjected) ? [commandAction("Cancel injections", "inject", "--cancel")] : [],
     };
   });
 

@@ -26,6 +26,7 @@ export const observations = {
   "validator.silent": "silent",
   "validator.censoring": "censoring",
   "validator.failingTurns": "failing turns",
+  "validator.refusing": "refusing transactions",
 };
 
 /** @param {string} inconclusive @returns {Health} */

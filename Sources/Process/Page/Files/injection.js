@@ -4,67 +4,37 @@ import { actionButton, commandAction, commandOutput, signingObstacle, sleep, tra
 import { load, whenLoaded } from "./cache.js";
 import { censorshipButtons, censorshipFields } from "./censorship.js";
 import { card, choice, el, hint } from "./dom.js";
-import { faultFiles } from "./fault-files.js";
 import { now, sentence } from "./format.js";
 import { briefly, network, respondingNodes } from "./network.js";
 import { call, tryCall } from "./rpc.js";
 import { isRanger } from "./topology.js";
 
-/** @typedef {{fault: string, title?: string, levels: string[], deed: string, summary: string}} FaultKind */
+/**
+ * A row of testnet_listFaults.
+ * @typedef {object} FaultKind
+ * @property {string} fault
+ * @property {string} id
+ * @property {string} title
+ * @property {string} group
+ * @property {string[]} levels
+ * @property {{code: string, name: string, summary: string}[]} levelDescriptions
+ * @property {string[]} repeatable
+ * @property {string} duration
+ * @property {string} deed
+ * @property {string} summary
+ * @property {string} observable
+ */
 
 const occurrenceSeconds = 30;
 const occurrenceInterval = 500;
 
-/**
- * Titles for the built-in faults. One that is missing here is listed by its name.
- * @type {Record<string, string>}
- */
-const titles = {
-  "wrong-reward": "Steal a block reward",
-  "hidden-mint": "Mint KLAY secretly",
-  overspend: "Overspend a balance",
-  "nonce-replay": "Replay a transaction",
-  "bad-transaction-signature": "Tamper with a signature",
-  "wrong-storage-write": "Corrupt contract storage",
-  "wrong-fee-payer": "Charge the wrong fee payer",
-  "forged-fee-payer": "Forge a fee payer's signature",
-  "replaced-key": "Sign with a replaced key",
-  "wrong-blob-gas": "Misreport blob gas",
-  "wrong-excess-blob-gas": "Misreport excess blob gas",
-  "too-many-blobs": "Include too many blobs",
-  "low-blob-fee-cap": "Include an underpriced blob",
-  "unpaid-blob-fee": "Waive a blob fee",
-  "wrong-blob": "Sign a wrong blob",
-  "unsigned-wrong-blob": "Serve a wrong blob",
-  "withheld-blob": "Withhold a blob",
-  "wrong-state-root": "Sign a wrong state root",
-  "wrong-transactions-root": "Propose a wrong transactions root",
-  "wrong-proposer": "Propose out of turn",
-  "too-few-seals": "Send a block with too few seals",
-  fork: "Fork the chain",
-  "cross-round-fork": "Fork the chain across rounds",
-  "equivocating-proposer": "Propose two blocks at once",
-  "double-commit": "Vote twice",
-  amnesia: "Deny an earlier vote",
-  "silent-validator": "Withhold votes",
-  "silent-proposer": "Skip a proposal",
-  censorship: "Censor an account",
-  "unjustified-proposal": "Propose without justification",
-  "lying-ranger": "Report a false fault",
-};
+const loadFaults = () => load("faults", () => call("testnet_listFaults", true));
 
-/**
- * By code, the name of a level and what to expect.
- * @type {Record<string, string[]>}
- */
-const levels = {
-  S: ["Sealed by a quorum", "A colluding quorum seals the block. Honest nodes halt until you recover."],
-  P: ["Only proposed", "Honest validators reject the block, and the chain stays live."],
-  F: ["Fork", "Two blocks are sealed at one height. Honest nodes halt until you recover."],
-  G: ["Gossiped to rangers", "Rangers reject the block and disconnect the sender. There is no fault proof."],
-  C: ["Misconduct", "The chain stays live. Conflicting signatures can be proven, but silence and censorship cannot."],
-  A: ["Sealed without its blob", "The chain stays live. The blob is unavailable until you cancel the injection."],
-};
+/** @param {string} code */
+const levelOf = (code) =>
+  loadFaults()
+    .value?.flatMap((/** @type {FaultKind} */ fault) => fault.levelDescriptions)
+    .find((/** @type {{code: string}} */ level) => level.code === code);
 
 /** Requests a block if the chain mines only on demand. */
 export async function mineIfIdle() {
@@ -112,14 +82,14 @@ export function injectAction(label, fault, ...options) {
 }
 
 /** @param {string} level */
-export const levelConsequence = (level) => levels[level]?.[1];
+export const levelConsequence = (level) => sentence(levelOf(level)?.summary ?? "");
 
 /** @param {string} id @param {string[]} codes @param {string} level @param {(level: string) => void} change */
 export const levelChoice = (id, codes, level, change) =>
   choice(
     id,
     "Level",
-    codes.map((code) => [code, levels[code]?.[0] ?? code]),
+    codes.map((code) => [code, levelOf(code)?.name ?? code]),
     level,
     change,
   );
@@ -140,17 +110,27 @@ export function culpritChoice(id, selection, isByRanger = false) {
   };
 }
 
-const form = { fault: "wrong-reward", level: "", node: "" };
+const form = { fault: "wrong-reward", level: "", node: "", repeats: false };
 
-/** @param {FaultKind[]} builtIn */
-function drawForm(builtIn) {
-  const faults = [...builtIn, ...faultFiles];
+function drawRepeat() {
+  /** @param {any} event */
+  const onchange = (event) => (form.repeats = event.target.checked);
+  const input = el("input", { id: "repeat", type: "checkbox", checked: form.repeats, onchange });
+  return el("fieldset", {}, el("legend", {}, "Repeat"), el("label", {}, input, "at every turn, until it is cancelled"));
+}
+
+/** @param {FaultKind[]} faults */
+function drawForm(faults) {
   const fault = faults.find((one) => one.fault === form.fault) ?? faults[0];
   const level = fault.levels.includes(form.level) ? form.level : fault.levels[0];
   const culprit = culpritChoice("culprit", form, fault.deed === "ranger");
-  const isCensorship = fault.fault === "censorship";
-  const isDefaultLevel = builtIn.includes(fault) && level === fault.levels[0];
-  const options = [...(isDefaultLevel ? [] : ["--level", level]), ...culprit.options];
+  const isCensorship = fault.duration === "untilCancelled";
+  const mayRepeat = !isCensorship && fault.repeatable.includes(level);
+  const options = [
+    ...(fault.id !== "custom" && level === fault.levels[0] ? [] : ["--level", level]),
+    ...culprit.options,
+    ...(mayRepeat && form.repeats ? ["--repeat"] : []),
+  ];
   return [
     el(
       "div",
@@ -158,24 +138,18 @@ function drawForm(builtIn) {
       choice(
         "fault",
         "Fault",
-        faults.map((one) => [one.fault, one.title ?? titles[one.fault] ?? one.fault]),
+        faults.map((one) => [one.fault, one.title, one.group]),
         fault.fault,
         (value) => (form.fault = value),
       ),
       levelChoice("level", fault.levels, level, (value) => (form.level = value)),
       isCensorship ? censorshipFields() : culprit.menu,
+      mayRepeat && drawRepeat(),
     ),
-    hint(sentence(fault.summary), " ", levelConsequence(level)),
+    hint(sentence(fault.summary), " ", levelConsequence(level), " ", sentence(`detection: ${fault.observable}`)),
     isCensorship ? censorshipButtons() : actionButton(injectAction("Inject", fault.fault, ...options), true),
+    actionButton(commandAction("Cancel injections", "inject", "--cancel")),
   ];
 }
 
-export const drawInjection = () =>
-  card(
-    "injection",
-    "Inject a fault",
-    whenLoaded(
-      load("faults", () => call("testnet_listFaults")),
-      drawForm,
-    ),
-  );
+export const drawInjection = () => card("injection", "Inject a fault", whenLoaded(loadFaults(), drawForm));

@@ -13,6 +13,7 @@ import "./consensus-demo.js";
 import "./health-incidents.js";
 import "./search.js";
 import "./transaction.js";
+import "./unproven-events.js";
 
 import { drawOutcome } from "./actions.js";
 import { notFound } from "./cache.js";
@@ -20,7 +21,7 @@ import { drawDemoBar } from "./demos.js";
 import { el, hint, link, render } from "./dom.js";
 import { on, redraw } from "./events.js";
 import { extensions } from "./extensions.js";
-import { grouped, number } from "./format.js";
+import { grouped, number, plural } from "./format.js";
 import { haltReport, network, start } from "./network.js";
 import { connection } from "./rpc.js";
 import { assess, mainIncident } from "./timeline.js";
@@ -56,8 +57,10 @@ const route = () =>
       }
     });
 
-/** @param {import("./health.js").Health} health */
-function drawBadge({ status, findings, inconclusive }) {
+/** @param {import("./extensions.js").Situation} situation */
+function drawBadge({ health: { status, findings, inconclusive }, entries }) {
+  // The chain tolerates some incidents, so they leave its status healthy.
+  const incidents = status === "healthy" ? entries.filter(({ state }) => state === "active") : [];
   const problems = findings.filter(({ severity }) => severity !== "notice");
   const halt = haltReport();
   const height = halt ? number(halt.lastGoodHeight) : network.latest.height;
@@ -66,14 +69,14 @@ function drawBadge({ status, findings, inconclusive }) {
     "a",
     {
       id: "health",
-      class: `badge ${status}`,
+      class: `badge ${incidents.length ? "notice" : status}`,
       href: "#/faults",
       "data-status": status,
       "data-height": height,
       "data-findings": problems.map(({ code, subject }) => `${code} ${subject}`).join(),
       title: problems.map(({ subject, message }) => `${subject}: ${message}`).join("\n") || inconclusive,
     },
-    el("strong", {}, `${symbol} ${status}`),
+    el("strong", {}, incidents.length ? `▸ ${plural(incidents.length, "active incident")}` : `${symbol} ${status}`),
     ` block ${grouped(height)}`,
   );
 }
@@ -108,7 +111,7 @@ function draw() {
   if (!network.isLoaded) {
     return render(part("view"), hint(connection.failures ? "No node is responding." : "Connecting…"));
   }
-  render(part("status"), drawBadge(situation.health));
+  render(part("status"), drawBadge(situation));
   render(part("notices"), drawMovedNotice(), drawDemoBar());
   render(part("outcome"), drawOutcome());
   render(part("source"), `${network.client} at ${connection.url}, chain ${network.chainId}`);

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Configuration
+import FaultCatalog
 import Launcher
 import Misconduct
 import Scenarios
@@ -22,7 +23,7 @@ struct CompletionsCommand: ParsableCommand {
 
 extension CompletionKind {
     static var faults: CompletionKind {
-        .list(Injection.Fault.builtIn.map(\.rawValue) + FaultFile.shipped.map(\.name) + ["random"])
+        .list(FaultKind.builtIn.map(\.rawValue) + FaultFile.shipped.map(\.name) + ["random"])
     }
 
     /// The nodes and services of the network that the command line selects. Without one, there is nothing to offer.

@@ -1,4 +1,5 @@
 import Chain
+import FaultCatalog
 import FaultProofs
 import Incidents
 import Lab
@@ -38,9 +39,9 @@ extension ConductSimulation {
     private var expectedKind: ConductObservation.Kind? {
         switch fault {
         case .silentValidator: .silence
-        case .silentProposer, .overspend, .skew: .failedTurns
+        case .silentProposer, .overspend, .custom: .failedTurns
         case .censorship: .censorship
-        case .doubleCommit, nil: nil
+        default: nil
         }
     }
 

@@ -1,4 +1,5 @@
 import Chain
+import FaultCatalog
 import Lab
 import Node
 import Primitives
@@ -12,7 +13,8 @@ extension Simulation {
         var report: SimulationReport = .init(of: simulation.lab.world)
         report.plan = "seed \(seed.value): " + simulation.events.joined(separator: "; ")
         report.figures = [
-            ("runs with \(simulation.fault?.rawValue ?? "no fault")", 1), ("full blocks", simulation.fullBlocks),
+            ("runs with \(simulation.fault.map { $0 == .custom ? "skew" : $0.rawValue } ?? "no fault")", 1),
+            ("full blocks", simulation.fullBlocks),
         ]
         return report
     }
@@ -20,13 +22,10 @@ extension Simulation {
 
 /// A lasting fault, or none, through several outages and then on a calm network.
 struct ConductSimulation {
-    /// The raw values are the names of injections, apart from the skew.
-    enum LastingFault: String, CaseIterable {
-        case silentValidator = "silent-validator"
-        case silentProposer = "silent-proposer"
-        case overspend, censorship, skew
-        case doubleCommit = "double-commit"
-    }
+    /// The faults that can last. `custom` stands for a skewed clock.
+    private static let faults: [FaultKind] = [
+        .silentValidator, .silentProposer, .overspend, .censorship, .custom, .doubleCommit, .censorship,
+    ]
 
     private static let checkInterval: Duration = .milliseconds(250)
     /// A calm network that takes longer has stalled.
@@ -34,7 +33,7 @@ struct ConductSimulation {
 
     var lab: LabRun
     var generator: SeededGenerator
-    let fault: LastingFault?
+    let fault: FaultKind?
     let culprits: [String]
     private(set) var events: [String] = []
     var truth: ReachabilityLog = .init()
@@ -52,15 +51,19 @@ struct ConductSimulation {
             patience: .seconds(600))
         scenario.settings = NetworkSettings(manifest: [])
         scenario.settings?.gasLimit = Self.gasLimit
-        do { lab = try LabRun(scenario) } catch {
+        let fault: FaultKind? = generator.chance(25) ? nil : generator.oneOf(Self.faults)
+        let first: String = generator.oneOf(scenario.councilNames)
+        let share: UInt64 = fault == .censorship ? generator.oneOf([0, 50, 100]) : 0
+        let culprits: [String] =
+            fault == nil ? [] : scenario.councilNames.filter { $0 == first || generator.chance(share) }
+        (self.fault, self.culprits, self.generator) = (fault, culprits, generator)
+        let strictShare: UInt64 = generator.oneOf([0, 0, 30, 100])
+        let strict: [String] = scenario.councilNames.filter { !culprits.contains($0) && generator.chance(strictShare) }
+        events = strict.map { "\($0) has a strict pool" }
+        do { lab = try LabRun(scenario, strictPools: strict) } catch {
             preconditionFailure("the scenario of seed \(seed) is invalid: \(error)")
         }
         (lab.world.keepsTrace, lab.world.keepsNotes) = (keepsTrace, false)
-        fault = generator.chance(25) ? nil : generator.oneOf(LastingFault.allCases + [.censorship])
-        let first: String = generator.oneOf(scenario.councilNames)
-        let share: UInt64 = fault == .censorship ? generator.oneOf([0, 50, 100]) : 0
-        culprits = fault == nil ? [] : scenario.councilNames.filter { $0 == first || generator.chance(share) }
-        self.generator = generator
     }
 
     var validators: [String] { lab.scenario.councilNames }
@@ -78,6 +81,7 @@ struct ConductSimulation {
         perform(.cancel)
         isCongested = false
         wait("the nodes did not catch up") { $0.truth.recovering.isEmpty && $0.isBacklogGone }
+        if fault == .censorship, generator.chance(60) { slowDown() }
         inject()
         // A report needs at most four turns, and the fault starts within one more.
         let deadline: Height = lab.head + Height(5 * validators.count + 4)
@@ -87,7 +91,7 @@ struct ConductSimulation {
 
     private mutating func inject() {
         guard let fault else { return }
-        guard fault != .skew else { return perform(.skew(culprits[0], by: .seconds(60))) }
+        guard fault != .custom else { return perform(.skew(culprits[0], by: .seconds(60))) }
         var step: Scenario.Step = .init(
             .height(1),
             .inject(fault: fault.rawValue, level: fault == .overspend ? .proposal : .conduct, by: .node(culprits[0])),
@@ -95,6 +99,17 @@ struct ConductSimulation {
         (step.repeats, step.isFlexible, step.censors) = (true, true, fault == .censorship ? culprits : nil)
         perform(step)
         events[events.count - 1] += " by \(culprits.enumeration)"
+    }
+
+    /// No slow or missing link may hide a censor.
+    private mutating func slowDown() {
+        let delay: Duration = .milliseconds(generator.pick(100...300))
+        truth.disturbed = lab.scenario.nodeNames
+        switch generator.pick(0...2) {
+        case 0: perform(.delay(.all, by: delay, jitter: .zero))
+        case 1: perform(.delay(.of("rn1"), by: delay * 2, jitter: .zero))
+        default: perform(.partition([["rn1"], [culprits[0]]]))
+        }
     }
 
     private mutating func disturb() {

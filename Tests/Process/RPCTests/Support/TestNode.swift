@@ -1,6 +1,7 @@
 import Chain
 import Crypto
 import EthRPC
+import FaultCatalog
 import FaultProofs
 import NodeAPI
 import Primitives
@@ -162,12 +163,8 @@ final class TestNode: NodeService, TestnetService {
         RangerReport(validatedHeight: 3, followedHeight: 5, faultCount: 1, rejectedReports: 2, penalisedPeers: 1)
     }
 
-    func faultCatalogue() async -> [FaultDescription] {
-        [
-            FaultDescription(
-                name: "wrong-state-root", id: "B1", levels: [.proposal, .sealed], rounds: 0...4, deed: "proposer",
-                summary: "the state root is off by one", observable: "EXEC, rule stateRoot")
-        ]
+    func faultFiles() -> Result<[FaultDescription], FaultRefusal> {
+        .success([])
     }
 
     func setLinks(_ orders: [LinkOrder], seed: UInt64) async -> Result<Int, FaultRefusal> {
@@ -188,7 +185,7 @@ final class TestNode: NodeService, TestnetService {
 
     func holdDrill() async -> FaultRefusal? { FaultRefusal("there is no council") }
 
-    func callOff() async -> Int {
+    func callOff(_ id: UInt64?) async -> Int {
         contents.withLock { contents in
             defer { contents.armed = [] }
             return contents.armed.count
