@@ -87,6 +87,14 @@ class Custody(unittest.TestCase):
         network.run("reset", "--child", "shop")
         self.assertIs(self.rpc("anvil_loadState", dump), True)
 
+    def test_a_longer_dump_of_another_chain(self):
+        network = self.start(like="anvil")
+        self.rpc("anvil_mine", hex(1000))
+        dump = self.rpc("anvil_dumpState")
+        self.rpc("anvil_reset")
+        network.run("channel", "up")
+        self.expect_refused(dump)
+
     def test_a_child_in_another_directory_keeps_its_parent_from_being_replaced(self):
         network = self.start(like="anvil", exact=True)
         self.addCleanup(network.exit_code, "reset", "--force", "--dir", "apart")

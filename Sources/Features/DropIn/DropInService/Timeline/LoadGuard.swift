@@ -17,6 +17,8 @@ struct LoadGuard {
     private var overwritten: Set<Address> = []
     /// The other accounts that would get back the balance that they had at the dump's height.
     private var rewound: Set<Address> = []
+    /// The accounts that would get a balance from another chain, or one whose history is pruned. It reflects no transfer.
+    private var foreign: Set<Address> = []
     /// The contracts that the load need not set. One that changes after this check then keeps that change.
     private(set) var unchanged: Set<Address> = []
 
@@ -32,9 +34,13 @@ struct LoadGuard {
                 if isSame { unchanged.insert(loaded.address) } else { overwritten.insert(loaded.address) }
                 continue
             }
-            guard loaded.balance != now.balance, dumpHeight < head, dumpHeight >= context.firstHeight else { continue }
-            if try context.account(loaded.address, at: dumpHeight)?.balance == loaded.balance {
+            guard loaded.balance != now.balance else { continue }
+            let earlier: Account? =
+                dumpHeight >= context.firstHeight ? try context.account(loaded.address, at: dumpHeight) : nil
+            if earlier?.balance == loaded.balance {
                 rewound.insert(loaded.address)
+            } else {
+                foreign.insert(loaded.address)
             }
         }
     }
@@ -51,7 +57,10 @@ struct LoadGuard {
             guard let account = try await conflict(with: custody, on: chain) else { continue }
             let change: String =
                 overwritten.contains(account)
-                ? "overwrite the contract \(account)" : "take \(account) back to its balance at block \(dumpHeight)"
+                ? "overwrite the contract \(account)"
+                : foreign.contains(account)
+                    ? "overwrite the balance of \(account)"
+                    : "take \(account) back to its balance at block \(dumpHeight)"
             throw RPCError.server(
                 "nothing was loaded: the dump would \(change), and so lose or duplicate money of \(custody.holders). "
                     + "To return to an earlier state, use evm_revert or `firetower snapshot restore`, which include them"
@@ -62,9 +71,11 @@ struct LoadGuard {
     /// An account of the custody that the load would change.
     private func conflict(with custody: Custody, on chain: ChainClient) async throws(ChainError) -> Address? {
         if let contract = custody.contracts.first(where: overwritten.contains) { return contract }
-        // A contract backs all that it has ever received. For other accounts, only the transfers since the dump count.
-        let first: Height = (overwritten.isEmpty ? dumpHeight : context.firstHeight) + 1
-        guard !overwritten.isEmpty || !rewound.isEmpty, first <= context.chain.headHeight else { return nil }
+        // A contract backs all that it has ever received. For a rewound account, only the transfers since the dump count.
+        let first: Height = (overwritten.isEmpty && foreign.isEmpty ? dumpHeight : context.firstHeight) + 1
+        guard ![overwritten, foreign, rewound].allSatisfy(\.isEmpty), first <= context.chain.headHeight else {
+            return nil
+        }
         var found: Address?
         try await chain.readLogs(
             matching: LogQuery(contract: nil, topics: []), in: first...context.chain.headHeight, backwards: true
@@ -81,7 +92,7 @@ struct LoadGuard {
 
     private func changedParty(of log: ChainLog) -> Address? {
         log.topics.dropFirst().map(Address.init(lastBytesOf:)).first {
-            overwritten.contains($0) || (log.height > dumpHeight && rewound.contains($0))
+            overwritten.contains($0) || foreign.contains($0) || (log.height > dumpHeight && rewound.contains($0))
         }
     }
 }
