@@ -20,7 +20,8 @@ public struct LocalNetwork: Sendable {
 
     /// What the chain began with.
     package func genesis() throws(TestnetError) -> Genesis {
-        try configured { () throws(ConfigurationError) in try folder.genesis() }
+        if !System.exists(folder.genesisPath) { try folder.requireWholeChain() }
+        return try configured { () throws(ConfigurationError) in try folder.genesis() }
     }
 
     public func process(_ node: NodeRecord) -> NodeProcess { NodeProcess(node.name, in: folder) }
@@ -70,6 +71,7 @@ public struct LocalNetwork: Sendable {
             throw .onlyNode(node: node.name, hasOthers: record.nodes.count > 1, directory: folder.path)
         }
         let data = try dataDirectory(of: node)
+        try folder.removeEarlierDrafts()
         report(try await process(node).stop().text(node.name))
         try process(node).requireStopped()
         // Peers cannot supply these records, and without them this node's finished injections would appear armed.

@@ -158,9 +158,27 @@ class Directories(WithNetwork):
         (self.folder / ".restored/old").mkdir()
         for name in ("cn1", "cn2", "genesis.json", "network.json"):
             (self.folder / name).rename(self.folder / ".restored/old" / name)
-        moved = files_in(self.folder / ".restored/old")
         self.expect_refused_until_restored()
-        self.assertEqual(files_in(self.folder / "interrupted-restore"), moved)
+        for name in ("cn1/data/chain.sqlite", "rn1/data/chain.sqlite", "genesis.json", "network.json"):
+            self.assertTrue((self.folder / "interrupted-restore" / name).exists(), name)
+
+    def test_an_interrupted_restore_that_has_left_the_record_keeps_the_proofs(self):
+        self.network.run("up")
+        self.network.run("inject", "double-commit", "--wait", "20s", "--require", "every-ranger")
+        proven = {fault["id"] for fault in self.network.json("faults")}
+        self.network.run("down")
+        shutil.copytree(self.folder / "snapshots/kept", self.folder / ".restored")
+        (self.folder / ".restored/old").mkdir()
+        for name in ("cn2", "genesis.json"):
+            (self.folder / name).rename(self.folder / ".restored/old" / name)
+        self.expect_refused_until_restored()
+        self.assertEqual({fault["id"] for fault in self.network.json("faults")}, proven)
+
+    def test_an_interrupted_load_that_has_only_deleted(self):
+        (self.folder / "cn1/next-chain").mkdir()
+        shutil.copy(self.folder / "genesis.json", self.folder / "cn1/next-chain")
+        shutil.rmtree(self.folder / "cn1/data")
+        self.expect_refused_until_restored()
 
     def test_an_interrupted_load(self):
         (self.folder / "cn1/next-chain").mkdir()

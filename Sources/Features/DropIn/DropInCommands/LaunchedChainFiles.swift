@@ -14,7 +14,8 @@ struct LaunchedChainFiles: ChainFiles {
     func requireIndependence() throws { try GenesisReplacement.requireIndependence(of: folder) }
 
     @concurrent func replace(with next: NextChain, restartingOwnNode restart: Restart) async throws -> [String] {
-        let replacement: GenesisReplacement = try .init(of: folder, for: name, keeping: ReplacedFaults.keep)
+        let replacement: GenesisReplacement = try .init(
+            of: folder, for: name, keeping: { try ReplacedFaults.keep(in: $0) })
         defer { replacement.end() }
         let (warnings, earlier): ([String], Int?)
         switch next {

@@ -29,7 +29,7 @@ extension ForkCommand {
             if wait { return _ = try await network.barrier() }
             if check { return try GenesisReplacement.requireIndependence(of: network.folder) }
             let replacement: GenesisReplacement = try .init(
-                of: network.folder, for: besides, keeping: ReplacedFaults.keep)
+                of: network.folder, for: besides, keeping: { try ReplacedFaults.keep(in: $0) })
             defer { replacement.end() }
             if earlier != nil { return try await replacement.commit(returningTo: earlier) }
             let files: [String] = ["next-origin.json", "next-state.json", "next-origin.json.base-fee"]

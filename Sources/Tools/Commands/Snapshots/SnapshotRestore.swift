@@ -31,9 +31,9 @@ struct SnapshotRestore {
         var changed: [String] = []
         try await replacement.commitAfterStopping {
             changed = try current.map { try RestoredSettings(of: draft, replacing: $0).keepAccess() } ?? []
-            let names: Set<String> = try Set(
-                System.names(in: draft.path) + (isOurs ? oldNames : []) + leftovers(keptIn: draft))
-            return try names.sorted() + ReplacedFaults.keep(in: replacement)
+            let old: NetworkFolder = try gatherLeftovers(in: draft) ?? target
+            let names: Set<String> = Set(System.names(in: draft.path) + (isOurs ? oldNames : []))
+            return try names.sorted() + ReplacedFaults.keep(in: replacement, from: old)
         }
         return (height, changed)
     }
@@ -49,11 +49,16 @@ struct SnapshotRestore {
             + (target.hasInterruptedLoad ? [EarlierChains.directoryName] : [])
     }
 
-    /// After an earlier version's interrupted restore, these are the only copy of some files of the old chain.
-    private func leftovers(keptIn draft: NetworkFolder) throws -> [String] {
-        guard let old = target.interruptedRestore else { return [] }
-        try files.copyItem(atPath: old.path, toPath: "\(draft.path)/\(Self.leftoversName)")
-        return [Self.leftoversName]
+    /// After an earlier version's interrupted restore, puts the old network together again in the draft.
+    private func gatherLeftovers(in draft: NetworkFolder) throws -> NetworkFolder? {
+        guard let moved = target.interruptedRestore else { return nil }
+        let whole: NetworkFolder = .init("\(draft.path)/\(Self.leftoversName)")
+        try files.copyItem(atPath: moved.path, toPath: whole.path)
+        for name in Set(oldNames + ["network.json"]).subtracting([NetworkFolder.earlierRestoreName])
+        where System.exists("\(target.path)/\(name)") && !System.exists("\(whole.path)/\(name)") {
+            try files.copyItem(atPath: "\(target.path)/\(name)", toPath: "\(whole.path)/\(name)")
+        }
+        return whole
     }
 
     /// Copies a saved chain and its descendants, and starts a new era on each.

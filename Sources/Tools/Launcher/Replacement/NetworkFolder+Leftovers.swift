@@ -34,13 +34,22 @@ extension NetworkFolder {
         // Each node lost its data, was marked as one that has never voted, and got the new chain's clock.
         return !System.exists(genesisPath) || Set(nodes.map(\.clockOffset)).count > 1
             || nodes.contains {
-                System.exists("\($0.dataDirectory)/\(NodeConfiguration.neverVotedMark)")
+                (isEmptied($0.dataDirectory)
+                    || System.exists("\($0.dataDirectory)/\(NodeConfiguration.neverVotedMark)"))
                     && FileVersion(of: logPath(of: $0.name))?.size ?? 0 > 0
             }
     }
 
     /// Call it before a node starts.
     package func requireWholeChain() throws(TestnetError) { if let mixedChains { throw mixedChains } }
+
+    /// Call it before a node's data is deleted. Beside the draft of a refused load, that would look like an interrupted one.
+    func removeEarlierDrafts() throws(TestnetError) {
+        try requireWholeChain()
+        for name in System.names(in: path) where System.exists(configPath(of: name)) {
+            try System.removeTree("\(directory(of: name))/\(Self.earlierDraftName)")
+        }
+    }
 
     private var mixedChains: TestnetError? {
         let isRestore: Bool = interruptedRestore != nil
