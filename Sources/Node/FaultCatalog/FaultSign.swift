@@ -47,6 +47,8 @@ public struct FaultSign: Sendable, Hashable {
     /// The censored sender, and the number of blocks up to `height` that have left it out.
     public var account: Address?
     public var count: Int = 1
+    /// For a silence: whether the validator was heard at the height before, so that it is no part of an earlier outage.
+    public var isOnset: Bool = false
 
     public init(_ kind: Kind, about: Address? = nil, height: Height? = nil, round: UInt64? = nil, block: Hash32? = nil)
     {

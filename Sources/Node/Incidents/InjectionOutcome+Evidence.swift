@@ -87,8 +87,8 @@ extension InjectionOutcome {
         }
         return switch sign.kind {
         case .score(.censorship): !isDiscarded && seen >= height && sign.account == injection.account ?? sign.account
-        // An outage looks the same, so a culprit that runs must confirm it.
-        case .score: !isDiscarded && seen == height && mayHaveOccurred
+        // An outage looks the same. So a culprit that runs must confirm it, and one that does not must have run until then.
+        case .score: !isDiscarded && seen == height && (hasOccurred || isInitiatorUnheard && sign.isOnset)
         case .notice(.peerDropped): mayHaveOccurred && seen + 1 >= height && seen <= height + Self.dropHeightsMax
         case .notice:
             seen == height && (injection.level == .conduct || sign.round ?? injection.round == injection.round)

@@ -111,7 +111,12 @@ public struct InjectionOutcome: Sendable, Hashable {
     public var miss: Miss? {
         guard !hasOccurred else { return nil }
         let culprits: [Address] = culprits
-        let isComplete: Bool = !isAwaitingReports && culprits.allSatisfy { node in turn.contains { $0.node == node } }
+        // Every node finds the same obstacle in a committee, before it names culprits.
+        let isImpossible: Bool = turn.contains {
+            if case .missed(_, .impossible) = $0.status { culprits.isEmpty } else { false }
+        }
+        let isComplete: Bool =
+            isImpossible || !isAwaitingReports && culprits.allSatisfy { node in turn.contains { $0.node == node } }
         // The initiator knows the reason. The others have only seen that nothing happened.
         for record in turn.filter({ $0.node == culprits.first }) + (isComplete ? turn : []) {
             if case .missed(let reason, let cause) = record.status { return (record.node, reason, cause) }

@@ -78,13 +78,15 @@ public struct MergedConduct: Sendable {
 extension ValidatorScore {
     /// Nodes of earlier releases report only the latest of each kind.
     fileprivate var misses: [FaultSign] {
-        func signs(_ kind: ScoreKind, _ heights: [Height], orElse last: Height?) -> [FaultSign] {
-            (heights.isEmpty ? [last].compactMap(\.self) : heights).map {
-                FaultSign(.score(kind), about: validator, height: $0)
+        func signs(_ kind: ScoreKind, onsets: [Height], last: Height?) -> [FaultSign] {
+            (onsets + [last].compactMap(\.self)).distinct.map { height in
+                var sign: FaultSign = .init(.score(kind), about: validator, height: height)
+                sign.isOnset = onsets.contains(height)
+                return sign
             }
         }
-        return signs(.unheard, unheardHeights, orElse: lastUnheard)
-            + signs(.missedProposals, missedProposalHeights, orElse: lastProposalMissed)
+        return signs(.unheard, onsets: unheardHeights, last: lastUnheard)
+            + signs(.missedProposals, onsets: missedProposalHeights, last: lastProposalMissed)
     }
 }
 

@@ -30,6 +30,8 @@ struct Stage: Sendable {
     var hasExtraBlock = false
     /// Whether this node has sent a proposal for one of `spoiled`.
     var hasProposedSpoiled: Bool = false
+    /// Whether it has kept a vote to itself. A node that only catches up with the height has none.
+    var hasWithheldVote: Bool = false
     var ignoredTimeouts: Int = 0
     /// That of the faulty block that this node has built, in milliseconds.
     var spoiledTimestamp: UInt64?
@@ -281,7 +283,7 @@ extension ByzantineNode {
         guard cast.liars.contains(address) else { return .bystander }
         let isDone =
             switch order.fault {
-            case .silentValidator: true
+            case .silentValidator: stage?.hasWithheldVote == true
             // Others were faster than this validator's own votes; what it signs now contradicts itself all the same.
             case .doubleCommit, .amnesia: round >= order.round
             default: order.level.needsQuorum && stage?.spoiled.contains(block.hash) == true

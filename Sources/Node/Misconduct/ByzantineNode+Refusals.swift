@@ -100,6 +100,7 @@ extension ByzantineNode {
         if order.level == .proposal || fault == .equivocatingProposer, committee.count < 2 {
             return "a council of one has no other validator to detect this fault"
         }
+        if fault == .tooFewSeals, committee.quorum < 2 { return "one seal is enough in a council of one" }
         if fault == .silentValidator, committee.count - 1 < committee.quorum {
             return
                 "a council of \(committee.count) needs every vote: a silent validator would halt the chain permanently"

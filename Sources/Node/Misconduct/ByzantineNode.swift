@@ -170,6 +170,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
             for case .vote(let vote) in records where vote.kind == .prepare { contradict(vote) }
         // An unsent commit would still reach others, in the certificate that this node serves.
         case .sign(let vote) where silentHeights.contains(vote.height):
+            if vote.height == stage?.height { stage?.hasWithheldVote = true }
             // A height that the silence stalls is never sealed, so the fault is recorded at the timeout.
             if vote.kind == .roundChange, let order = part(in: .silentValidator) {
                 settle(order, .applied(height: order.height, round: vote.round))

@@ -22,7 +22,7 @@ public struct ValidatorScore: Sendable, Hashable {
     public var observed: [ConductObservation] = []
     /// Apart from `observed`, whose readers of earlier releases do not know this kind.
     public var refusals: [ConductObservation] = []
-    /// The latest heights of `unheard` and of `proposalsMissed`, in ascending order.
+    /// The latest heights of `unheard` and of `proposalsMissed`, in ascending order, except those that continue a silence.
     public var unheardHeights: [Height] = []
     public var missedProposalHeights: [Height] = []
 
@@ -104,11 +104,12 @@ private struct ConductTally {
             score.validator, sealed.height, sealed.certificate.round
         )
         func proposes(_ round: UInt64) -> Bool { committee.proposer(height: height, round: round).address == validator }
+        let continuesSilence: Bool = silence.blocks > announced
         score.heights += 1
         if !signers.contains(validator) { (score.sealsMissed, score.lastSealMissed) = (score.sealsMissed + 1, height) }
         if (0..<min(round, UInt64(committee.count))).contains(where: proposes) {
             (score.proposalsMissed, score.lastProposalMissed) = (score.proposalsMissed + 1, height)
-            score.missedProposalHeights.append(height)
+            if !continuesSilence { score.missedProposalHeights.append(height) }
         }
         let hasVoted: Bool = signers.contains(validator) || entry?.voters.contains(validator) == true
         if hasVoted {
@@ -132,7 +133,7 @@ private struct ConductTally {
         if isTurn { silentTurns += 1 }
         guard isSilent || isTurn || entry?.announcers.contains(validator) != true else { return announced += 1 }
         (score.unheard, score.lastUnheard) = (score.unheard + 1, height)
-        score.unheardHeights.append(height)
+        if !continuesSilence { score.unheardHeights.append(height) }
         if isSilent { (score.unheard, announced) = (score.unheard + announced, 0) }
     }
 }

@@ -81,6 +81,22 @@ struct JudgmentTests {
         #expect(try verdict(records, signs: [own], from: Self.cn2) == .occurred)
     }
 
+    @Test func `a culprit that was down before its turn has not been silent on purpose`() throws {
+        var sign = FaultSign(.score(.missedProposals), about: Self.cn2, height: 9)
+        #expect(try verdict([record(.silentProposer)], signs: [sign]) != .observed)
+        sign.isOnset = true
+        #expect(try verdict([record(.silentProposer)], signs: [sign]) == .observed)
+    }
+
+    @Test func `an order that the committee rules out is missed without the word of its removed culprit`() throws {
+        var records = [
+            record(.doubleCommit, .missed("not in the committee", .impossible)),
+            record(.doubleCommit, at: Self.cn2, .waiting),
+        ]
+        (records[0].culprits, records[1].culprits) = (nil, nil)
+        #expect(try verdict(records) == .missed)
+    }
+
     @Test func `a report of censorship counts only for its own account`() throws {
         var (order, sign) = (record(.censorship), FaultSign(.score(.censorship), about: Self.cn2, height: 20))
         (order.repeats, order.culprits, order.account, sign.account) = (true, nil, Self.address(9), Self.address(9))

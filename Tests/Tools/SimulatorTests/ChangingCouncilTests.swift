@@ -128,7 +128,8 @@ struct ChangingCouncilTests {
         }
         let council = node.council(at: block.number)
         let stranger = try #require(seals.signers.first { council.member($0) == nil })
-        #expect(reasons == ["sent block \(block.number) without valid seals: \(stranger) sealed but is not in the committee"])
+        let cause = "\(stranger) sealed but is not in the committee"
+        #expect(reasons == ["sent block \(block.number) without valid seals: \(cause)"])
         #expect(node.tail == head)
     }
 }

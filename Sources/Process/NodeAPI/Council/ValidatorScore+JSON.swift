@@ -21,8 +21,11 @@ extension ValidatorScore: JSONDocument {
         fields.defaulted(
             "refusals", \.refusals, .array(ConductObservation.format),
             "Transactions that its blocks have left out because its pool has not admitted them.")
-        fields.defaulted("unheardHeights", \.unheardHeights, .array(.quantity), "The latest 16.")
-        fields.defaulted("missedProposalHeights", \.missedProposalHeights, .array(.quantity), "The latest 16.")
+        fields.defaulted(
+            "unheardHeights", \.unheardHeights, .array(.quantity), "The latest 16 that do not continue a silence.")
+        fields.defaulted(
+            "missedProposalHeights", \.missedProposalHeights, .array(.quantity),
+            "The latest 16 that do not continue a silence.")
     }
 }
 
