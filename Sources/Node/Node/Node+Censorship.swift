@@ -35,6 +35,7 @@ extension Node {
         ranger.censorship.sealed(
             sealed.hash, at: height, round: round, by: ancestry.committee, senders: sealed.senders,
             validators: council(at: height).members.count)
+        if round > 0 { watchDelayed(in: sealed) }
         inclusion.failures = inclusion.failures.filter { height - $0.value < InclusionTrials.pause }
         guard inclusion.current == nil, takesWholePool(block), let start = ranger.participation.votingStart(at: height),
             case let omitted = omitted(from: sealed, votedOnSince: start), !omitted.isEmpty
@@ -65,7 +66,7 @@ extension Node {
             && !block.transactions.contains { $0.to == SystemAddress.development }
     }
 
-    /// The next transaction of each sender that the block lacks: those of watched accounts first, then the oldest.
+    /// The next transaction of each sender that the block lacks.
     private func omitted(from sealed: ValidatedBlock, votedOnSince time: Duration) -> [PooledTransaction] {
         let (senders, watched): (Set<Address>, [Address]) = (Set(sealed.senders), ranger.censorship.accounts)
         let (header, baseFee): (Header, UInt256) = (sealed.block.header, nextBaseFee)
@@ -76,9 +77,17 @@ extension Node {
                 && !senders.contains($0.sender) && $0.blobCount == 0
                 && $0.transaction.maxFeePerGas >= baseFee && $0.transaction.gasLimit <= header.gasLimit - header.gasUsed
                 && inclusion.failures[$0.transaction.hash] == nil
-        }.sorted { $0.order < $1.order }
+        }
+        return mostRelevant(of: waiting)
+    }
+
+    /// Those of watched accounts first, then the oldest.
+    private func mostRelevant(of waiting: [PooledTransaction]) -> [PooledTransaction] {
+        let (watched, sorted): ([Address], [PooledTransaction]) = (
+            ranger.censorship.accounts, waiting.sorted { $0.order < $1.order }
+        )
         let ordered: [PooledTransaction] =
-            waiting.filter { watched.contains($0.sender) } + waiting.filter { !watched.contains($0.sender) }
+            sorted.filter { watched.contains($0.sender) } + sorted.filter { !watched.contains($0.sender) }
         return Array(ordered.prefix(CensorshipWatch.accountsMax))
     }
 
@@ -98,6 +107,29 @@ extension Node {
             )
         }
         // Each validator gets an omitted transaction once, and again after each block from which it was missing.
+        for peer in requestReports(at: height) {
+            tell((peer.address == trial.proposer ? added : new).map(\.transaction.envelope), to: peer.number)
+        }
+    }
+
+    /// Watches the senders whose next transaction was waiting in a failed round, and got into a later one.
+    private mutating func watchDelayed(in sealed: ValidatedBlock) {
+        guard let start = ranger.participation.votingStart(at: sealed.number) else { return }
+        let (included, watched): (Set<Hash32>, [Address]) = (
+            Set(sealed.block.transactions.map(\.hash)), ranger.censorship.accounts
+        )
+        let delayed: [PooledTransaction] = pool.senders.values.compactMap(\.pending.first).filter {
+            included.contains($0.transaction.hash) && ($0.arrival <= start || watched.contains($0.sender))
+        }
+        for pooled in mostRelevant(of: delayed) {
+            ranger.censorship.addDelayed(
+                pooled.transaction.hash, from: pooled.sender, waited: now - pooled.arrival, at: sealed.number)
+        }
+        if !delayed.isEmpty { _ = requestReports(at: sealed.number) }
+    }
+
+    /// Returns the validators that were asked directly.
+    private mutating func requestReports(at height: Height) -> [Peer] {
         let validators: [Peer] = table.peers.filter { $0.isCouncil && $0.hello != nil && isOfOurEra($0) }
         let unreached: [Address] = council(at: height).members.map(\.address).filter { member in
             !validators.contains { $0.address == member }
@@ -105,8 +137,6 @@ extension Node {
         send(
             .admission(.request(accounts: ranger.censorship.accounts, unreached: unreached)),
             to: validators.map(\.number))
-        for peer in validators {
-            tell((peer.address == trial.proposer ? added : new).map(\.transaction.envelope), to: peer.number)
-        }
+        return validators
     }
 }

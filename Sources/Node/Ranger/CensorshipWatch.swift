@@ -24,6 +24,8 @@ public struct CensorshipWatch: Sendable {
         let waited: Duration
         /// The proposers of its height whose reports on it were counted.
         fileprivate var judged: [Address] = []
+        /// The sealed block has it, so only the proposals of failed rounds can have left it out.
+        fileprivate var isIncluded: Bool = false
 
         public init(of transaction: Hash32, from account: Address, waited: Duration) {
             (self.account, self.transaction, self.waited) = (account, transaction, waited)
@@ -118,6 +120,22 @@ public struct CensorshipWatch: Sendable {
         return isFirst
     }
 
+    /// The transaction got in after a failed round. If a censor's rounds always fail, no sealed block shows an omission.
+    ///
+    /// Its account takes no other's place.
+    public mutating func addDelayed(_ transaction: Hash32, from account: Address, waited: Duration, at height: Height) {
+        if index(of: account) == nil, watched.count < Self.accountsMax {
+            watched.append(Account(address: account, lastOmitted: height))
+        }
+        guard let index = index(of: account), let block = blocks.lastIndex(where: { $0.height == height }) else {
+            return
+        }
+        var omission: Omission = .init(of: transaction, from: account, waited: waited)
+        (omission.isIncluded, watched[index].lastOmitted) = (true, height)
+        blocks[block].omissions.append(omission)
+        attribute(at: height)
+    }
+
     /// The reports of the height's proposers. One that is relayed is hearsay, unless an honest validator must be among the relays.
     private func acceptedReports(at block: Block) -> [AdmissionReport] {
         let all: [(report: AdmissionReport, witness: Address)] = reports.filter { $0.report.height == block.height }
@@ -144,7 +162,8 @@ public struct CensorshipWatch: Sendable {
             for (number, omission) in blocks[position].omissions.enumerated()
             where !omission.judged.contains(report.validator) {
                 // The ranger has not seen the block of a failed round, so only its builder can say that it had room.
-                guard report.block == block.hash || report.omitted.contains(omission.transaction) else { continue }
+                guard report.block == block.hash ? !omission.isIncluded : report.omitted.contains(omission.transaction)
+                else { continue }
                 blocks[position].omissions[number].judged.append(report.validator)
                 count(omission, at: height, given: report)
             }

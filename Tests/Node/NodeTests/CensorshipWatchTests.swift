@@ -20,7 +20,8 @@ struct CensorshipWatchTests {
     }
 
     private func score(
-        _ answer: Answer, from witnesses: [Int] = [3], isLate: Bool = false, round: UInt64 = 0, isSealed: Bool = true
+        _ answer: Answer, from witnesses: [Int] = [3], isLate: Bool = false, round: UInt64 = 0, isSealed: Bool = true,
+        isIncluded: Bool = false
     )
         -> ValidatorScore
     {
@@ -37,7 +38,11 @@ struct CensorshipWatchTests {
             state.censorship.sealed(
                 isSealed ? report.block : .zero, at: height, round: isSealed ? round : round + 1, by: council.whole,
                 senders: [], validators: 4)
-            _ = state.censorship.add(.init(of: transaction, from: account, waited: .seconds(1)), at: height)
+            if isIncluded {
+                state.censorship.addDelayed(transaction, from: account, waited: .seconds(1), at: height)
+            } else {
+                _ = state.censorship.add(.init(of: transaction, from: account, waited: .seconds(1)), at: height)
+            }
             for witness in senders where isLate { state.censorship.receive(report, from: members[witness]) }
         }
         return state.scores(of: members, at: .zero) { _, _ in council.whole }[3]
@@ -53,6 +58,13 @@ struct CensorshipWatchTests {
     @Test func `a proposal of a failed round counts only if its builder says that it had room`() {
         #expect(score(.admitted, isSealed: false).observed == [])
         #expect(score(.omitted, isSealed: false).observed.map(\.kind) == [.censorship])
+    }
+
+    @Test func `a censor whose rounds always fail is reported, and the validator that includes the transaction is not`()
+    {
+        #expect(score(.omitted, isSealed: false, isIncluded: true).observed.map(\.kind) == [.censorship])
+        #expect(score(.admitted, isSealed: false, isIncluded: true).observed == [])
+        #expect(score(.admitted, round: 1, isIncluded: true).observed == [])
     }
 
     @Test func `a refusal is shown with its reason, and is no censorship`() {
