@@ -48,6 +48,8 @@ let blocks: [Target] = [
     pure("Validation", uses: ["Primitives", "Crypto", "Trie", "ABI", "EVM", "Chain"]),
     // Ethereum's own blocks: for other people's tests and chains.
     pure("EthereumChain", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Blobs", "Validation"]),
+    // How a signed state differs from the correct one.
+    pure("Forgery", uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation"]),
     // How the validators of other people's permissioned networks seal their blocks.
     pure("Seals", uses: ["Primitives", "Crypto", "EthereumChain"]),
     // What would come of a transaction, or came of one: calls, simulated blocks, traces.
@@ -57,7 +59,7 @@ let blocks: [Target] = [
 
 // What can be proven to anybody, and the contracts of the chain, which can check such a proof.
 let contracts: [Target] = [
-    pure("FaultProofs", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Blobs", "Validation"]),
+    pure("FaultProofs", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Blobs", "Validation", "Forgery"]),
     // A machine for WebAssembly, any stretch of whose run can be shown to a judge.
     pure("Wasm", uses: ["Primitives", "Crypto"]),
     // What agents and commands see of a chain, and the sender of their transactions.
@@ -151,7 +153,9 @@ let process: [Target] = [
     shell("Network", uses: ["COpenSSL", "Platform", "Primitives", "Crypto", .nio, .nioPosix]),
     shell(
         "Storage",
-        uses: ["CSQLite", "Platform", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation"]),
+        uses: [
+            "CSQLite", "Platform", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "Forgery",
+        ]),
     // What people see who open a node's address in a browser: the files as they are.
     shell("Page", uses: ["EmbeddedFiles"], excluding: ["Files"]),
     // Recognizes and writes HTTP heads that repeat on a connection, for servers and clients.
@@ -167,8 +171,8 @@ let process: [Target] = [
     shell(
         "NodeAPI",
         uses: [
-            "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "EthereumChain", "FaultProofs", "ChainAccess",
-            "Coordination", "Consensus", "FaultCatalog", "Ranger", "Incidents",
+            "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "EthereumChain", "Forgery", "FaultProofs",
+            "ChainAccess", "Coordination", "Consensus", "FaultCatalog", "Ranger", "Incidents",
         ]),
     // Reads blocks, transactions and receipts from the JSON of other nodes.
     shell("EthJSON", uses: ["Primitives", "Crypto", "JSON", "Chain", "EthereumChain"]),
@@ -226,8 +230,8 @@ let process: [Target] = [
     shell(
         "Follower",
         uses: [
-            "Primitives", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
-            "FaultProofs", "Storage", "NodeAPI", "EthJSON", "Providers", "ChainClient",
+            "Primitives", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Forgery", "Seals",
+            "Calls", "FaultProofs", "Storage", "NodeAPI", "EthJSON", "Providers", "ChainClient",
         ]),
     // Asks all nodes about injections and heights.
     shell(
@@ -241,10 +245,11 @@ let process: [Target] = [
         "NodeHost",
         uses: [
             "CMachine", "Platform", "Waiting", "Primitives", "Health", "Journals", "Crypto", "Trie", "JSON", "EVM",
-            "Chain", "Blobs", "Validation", "EthereumChain", "Calls", "FaultProofs", "NativeCalls", "EconomyAgents",
-            "SystemContracts", "Coordination", "Consensus", "FaultCatalog", "Ranger", "Node", "Incidents", "Misconduct",
-            "Network", "Storage", "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "StateFiles",
-            "ChainRPC", "Configuration", "ChainClient", "IncidentClient", .nio, .nioPosix, .logging,
+            "Chain", "Blobs", "Validation", "EthereumChain", "Forgery", "Calls", "FaultProofs", "ChainAccess",
+            "NativeCalls", "EconomyAgents", "SystemContracts", "Coordination", "Consensus", "FaultCatalog", "Ranger",
+            "Node", "Incidents", "Misconduct", "Network", "Storage", "RPCServer", "NodeAPI", "CallDecoding",
+            "ToolProfiles", "EthRPC", "StateFiles", "ChainRPC", "Configuration", "ChainClient", "IncidentClient", .nio,
+            .nioPosix, .logging,
         ]),
     // What the processes of off-chain protocols share: directory, records on disk, HTTP API, health, rollbacks.
     shell(
@@ -356,7 +361,7 @@ let tools: [Target] = [
         "Launcher",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation",
-            "EthereumChain", "FaultProofs", "ChainAccess", "NativeCalls", "Governance", "CourtAgents",
+            "EthereumChain", "Forgery", "FaultProofs", "ChainAccess", "NativeCalls", "Governance", "CourtAgents",
             "SystemContracts", "Coordination", "FaultCatalog", "Ranger", "Incidents", "Misconduct", "NodeAPI",
             "ToolProfiles", "StateFiles", "Providers", "Configuration", "ChainClient", "IncidentClient",
         ]),
@@ -371,7 +376,7 @@ let tools: [Target] = [
     shell(
         "LabRunner",
         uses: [
-            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess",
+            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "Forgery", "FaultProofs", "ChainAccess",
             "Coordination", "FaultCatalog", "Ranger", "Incidents", "Misconduct", "Network", "NodeAPI", "Configuration",
             "ChainClient", "IncidentClient", "Lab", "Scenarios", "Launcher", "Load", .nioPosix,
         ]),

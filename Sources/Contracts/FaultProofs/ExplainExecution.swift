@@ -75,7 +75,7 @@ extension ExplanationDraft {
         // Before the last sentence, which is about malice.
         let listed = changed.count > changes.count ? "first \(changes.count) of \(changed.count.grouped) " : ""
         story.insert(
-            "\(finding.sentence) The \(listed)accounts that the block should change are listed below.",
+            "\(finding.sentence) The \(listed)accounts that the block should change are listed last.",
             at: story.count - 1)
     }
 }
@@ -91,8 +91,7 @@ private struct BlockFinding {
         guard rule == .accessListRoot else {
             sentence =
                 rule == .stateRoot
-                ? "The state root does not show which account differs. No transaction caused the difference: the "
-                    + "changes that the block lists for them are correct."
+                ? "No transaction caused the difference: the changes that the block lists for them are correct."
                 : "The proof shows that the results differ, but not where."
             return
         }

@@ -1,5 +1,6 @@
 import Chain
 public import EVM
+public import Forgery
 public import Primitives
 
 /// A proven fault in the words of people, and all that is known of it as data.
@@ -34,12 +35,14 @@ public struct FaultExplanation: Hashable, Sendable {
     public let changeCount: Int
     /// What an operator can do.
     public var advice: [String]
+    /// For a sealed invalid block. A proof alone does not show it.
+    public var forgery: ForgedState?
 
     public static let changesMax = 8
 
     /// All of it as lines of text.
     public var lines: [String] {
-        var lines = [headline, ""] + story
+        var lines = [headline, ""] + (forgery.map { $0.lines + [""] } ?? []) + story
         lines += ["", "rule      \(rule): \(meaning)", "expected  \(expected)", "found     \(found)"]
         lines.append("where     height \(height)" + (round.map { ", round \($0)" } ?? "") + ", block \(block)")
         if let transaction { lines.append("          transaction \(transaction.position), \(transaction.hash)") }
@@ -49,10 +52,9 @@ public struct FaultExplanation: Hashable, Sendable {
                 lines.append("          " + String(repeating: "  ", count: min(depth, 20)) + call.description)
             }
         }
-        lines += changes.map { "changes   \($0.description)" }
         lines += statements.map { "signed    \($0)" }
         lines += signers.map { "signed by \($0)" }
-        return lines + advice.map { "to do     \($0)" }
+        return lines + advice.map { "to do     \($0)" } + changes.map { "changes   \($0.description)" }
     }
 }
 

@@ -1,6 +1,6 @@
-import Chain
+package import Chain
 import Primitives
-import Validation
+package import Validation
 
 extension Verifier {
     // MARK: HEADER
@@ -83,7 +83,7 @@ extension Verifier {
 
 extension ChainSpec {
     /// Whether a verifier executes the whole block. The accused have chosen its gas limit, so that alone is no bound.
-    func allowsExecutionProof(of block: Block) -> Bool {
+    package func allowsExecutionProof(of block: Block) -> Bool {
         let capacity: Gas = rules.gasCapacity(of: block.header)
         guard capacity > ExecutionEvidence.blockGasMax else { return true }
         // Contracts verify the proofs of these chains, with the fixed limit.

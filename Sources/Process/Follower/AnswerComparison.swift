@@ -2,6 +2,7 @@ import Chain
 import EVM
 import EthJSON
 import EthereumChain
+import Forgery
 import JSON
 import Primitives
 
@@ -14,6 +15,15 @@ struct Difference: Hashable {
     var transaction: Hash32?
     var account: Address?
     var slot: UInt256?
+}
+
+extension Difference {
+    fileprivate init(_ state: StateDifference) {
+        func text(_ value: UInt256) -> String { state.field == .storage ? value.hash.hex : "\(value)" }
+        self.init(
+            subject: state.subject, expected: text(state.correct), found: text(state.reported), account: state.account,
+            slot: state.slot)
+    }
 }
 
 /// Compares what a block led to with a node's answers about it.
@@ -202,10 +212,10 @@ struct AnswerComparison {
                 gap = "it does not return the \(isBalance ? "balance" : "nonce") of \(change.address)"
                 continue
             }
-            guard found != expected else { continue }
-            return Difference(
-                subject: "the \(isBalance ? "balance" : "nonce") of \(change.address)", expected: "\(expected)",
-                found: "\(found)", account: change.address)
+            let field: StateDifference.Field = isBalance ? .balance : .nonce
+            if let found = StateDifference(field, of: change.address, correct: expected, reported: found) {
+                return Difference(found)
+            }
         }
         return nil
     }
@@ -222,10 +232,9 @@ struct AnswerComparison {
                 gap = "it does not return slot \(change.slot) of \(change.address)"
                 continue
             }
-            guard found != change.after else { continue }
-            return Difference(
-                subject: "slot \(change.slot) of \(change.address)", expected: change.after.hash.hex,
-                found: found.hash.hex, account: change.address, slot: change.slot)
+            let difference: StateDifference? = .init(
+                .storage, of: change.address, slot: change.slot, correct: change.after, reported: found)
+            if let difference { return Difference(difference) }
         }
         return nil
     }

@@ -18,6 +18,7 @@ final class Coordinator: BarrierService {
     /// Nil if the node has no roster.
     let network: (any LaunchedNetwork)?
     let extensions: [NodeExtension]
+    let forgeries: ForgeryInquiry
     private let name: String
     /// They keep their connections from one operation to the next.
     private let clients: Mutex<[Endpoint: RPCClient]> = Mutex([:])
@@ -30,6 +31,7 @@ final class Coordinator: BarrierService {
 
     init(_ name: String, host: Host, network: (any LaunchedNetwork)?, extensions: [NodeExtension]) {
         (self.name, self.host, self.network, self.extensions) = (name, host, network, extensions)
+        forgeries = ForgeryInquiry(host, network: network)
     }
 
     /// Other nodes are known only while they are connected.

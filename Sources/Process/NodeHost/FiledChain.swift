@@ -83,6 +83,8 @@ extension FiledChain {
             return try readers.read(body)
         } catch .tooMany(let what, let limit) {
             throw .notRetained("the request needs more than \(limit.grouped) \(what)")
+        } catch .noState(let height, let root) {
+            throw .notRetained(StorageError.noState(height, signedRoot: root).description)
         } catch {
             throw .unreadable("\(error)")
         }

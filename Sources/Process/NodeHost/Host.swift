@@ -81,6 +81,7 @@ actor Host {
     let board: Board
     /// What follows where this node has stopped below a bad block; nil: people decide.
     private var recovery: NetworkRollbacks?
+    private var forgeries: ForgeryInquiry?
     /// Nil if this node has no account in the economy.
     var staking: StakingDriver?
     /// Whether clients were last told that this node is catching up.
@@ -117,6 +118,11 @@ actor Host {
         events = []
         handle(.started)
         for event in early { handle(event) }
+    }
+
+    func explainHalts(by forgeries: ForgeryInquiry) {
+        self.forgeries = forgeries
+        if node.standstill != nil { Task { await forgeries.begin() } }
     }
 
     func recover(by recovery: NetworkRollbacks) {
@@ -242,6 +248,7 @@ actor Host {
             board.add(note, noticing: node.notice(of: note))
             announce(note)
             consensusEvents.notify()
+            if case .stopped = note, let forgeries { Task { await forgeries.begin() } }
             if case .stopped = note, let recovery { Task { await recovery.recover() } }
         }
     }

@@ -1,9 +1,11 @@
 import Chain
+import ChainClient
 import Consensus
 import Crypto
 import EthRPC
 import EthereumChain
 import FaultProofs
+import Forgery
 import Node
 import NodeAPI
 import Primitives
@@ -157,6 +159,13 @@ struct HostService: NodeService {
         let fault: ProvenFault = known.fault
         let list = await host.moment { $0.accessList(of: fault.block) }.answer
         var explanation = explain(proof, showing: fault, on: board.chain, accessList: list)
+        do {
+            explanation.forgery = try accounts.read { view in Result { try view.forgedState(ofBlock: fault.block) } }
+                .get()
+        } catch {
+            explanation.forgery = ForgedState(.unchecked, reason: error.readableDescription)
+        }
+        if !fault.kind.refutesBlock { explanation.forgery = nil }
         let eras = await host.moment { $0.eras }.answer
         if fault.isSealed,
             let way = eras.decisions.map(\.recovery).first(where: {

@@ -34,6 +34,8 @@ struct NetworkRollbacks: RollbackService {
     func rollBack(_ choose: @escaping @Sendable () async throws(RPCError) -> RollbackRequest?) async throws(RPCError)
         -> RollbackReceipt?
     {
+        // The signers are about to discard their state.
+        await coordinator.forgeries.finish()
         let chosen: Mutex<Result<RecoveryRecord?, RPCError>?> = Mutex(nil)
         let result: OperationResult = await coordinator.run(.rollback, with: try coordinator.dependents(for: .rollback))
         { isRecovery in

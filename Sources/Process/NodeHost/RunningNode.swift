@@ -191,6 +191,7 @@ package struct RunningNode: Sendable {
         // Clients come last: whoever gets an answer talks to a node that has begun.
         server = try await serve(settings, chain, key, coordinator, readers, resuming: setup.server)
         await host.openPositionExchange()
+        await host.explainHalts(by: coordinator.forgeries)
         if settings.recoverByItself, let rollbacks = Self.rollbacks(settings, coordinator, readers) {
             await host.recover(by: rollbacks)
         }

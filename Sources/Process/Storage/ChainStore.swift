@@ -231,6 +231,11 @@ public final class ChainStore {
 
     public func heightRecords() throws(StorageError) -> [Bytes] { try tables.meta.heightRecords() }
 
+    /// Keeps what is known of the state that an invalid block has signed. A rollback leaves it, like the block's proofs.
+    public func setForgery(_ forgery: Bytes, ofBlock hash: Hash32) throws(StorageError) {
+        try database.transaction { () throws(StorageError) in try tables.meta.setForgery(forgery, ofBlock: hash) }
+    }
+
     /// Keeps signed votes, within the bounds of `VoteTable`. Their signatures are checked already.
     public func archive(_ votes: [SignedVote]) throws(StorageError) {
         try database.transaction { () throws(StorageError) in try tables.votes.insert(votes) }

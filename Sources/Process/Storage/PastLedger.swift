@@ -29,6 +29,9 @@ public struct PastLedger: LedgerReader {
         self.height = height
         stateRoot = root
         guard height < view.flushedHeight else {
+            let flushed: Hash32 = try view.tables.meta.state().root
+            let own: Hash32 = view.recent.last { $0.height <= height }?.stateRoot ?? flushed
+            guard own == root else { throw .noState(height, signedRoot: root) }
             (stored, undone) = (try StoredTries(latestIn: view), [:])
             return
         }
@@ -37,6 +40,12 @@ public struct PastLedger: LedgerReader {
         }
         let tries = try Undo(view: view, checkpoint: checkpoint, height: height).tries(changesMax: undoneChangesMax)
         guard tries.root == stateRoot else {
+            // Only a proof against the block tells collusion from damage.
+            let block: Hash32? = try view.hash(at: height)
+            for kind in ["EXEC", "HEADER", "BODY"]
+            where try view.faults(kind: kind, from: height).contains(where: { $0.block == block }) {
+                throw .noState(height, signedRoot: root)
+            }
             throw .corrupted(
                 path: view.tables.path, what: "history after block \(height)", expected: stateRoot.hex,
                 found: tries.root.hex)

@@ -296,7 +296,7 @@ struct InjectCommand: AsyncParsableCommand {
     // MARK: With an answer
 
     private func ask(_ name: String, for patience: Duration) async throws {
-        let (answer, network) = try await answering { () async throws -> (FaultAnswer, any NetworkView) in
+        var (answer, network) = try await answering { () async throws -> (FaultAnswer, any NetworkView) in
             let (fault, order, network, lookout) = try await prepare(name)
             let requirement = require?.requirement ?? .any
             guard requirement == .any || !network.record.rangers.isEmpty else {
@@ -324,7 +324,9 @@ struct InjectCommand: AsyncParsableCommand {
             }
             return (try result.get(), network)
         }
-        if json { sayJSON(answer.json) } else { for line in answer.lines(in: network) { say(line) } }
+        if !json { for line in answer.lines(in: network) { say(line) } }
+        let forged: String? = await answer.askForForgery(in: network)
+        if json { sayJSON(answer.json) } else if let forged { say(forged) }
         // 128 and the number of SIGINT.
         if answer.isInterrupted { throw ExitCode(130) }
         guard answer.isAsExpected else { throw ExitCode.failure }

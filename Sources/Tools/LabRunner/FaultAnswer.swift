@@ -1,5 +1,6 @@
 internal import Configuration
 public import FaultCatalog
+internal import Forgery
 public import Incidents
 public import JSON
 public import Lab
@@ -44,6 +45,8 @@ public struct FaultAnswer: Sendable {
     private let expectsNothing: Bool
     private let hasOccurred: Bool
     private let patience: Duration
+    /// Nil unless an invalid block was sealed, and `askForForgery` has had an answer.
+    private var forgery: ForgedState?
 
     /// - Parameter rangers: All rangers of the network, whether or not they are running.
     init(
@@ -121,6 +124,19 @@ public struct FaultAnswer: Sendable {
             && (expectsNothing
                 ? hasOccurred && detections.isEmpty && ownFlags.isEmpty && assessment.wrongAccusations.isEmpty
                 : isNoticed)
+    }
+
+    /// A node gives the signers longer. `faults show` waits for that.
+    private static let forgeryTimeout: Duration = .milliseconds(1_500)
+
+    /// Asks what a sealed invalid block has forged. The verdict does not depend on it.
+    ///
+    /// - Returns: A line for people, or nil if there is nothing to say.
+    package mutating func askForForgery(in network: any NetworkView) async -> String? {
+        guard !isInterrupted, let proof = ownFlags.first(where: \.isSealed) else { return nil }
+        forgery = await FaultLab(network).forgery(
+            behind: proof.id, signedBy: ownFlags.flatMap(\.guilty), within: Self.forgeryTimeout)?.state
+        return forgery.map { Reports.explanation([$0.summary], network)[0] }
     }
 
     // MARK: For people
@@ -230,7 +246,7 @@ public struct FaultAnswer: Sendable {
                 detections.map { ["node": .string($0.by), "after": .integer($0.after.milliseconds)] }),
             "missing": .array(missing.map { .string($0) }),
             "proofs": .array(assessment.proofs.map(LabReport.json)),
-            "convicted": .texts(convicted),
+            "convicted": .texts(convicted), "forgery": forgery?.json ?? .null,
             "id": .integer(scheduled.id), "verdict": .string(verdict.rawValue), "culprits": .texts(culprits),
             "blocks": .texts((outcome?.blocks ?? []).map(\.hex)),
             "attempts": .integer((outcome?.missedAttempts.count ?? 0) + 1),

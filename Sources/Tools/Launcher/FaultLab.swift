@@ -255,13 +255,22 @@ public struct FaultLab: Sendable {
             throw .operation("nothing to explain", reason: "no fault is known to \(observers.map(\.name).enumeration)")
         }
         let match = try match(wanted, among: flags)
+        let block: Hash32? = flags.first { $0.id == match }?.fault.block
+        let signers: [Address] = flags.filter { $0.fault.block == block }.flatMap(\.fault.guilty)
+        let witness: NodeRecord? = await forgery(behind: match, signedBy: signers)?.node
+        if let witness, let answer = try await call(RangerAPI.explainFault(match), on: [witness])[0], answer.hasForgery
+        {
+            return (match, answer)
+        }
         var answers: [ExplanationReport] = []
         let holders: [String] = flags.filter { $0.id == match }.map(\.ranger)
         // A validator may have built the proof, and then only that one has the access list.
         let needsList: Bool = flags.contains { $0.id == match && $0.fault.rule == "accessListRoot" }
         for node in network.record.nodes
         where holders.contains(node.name) || needsList && network.presence(of: node) == .running {
+            // A signer could invent what it has forged.
             answers += try await call(RangerAPI.explainFault(match), on: [node]).compactMap(\.self)
+                .filter { !$0.hasForgery || !signers.contains(node.address) }
         }
         // Who still has the block's list of writes can name what differs.
         if let best = answers.first(where: \.hasDivergence) ?? answers.first {

@@ -128,6 +128,16 @@ public struct NetworkRollback: Sendable {
                 + "rollback; `status` on the parent chain shows its progress")
     }
 
+    /// The signers of an invalid block are about to discard their state, so the halted nodes ask for it first.
+    private func keepForgeries() async {
+        let reader: StatusReader = StatusReader(network)
+        defer { reader.close() }
+        guard let stop = await reader.read().compactMap(\.stopped).first(where: { $0.fault != nil }),
+            let proof = stop.fault
+        else { return }
+        _ = await FaultLab(network).forgery(behind: proof, signedBy: stop.signers)
+    }
+
     /// Rolls back to block `height`. If blocks are timed, it returns once the reachable nodes have the next one.
     ///
     /// - Parameters:
@@ -138,6 +148,7 @@ public struct NetworkRollback: Sendable {
     ) async throws(TestnetError) -> Outcome {
         let start = ContinuousClock.now
         try requireOwnDecision()
+        await keepForgeries()
         let isIdle: Bool = try network.sealsOnlyTransactions()
         let running: [NodeRecord] = Links(network).groups.first ?? []
         guard

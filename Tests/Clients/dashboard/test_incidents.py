@@ -12,7 +12,7 @@ import urllib.request
 
 from nodes import Node, expect
 from support.court_programs import compiled
-from support.dashboard import PICTURES, Dashboard, open_overview
+from support.dashboard import PHONE, PICTURES, PROJECTOR, Dashboard, open_overview
 from support.network import REAL_TIME, Network, verdict
 
 LATENCY_MAX = 2
@@ -116,6 +116,24 @@ def partition(page, network):
     network.nodes["cn1"].reach(network.nodes["cn1"].eth.block_number + 2)
 
 
+def expect_one_card(page, network, fault):
+    """The proofs of an invalid block share a card, which lists what was forged."""
+    page.go(f"faults/{fault['id']}")
+    forged = network.json("faults", "show", fault["id"])["forgery"]["differences"]
+    expected = [["balance", one["correctText"], one["signedText"]] for one in forged]
+    found = [row[1:] for row in page.rows("#forgery")]
+    expect(found == expected and len(found) == 2, f"expected the reward's two accounts {expected}, found {found}")
+    proofs = {one["id"] for one in network.faults() if one["block"] == fault["block"]}
+    page.wait("all proofs of the block", lambda: set(page.attributes("[data-proof]", "data-proof")) == proofs)
+    expect(page.count("[id^=evidence-]") == 1, "one invalid block must be one card")
+    page.resize(*PHONE, "light")
+    page.picture(PICTURES / "forgery-phone.png")
+    overflow = page.run("[...document.querySelectorAll('html, #forgery .scroll')].map((e) => e.scrollWidth - e.clientWidth)")
+    expect(overflow == [0, 0], f"the card is wider than a phone by {overflow} pixels")
+    page.resize(*PROJECTOR, "light")
+    page.go("")
+
+
 def sealed_fault(page, network):
     quorum = int(network.nodes["cn1"].ask("council_members")["quorum"], 16)
     network.run("inject", "wrong-reward")
@@ -125,6 +143,7 @@ def sealed_fault(page, network):
     last_good = str(int(fault["height"], 16) - 1)
     heights = page.attribute("#health", "data-height"), page.text(".hub .height")
     expect(heights == (last_good, last_good), f"expected the last valid block {last_good}, found {heights}")
+    expect_one_card(page, network, fault)
     page.act("recover --keep-validators")
     expect_incident(page, network, "recovery", "invalid-block", "resolved", guilty, "healthy")
 

@@ -95,7 +95,7 @@ struct `An explanation` {
         let thief = Address(Bytes(repeating: 0xbb, count: 20))
         for sabotage in [.wrongStateRoot, Sabotage.hiddenMint(Conduct.Mint(address: thief, amount: 1))] {
             let words = try explanation(sabotage, on: chain, calls)
-            #expect(words.story.contains { $0.hasPrefix("The state root does not show which account differs") })
+            #expect(words.divergence == nil && words.forgery == nil)
             #expect(words.changes.count == min(words.changeCount, FaultExplanation.changesMax))
             let honest = try chain.build(calls).changes.accounts
             #expect(words.changeCount == honest.count)

@@ -9,7 +9,7 @@ package enum NetworkMethod: String, CatalogMethod {
     case council_nodeHealth, council_notices, council_parent, council_position, council_proposer, council_publicKey
     case council_relay, council_roster, council_roundSummary, council_scores, council_sealedBlock, council_status
     case council_skipEmptyBlocks, council_storedFaults, council_subscribe, council_unsubscribe, council_waitForChange
-    case council_conduct, council_replacedFaults
+    case council_conduct, council_replacedFaults, council_stateChanges
     case debug_setHead
     case economy_contributions, economy_status
     case fork_fixNextBlock, fork_status
@@ -19,7 +19,7 @@ package enum NetworkMethod: String, CatalogMethod {
     case istanbul_getValidators, istanbul_getValidatorsAtHash
     case plasma_history, plasma_nodes
     case ranger_conduct, ranger_explainFault, ranger_findings, ranger_getBadBlocks, ranger_getFault, ranger_getFaults
-    case ranger_status, ranger_submitFault, ranger_subscribe, ranger_unsubscribe, ranger_verdict
+    case ranger_getForgery, ranger_status, ranger_submitFault, ranger_subscribe, ranger_unsubscribe, ranger_verdict
     case shard_followRoot, shard_locate, shard_nodes, shard_slotCount, shard_status
     case subbridge_getAnchoring, subbridge_getAnchoringPeriod, subbridge_getChildOperatorAddr
     case subbridge_getLatestAnchoredBlockNumber, subbridge_getParentOperatorAddr
@@ -38,7 +38,7 @@ package enum NetworkMethod: String, CatalogMethod {
             .council_nodeHealth, .council_notices, .council_parent, .council_position, .council_proposer,
             .council_publicKey, .council_roster, .council_roundSummary, .council_scores, .council_sealedBlock,
             .council_skipEmptyBlocks, .council_status, .council_storedFaults, .council_subscribe, .council_unsubscribe,
-            .council_waitForChange, .council_conduct, .council_replacedFaults:
+            .council_waitForChange, .council_conduct, .council_replacedFaults, .council_stateChanges:
             .init(.read)
         // It delays the next block, so it needs the token.
         // The calls that it carries have effects of their own, which the relay and the gateway check.
@@ -48,7 +48,8 @@ package enum NetworkMethod: String, CatalogMethod {
             .istanbul_getValidatorsAtHash:
             .init(.read)
         case .ranger_conduct, .ranger_explainFault, .ranger_findings, .ranger_getBadBlocks, .ranger_getFault,
-            .ranger_getFaults, .ranger_status, .ranger_subscribe, .ranger_unsubscribe, .ranger_verdict:
+            .ranger_getFaults, .ranger_getForgery, .ranger_status, .ranger_subscribe, .ranger_unsubscribe,
+            .ranger_verdict:
             .init(.read)
         case .ranger_submitFault: .init(.submit)
         case .testnet_clockSkew, .testnet_dryRun, .testnet_explain, .testnet_injectionRecords, .testnet_injectionStatus,

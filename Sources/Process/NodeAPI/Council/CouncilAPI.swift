@@ -1,7 +1,7 @@
 package import Chain
 package import Health
 package import JSON
-import Primitives
+package import Primitives
 package import Ranger
 
 /// The methods of the `council_` namespace.
@@ -27,6 +27,11 @@ package enum CouncilAPI {
         NetworkMethod.council_conduct,
         "Returns the conduct of each validator according to all rangers, as health and the metrics show it.",
         result: "object", CouncilConduct.format)
+
+    package static let stateChanges: MethodDeclaration<Hash32, Bytes?> = .init(
+        NetworkMethod.council_stateChanges,
+        "Returns the accounts, slots and code that a block has changed, in RLP. Nodes use it for ranger_getForgery.",
+        .required("block", .hashArgument), result: "data or null", .nullable(.data))
 
     package static let nodeHealth: MethodDeclaration<Void, HealthReport> = .init(
         NetworkMethod.council_nodeHealth,

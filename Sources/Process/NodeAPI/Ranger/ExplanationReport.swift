@@ -1,4 +1,5 @@
 package import FaultProofs
+import Forgery
 package import JSON
 import Primitives
 
@@ -8,23 +9,27 @@ package struct ExplanationReport: JSONDocument {
     package let lines: [String]
     /// Whether the node could tell where execution diverged from the block.
     package let hasDivergence: Bool
+    /// Whether it says what a sealed invalid block has forged, or why that is not known.
+    package let hasForgery: Bool
     private let document: JSONValue
 
     package init(_ explanation: FaultExplanation) {
         (lines, hasDivergence) = (explanation.lines, explanation.divergence != nil)
-        document = Self.explanation.write(explanation)
+        (hasForgery, document) = (explanation.forgery != nil, Self.explanation.write(explanation))
     }
 
     private init(document: JSONValue) throws(JSONMismatch) {
         let reader: JSONReader = try .init(document)
         lines = try reader.required(Self.linesKey, .array(.string))
         (hasDivergence, self.document) = (reader.has(Self.divergenceKey), document)
+        hasForgery = reader.has(Self.forgeryKey)
     }
 
     package static let format: JSONFormat<Self> = .init(
         explanation.expected, schema: explanation.schema, read: Self.init(document:), write: { $0.document })
 
     private static let linesKey: String = "text"
+    private static let forgeryKey: String = "forgery"
     private static let divergenceKey: String = "divergence"
 
     private static let explanation: JSONFormat<FaultExplanation> = .output("FaultExplanation") { fields in
@@ -38,6 +43,11 @@ package struct ExplanationReport: JSONDocument {
         fields.derived("block", .hash) { $0.block }
         fields.derived("transaction", .nullable(transaction)) { $0.transaction }
         fields.derived(divergenceKey, .nullable(divergence)) { $0.divergence }
+        fields.derived(
+            forgeryKey, .nullable(ForgedState.format), "The result of ranger_getForgery, if it is known by now."
+        ) {
+            $0.forgery
+        }
         fields.derived("changes", .array(.string)) { $0.changes.map(\.description) }
         fields.derived("expected", .string) { $0.expected }
         fields.derived("found", .string) { $0.found }

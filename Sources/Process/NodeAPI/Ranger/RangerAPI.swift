@@ -1,3 +1,4 @@
+package import Forgery
 package import JSON
 package import Primitives
 
@@ -32,6 +33,12 @@ package enum RangerAPI {
         NetworkMethod.ranger_explainFault,
         "Explains a fault in plain text: where execution diverged from the block, and who signed it.",
         .required("id", .hashArgument), result: "object or null", .nullable(ExplanationReport.format))
+
+    package static let forgery: MethodDeclaration<Hash32, ForgedState?> = .init(
+        NetworkMethod.ranger_getForgery,
+        "Returns how the state that a sealed invalid block has signed differs from the correct one. It may take two "
+            + "seconds to ask the signers. Null for other faults. Ask a node that has not signed the block.",
+        .required("id", .hashArgument), result: "object or null", .nullable(ForgedState.format))
 
     package static let findings: MethodDeclaration<(UInt64?, UInt64?), [Discrepancy]?> = .init(
         NetworkMethod.ranger_findings,

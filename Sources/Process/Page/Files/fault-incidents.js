@@ -2,7 +2,7 @@
 
 import { comparison } from "./dom.js";
 import { register } from "./extensions.js";
-import { externalFindings, faults } from "./faults.js";
+import { externalFindings, faults, isInvalidBlock } from "./faults.js";
 import { grouped, hex, klay, list, listWithVerb, now, number, sentence, short, unique } from "./format.js";
 import { nodeName, partyName, withNames } from "./names.js";
 import { haltReport, network, respondingNodes } from "./network.js";
@@ -51,9 +51,6 @@ const equivocations = {
 };
 
 /** @param {Fault} fault */
-const isInvalidBlock = (fault) => ["EXEC", "BODY", "HEADER"].includes(fault.kind);
-
-/** @param {Fault} fault */
 const isSealed = (fault) =>
   fault.kind === "FORK" || (isInvalidBlock(fault) && (fault.explanation?.sealed ?? fault.guilty.length > 1));
 
@@ -81,11 +78,26 @@ export const listedFaultGroups = () =>
   limitRepetitions(faultGroups(), incidentsMax, (group) => unique(group.map(repetitionKey)).sort().join());
 
 /** @param {Fault} fault */
-const underpaid = (fault) => fault.rewards?.find(({ due, paid }) => paid < due);
+const isStateFault = (fault) => ["stateRoot", "accessListRoot"].includes(fault.rule);
+
+/**
+ * What a sealed block has forged, as far as the signed root confirms it.
+ * @param {Fault} fault @returns {any[]}
+ */
+const differences = (fault) => fault.forgery?.differences ?? [];
+
+/** @param {Fault} fault @returns {bigint[]} By how much each forged balance is too high. */
+const excesses = (fault) =>
+  differences(fault)
+    .filter(({ field }) => field === "balance")
+    .map(({ correct, signed }) => BigInt(signed) - BigInt(correct));
 
 /** @param {Fault} fault */
 function defect(fault) {
-  if (underpaid(fault)) return "pays its reward to the wrong account";
+  const amounts = isStateFault(fault) && number(fault.forgery?.count) === differences(fault).length ? excesses(fault) : [];
+  const minted = amounts.reduce((sum, amount) => sum + amount, 0n);
+  if (minted > 0n) return `mints ${klay(minted)} against the rules`;
+  if (amounts.length && !minted) return "moves KLAY against the rules";
   if (fault.explanation?.divergence?.slot) return "stores a value that the contract never wrote";
   if (fault.rule === "proposer" && fault.expected.startsWith("beneficiary")) return "names the wrong reward account";
   return defects[fault.rule] ?? "violates the chain rules";
@@ -119,11 +131,11 @@ export function faultComparison(fault, isShort = false) {
       { label: "Conflicting vote", value: second, tone: "wrong" },
     );
   }
-  const reward = underpaid(fault);
-  if (reward && isShort) {
+  const forged = differences(fault).find(({ field }) => field === "balance");
+  if (forged && isShort && isStateFault(fault)) {
     return comparison(
-      { label: `Reward due to ${partyName(reward.to)}`, value: klay(reward.due) },
-      { label: "Paid by the block", value: klay(reward.paid < 0n ? 0n : reward.paid), tone: "wrong" },
+      { label: `Correct balance of ${partyName(forged.account)}`, value: forged.correctText },
+      { label: "Signed", value: forged.signedText, tone: "wrong" },
     );
   }
   // These rules compare the sender's account with a requirement, not a signed value with the correct one.

@@ -5,9 +5,9 @@ import { card, code, columns, comparison, el, facts, heading, hint, link, saveFi
 import { redraw } from "./events.js";
 import { register } from "./extensions.js";
 import { externalIncident, faultComparison, faultGroups, faultIncident, listedFaultGroups } from "./fault-incidents.js";
-import { externalFindings, witnessOf } from "./faults.js";
-import { bytesOfHex, grouped, klay, messageOf, now, number, plural, sentence } from "./format.js";
-import { accountLink, blockLink, partyName, transactionLink, withNames } from "./names.js";
+import { externalFindings, isInvalidBlock, witnessOf } from "./faults.js";
+import { bytesOfHex, grouped, list, messageOf, now, number, plural, sentence } from "./format.js";
+import { accountLink, blockLink, nodeName, transactionLink, withNames } from "./names.js";
 import { network, respondingNodes } from "./network.js";
 import { ask, callAt, connection } from "./rpc.js";
 import { drawTimeline, incidentCard, withCommands } from "./timeline.js";
@@ -15,6 +15,7 @@ import { drawTimeline, incidentCard, withCommands } from "./timeline.js";
 /** @typedef {import("./faults.js").Fault} Fault */
 
 const downloadTimeout = 30_000;
+const differencesMax = 50;
 /** Why the latest download has failed. */
 let failure = { id: "", text: "" };
 
@@ -34,9 +35,41 @@ async function download(fault) {
   redraw();
 }
 
+/** @param {any} forgery The result of ranger_getForgery. */
+function drawForgery({ outcome, differences, count, conclusion }) {
+  const rows = differences
+    .slice(0, differencesMax)
+    .map((/** @type {any} */ { account, field, slot, correctText, signedText }) => [
+      accountLink(account),
+      slot ? `slot ${slot}` : field,
+      code(correctText),
+      code(signedText),
+    ]);
+  return el(
+    "div",
+    { id: "forgery", "data-outcome": outcome },
+    rows.length > 0 && table(["Account", "Field", "Correct", "Signed"], rows),
+    number(count) > rows.length && hint(`These are the first ${rows.length} of ${grouped(number(count))} differences.`),
+    el("p", {}, conclusion),
+  );
+}
+
 /** @param {Fault} fault */
-function drawEvidence(fault) {
-  const { explanation, rewards = [] } = fault;
+const drawDownload = (fault) => [
+  el(
+    "div",
+    { class: "action", "data-proof": fault.id },
+    el("button", { onclick: () => download(fault) }, "Download proof"),
+    el("span", {}, `against ${list(fault.guilty.map(nodeName))}`),
+    code(`firetower verify-fault ${proofFile(fault)} --genesis .testnet/genesis.json`),
+  ),
+  failure.id === fault.id && el("p", { class: "error" }, failure.text),
+];
+
+/** @param {Fault[]} proofs All of one invalid block, the most severe one first, or else a single proof. */
+function drawEvidence(proofs) {
+  const [fault] = proofs;
+  const { explanation } = fault;
   if (explanation === null) return hint("The node no longer has this proof. Nodes drop the older repetitions of a fault.");
   if (!explanation) return hint("Loading…");
   const { transaction, divergence, story, changes, expected } = explanation;
@@ -48,29 +81,31 @@ function drawEvidence(fault) {
   return card(
     `evidence-${fault.id}`,
     withNames(explanation.headline),
-    faultComparison(fault),
+    fault.forgery && drawForgery(fault.forgery),
+    // The table says more than the first difference in the access list.
+    !(divergence && fault.forgery?.differences.length) && faultComparison(fault),
     facts([
       ["Rule", `${fault.kind} ${fault.rule}: ${explanation.meaning}`],
       ["Height", [blockLink(height), " · ", link(`#/consensus/${height}/${number(fault.era)}`, "sequence diagram")]],
       ["First invalid transaction", transaction && transactionLink(transaction.hash, transaction.hash)],
       ["Account", divergence && accountLink(divergence.account)],
       ["Location", divergence && (divergence.slot ? `storage slot ${divergence.slot}` : divergence.field)],
-      ...rewards.map(({ to, due, paid }) => [
-        `Reward of ${partyName(to)}`,
-        `${klay(due)} was due, and ${paid < 0n ? "nothing" : klay(paid)} was paid`,
-      ]),
     ]),
     [...lines, ...changes].map((line) => el("p", {}, withNames(line))),
     // The proof of a drill would convict the validator that held it.
-    !fault.drill &&
-      el(
-        "div",
-        { class: "action" },
-        el("button", { onclick: () => download(fault) }, "Download proof"),
-        code(`firetower verify-fault ${proofFile(fault)} --genesis .testnet/genesis.json`),
-      ),
-    failure.id === fault.id && el("p", { class: "error" }, failure.text),
+    !fault.drill && proofs.map(drawDownload),
   );
+}
+
+/** @param {Fault[]} group */
+function byInvalidBlock(group) {
+  /** @type {Map<string, Fault[]>} */
+  const cards = new Map();
+  for (const fault of group) {
+    const key = isInvalidBlock(fault) ? fault.block : fault.id;
+    cards.set(key, [...(cards.get(key) ?? []), fault]);
+  }
+  return [...cards.values()];
 }
 
 /** @param {any} finding */
@@ -100,7 +135,7 @@ function drawFault(id) {
   }
   const group = faultGroups().find((faults) => faults.some((fault) => fault.id.startsWith(id.toLowerCase())));
   if (!group) return notFound("Fault not found", "No node that responds has this fault, or it is an old repetition.");
-  return [incidentCard({ ...faultIncident(group), figure: undefined }, false), group.map(drawEvidence)];
+  return [incidentCard({ ...faultIncident(group), figure: undefined }, false), byInvalidBlock(group).map(drawEvidence)];
 }
 
 /** The status of the node that has dropped the most proofs. */

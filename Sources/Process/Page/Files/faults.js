@@ -2,7 +2,7 @@
 
 import { afterEachPoll, on, redraw } from "./events.js";
 import { bytesOfHex, hex, now, number } from "./format.js";
-import { briefly, haltReport, network, respondingNodes } from "./network.js";
+import { briefly, network, respondingNodes } from "./network.js";
 import { limitRepetitions, repetitionKey } from "./repetitions.js";
 import { call, callAt, tryCall } from "./rpc.js";
 
@@ -15,6 +15,7 @@ import { call, callAt, tryCall } from "./rpc.js";
  * @property {string} rule
  * @property {string} summary
  * @property {string} height
+ * @property {string} block
  * @property {string} era
  * @property {string | null} round
  * @property {string[]} guilty
@@ -26,7 +27,8 @@ import { call, callAt, tryCall } from "./rpc.js";
  * @property {boolean} [sealed]
  * @property {Set<string>} witnesses The names of the nodes that have it.
  * @property {any} [explanation] The result of ranger_explainFault. Null if the node has dropped the proof.
- * @property {{to: string, due: bigint, paid: bigint}[]} [rewards] What a sealed invalid block has paid.
+ * @property {any} [forgery] The result of ranger_getForgery. Null if no node can tell.
+ * @property {number} [forgeryAskedAt]
  * @property {{height: number, time: number}} [recovery] The last block that was kept by a rollback past the fault.
  * @property {number} [checkedRollback] The last rollback for which `recovery` was looked up.
  */
@@ -35,6 +37,8 @@ const faultsMax = 500;
 const pageSize = 64;
 const pagesPerPollMax = 32;
 const explainedPerPollMax = 8;
+/** In seconds. A signer that has not answered may do so later. */
+const forgeryInterval = 10;
 /** A drill is disclosed within 24 blocks, and nodes may lag a little. */
 const drillBlocksMax = 32;
 
@@ -125,23 +129,34 @@ async function explain(fault) {
   Object.assign(fault, { explanation: await callAt(witness.url, ["ranger_explainFault", fault.id]) });
 }
 
+/** @param {Fault} fault */
+export const isInvalidBlock = (fault) => ["EXEC", "BODY", "HEADER"].includes(fault.kind);
+
+/** @param {Fault} fault */
+function needsForgery(fault) {
+  if (!isInvalidBlock(fault) || !fault.explanation?.sealed || fault.forgery?.outcome === "confirmed") return false;
+  const isFinal = fault.forgery !== undefined && (fault.recovery || fault.undone);
+  return !isFinal && now() - (fault.forgeryAskedAt ?? -Infinity) > forgeryInterval;
+}
+
 /**
- * Finds out whether a sealed invalid block has paid the wrong rewards. Only a node that has accepted it knows.
+ * Asks what a sealed invalid block has forged. A signer is not asked, because it could invent the answer.
  * @param {Fault} fault
  */
-async function readRewards(fault) {
-  const { sealed, rule, divergence } = fault.explanation ?? {};
-  if (fault.rewards || !sealed || rule !== "accessListRoot" || divergence?.slot) return;
-  const height = number(fault.height);
-  const node = respondingNodes().find((one) => !one.status?.stopped && one.height >= height);
-  if (!node || fault.recovery || haltReport()?.height !== fault.height) return;
-  const { rewards } = await callAt(node.url, ["klay_getRewards", fault.height]);
-  const payments = Object.keys(rewards).map(async (to) => {
-    const balances = [height - 1, height].map((at) => callAt(node.url, ["eth_getBalance", to, hex(at)]));
-    const [before, after] = await Promise.all(balances);
-    return { to, due: BigInt(rewards[to]), paid: BigInt(after) - BigInt(before) };
-  });
-  Object.assign(fault, { rewards: await Promise.all(payments) });
+async function readForgery(fault) {
+  const signers = [...faults.values()].filter((one) => one.block === fault.block).flatMap((one) => one.guilty);
+  const honest = respondingNodes().filter(({ name, address }) => fault.witnesses.has(name) && !signers.includes(address));
+  if (!honest.length) return;
+  fault.forgeryAskedAt = now();
+  let best = fault.forgery ?? null;
+  for (const { url } of honest.slice(-explainedPerPollMax).reverse()) {
+    // A node of an earlier release lacks the method.
+    const found = await callAt(url, ["ranger_getForgery", fault.id]).catch(() => null);
+    if (found?.outcome === "confirmed" || !best) best = found;
+    if (best?.outcome === "confirmed") break;
+  }
+  Object.assign(fault, { forgery: best });
+  redraw();
 }
 
 /**
@@ -187,5 +202,5 @@ afterEachPoll(async () => {
   const unexplained = [...faults.values()].filter((fault) => fault.explanation === undefined && witnessOf(fault));
   const due = limitRepetitions(unexplained, explainedPerPollMax, repetitionKey);
   await Promise.all([findRecoveries(), ...due.map(explain)]);
-  await Promise.all([...faults.values()].map(readRewards));
+  await briefly([...faults.values()].filter(needsForgery).slice(-explainedPerPollMax).map(readForgery));
 });

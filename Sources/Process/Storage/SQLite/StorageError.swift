@@ -34,6 +34,8 @@ public enum StorageError: LedgerFailure, DiskFailure, Hashable {
     case staleLedger(height: Height, head: Height)
     /// There is no such block, or its state is not known yet.
     case unknownHeight(Height, head: Height)
+    /// This node has accepted a block whose state root is not that of its state.
+    case noState(Height, signedRoot: Hash32)
     /// The state of this block is older than the history that is kept.
     case pruned(Height, oldest: Height, limit: Height?)
     /// The trie lacks this node, or holds something else in its place.
@@ -89,6 +91,8 @@ public enum StorageError: LedgerFailure, DiskFailure, Hashable {
         case .pruned(let height, let oldest, let limit):
             "the state of block \(height) was pruned: pruneHistory (--prune-history) limits the history"
                 + (limit.map { " to \($0) blocks" } ?? "") + ", and the oldest available block is \(oldest)"
+        case .noState(let height, let root):
+            "this node has no state with the root \(root.hex) that block \(height) names: it has accepted an invalid block"
         case .malformedNode(let hash):
             "the trie is damaged at node \(hash.hex): move the chain database away and sync again"
         case .unknownCode(let hash):
@@ -117,6 +121,9 @@ public enum StorageError: LedgerFailure, DiskFailure, Hashable {
     init(code: Int32, message: String, during sql: String, path: String) {
         switch code & 0xff {
         case SQLITE_FULL:
+            self = .diskFull(path: path)
+        // SQLITE_IOERR_SHMSIZE: the index of the write-ahead log cannot grow.
+        case SQLITE_IOERR where code >> 8 == 19:
             self = .diskFull(path: path)
         case SQLITE_BUSY:
             self = .busy(path: path)

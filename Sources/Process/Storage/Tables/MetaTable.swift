@@ -117,6 +117,14 @@ final class MetaTable {
         return records
     }
 
+    func forgery(ofBlock hash: Hash32) throws(StorageError) -> Bytes? {
+        try read.bind(1, "forgery_\(hash.hex)").first { $0.bytes(0) }
+    }
+
+    func setForgery(_ forgery: Bytes, ofBlock hash: Hash32) throws(StorageError) {
+        try write.bind(1, "forgery_\(hash.hex)").bind(2, forgery).run()
+    }
+
     func remove(_ key: Key) throws(StorageError) { try delete.bind(1, key.rawValue).run() }
 
     func set(_ key: Key, _ value: String) throws(StorageError) {
