@@ -81,9 +81,13 @@ public struct CorrectState: Sendable {
         // The root does not cover what a claim says about the slots of an account that does not exist.
         for slot in Set(own.storage.keys).union(claim.storage.keys).sorted()
         where try signed.account(slot.account) != nil {
-            let difference: StateDifference? = try .init(
-                .storage, of: slot.account, slot: slot.key, correct: correct.word(slot, of: fork),
-                reported: signed.word(slot, of: fork))
+            let (own, other): (UInt256, UInt256) = try (correct.word(slot, of: fork), signed.word(slot, of: fork))
+            let difference: StateDifference? =
+                if let contract = fork?.removedContract(markedBy: slot.key, of: slot.account) {
+                    .init(.originStorage, of: contract, correct: own.isZero ? 1 : 0, reported: other.isZero ? 1 : 0)
+                } else {
+                    .init(.storage, of: slot.account, slot: slot.key, correct: own, reported: other)
+                }
             found += [difference].compactMap(\.self)
         }
         for index in found.indices where found[index].field == .code {

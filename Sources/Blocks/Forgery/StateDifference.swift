@@ -12,6 +12,8 @@ public struct StateDifference: Sendable, Hashable {
         /// The values are hashes.
         case code
         case storage
+        /// On a fork: 1 if the contract still has its storage of the origin, and 0 if SELFDESTRUCT has erased that.
+        case originStorage
     }
 
     public var account: Address
@@ -52,6 +54,7 @@ public struct StateDifference: Sendable, Hashable {
         func text(_ value: UInt256) -> String {
             switch field {
             case .existence: value.isZero ? "none" : "exists"
+            case .originStorage: value.isZero ? "erased" : "kept"
             case .code: value.hash == Account.emptyCodeHash ? "no code" : "code with hash \(value.hash.short)"
             case .balance, .nonce, .storage: value <= UInt256(UInt64.max) ? "\(value)" : value.hash.hex
             }
@@ -62,7 +65,7 @@ public struct StateDifference: Sendable, Hashable {
         }
         return (
             text(correct),
-            code.map { $0.count <= 32 ? $0.hex : "\($0.count.counted("byte")) of code" } ?? text(reported)
+            code.map { $0.count <= 32 ? "the code \($0.hex)" : "\($0.count.counted("byte")) of code" } ?? text(reported)
         )
     }
 
@@ -75,7 +78,9 @@ public struct StateDifference: Sendable, Hashable {
             let amount: UInt256 = max(correct, reported) - min(correct, reported)
             let size: String = amount.formattedKLAY(versus: 0).own
             return "\(account) has \(size) too \(reported > correct ? "much" : "little"): \(other) instead of \(own)"
-        case .nonce, .code: return "\(subject) is \(other) instead of \(own)"
+        case .originStorage: return "the storage that \(account) has from the origin is \(other) instead of \(own)"
+        case .code: return "\(account) has \(other) instead of \(own)"
+        case .nonce: return "\(subject) is \(other) instead of \(own)"
         case .storage:
             let name: String = slot.map { $0 <= UInt256(UInt64.max) ? "\($0)" : $0.hash.hex } ?? ""
             return "slot \(name) of \(account) is \(other) instead of \(own)"

@@ -135,7 +135,7 @@ final class ForgeryInquiry: Sendable {
         }
     }
 
-    /// Nil if the signer has not answered in time, and empty if its answer is an error, or too large.
+    /// Nil if the signer has not answered in time, and empty if its answer is an error, too large, or that it lacks the block.
     private typealias Answer = Bytes?
 
     private static func ask(_ signer: Endpoint, _ block: Hash32, bytesMax: Int) async -> Answer {
@@ -153,7 +153,7 @@ final class ForgeryInquiry: Sendable {
                 return error.isUnavailable || error == .cancelled ? nil : []
             }
         } while await poll.next()
-        return nil
+        return []
     }
 
     private func check(_ claim: StateClaim, against correct: CorrectState, after parent: Height) async throws

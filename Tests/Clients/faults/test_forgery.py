@@ -8,13 +8,14 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import rlp
 
 from support.bytecode import STORE, store
-from support.client import Client, wait_until
+from support.client import Client, wait_until, word
 from support.constants import CONTRACT, DEV0, FRIEND, KLAY, STRANGER
 from support.network import Network
 from support.program import run
 
 SEALED = [fault["name"] for fault in json.loads(run("inject", "--list", "--json").stdout) if "S" in fault["levels"]]
 TOKEN = "a-token-for-the-forgery-test"
+SELF_DESTRUCT = "0x61beefff"
 READERS = {"balance": "eth_getBalance", "nonce": "eth_getTransactionCount"}
 
 
@@ -106,6 +107,16 @@ class Forgeries(Case):
             {"address": FRIEND, "balance": "+5", "as": "hidden"}, transactions=[{"insert": "transfer", "copies": 250}] * 8)
         self.assertEqual(found, [(FRIEND, "balance", None, 0, 5)])
         self.assertEqual(self.rpc("eth_getBlockTransactionCountByNumber", hex(answer["height"])), hex(2000))
+
+    def test_on_a_fork_the_loss_of_the_storage_of_the_origin_is_shown(self):
+        origin = Client(self.enterContext(Network(validators=1, rangers=0, like="anvil", hardfork="shanghai")).url)
+        origin("anvil_setCode", CONTRACT, SELF_DESTRUCT)
+        origin("anvil_setStorageAt", CONTRACT, "0x2", word(8))
+        origin("evm_mine")
+        self.start(hardfork="shanghai", up_options=("--fork-url", origin.url))
+        invalid_call = {"insert": "transfer", "set": {"to": CONTRACT, "gas": "200000", "nonce": "+1"}}
+        _, found = self.forge({"address": CONTRACT, "code": SELF_DESTRUCT, "as": "hidden"}, transactions=[invalid_call])
+        self.assertEqual([row for row in found if row[1] in ("storage", "originStorage")], [(CONTRACT, "originStorage", None, 1, 0)])
 
     def test_on_a_child_chain(self):
         self.start(blockTime="300ms")

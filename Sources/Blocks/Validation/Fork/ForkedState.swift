@@ -110,6 +110,14 @@ public final class ForkedState: Sendable {
 
     private static func destructionSlot(of address: Address) -> UInt256 { UInt256(1) << 255 | UInt256(address) }
 
+    /// The contract whose removal this stored slot marks. Nil for an ordinary slot.
+    public func removedContract(markedBy slot: UInt256, of address: Address) -> Address? {
+        let contract: Address = .init(lastBytesOf: slot.hash)
+        let isMark: Bool =
+            deletesStorage && address == SystemAddress.history && slot == Self.destructionSlot(of: contract)
+        return isMark ? contract : nil
+    }
+
     // MARK: Writing
 
     /// What `changes` do to the overlay.

@@ -22,7 +22,7 @@ extension StateDifference {
         fields.required("account", \.account, .address)
         fields.required("field", \.field, .choice)
         fields.nullable("slot", \.slot, .quantity)
-        fields.required("correct", \.correct, .quantity, "For code, its hash. For existence, 1 or 0.")
+        fields.required("correct", \.correct, .quantity, "For code, its hash. For existence and originStorage, 1 or 0.")
         fields.required("signed", \.reported, .quantity)
         fields.optional("signedCode", \.code, .data, "If it has at most 1,024 bytes.")
         fields.derived("correctText", .string) { $0.texts.correct }
