@@ -82,9 +82,10 @@ class LatestRelease(Case):
     def test_blocks_faults_injections_a_blob_channels_coins_and_a_snapshot_are_kept(self):
         self.resume("c70c1216", answers=150, rangers=2)
         # A restarted ranger has no observations, so censorship that was observed has only occurred (docs/reference/injections.md).
+        # The chain itself shows a missed turn, which that release did not look for.
+        changed = {"censorship": "occurred", "silent-proposer": "observed"}
         injections = [
-            [number, name, "occurred" if verdict == "observed" else verdict]
-            for number, name, verdict in stored(self.release, "injections.json")]
+            [number, name, changed.get(name, verdict)] for number, name, verdict in stored(self.release, "injections.json")]
         self.assertCountEqual(self.injections(), injections)
         self.check_blob()
         self.check_recovery()
