@@ -74,7 +74,7 @@ extension ByzantineNode {
     /// The voter has granted a prepare. What a faulty node signs on top of it goes out at once: later the height may be
     /// decided without it.
     mutating func contradict(_ prepare: Vote) {
-        for fault in [FaultKind.doubleCommit, .amnesia] {
+        for fault in [FaultKind.doubleCommit, .amnesia] where !silentHeights.contains(prepare.height) {
             guard let order = part(in: fault), order.round == prepare.round else { continue }
             contradict(prepare.block, in: prepare.round, for: order)
             settle(order, .applied(height: prepare.height, round: prepare.round))

@@ -285,7 +285,8 @@ extension ByzantineNode {
             switch order.fault {
             case .silentValidator: stage?.hasWithheldVote == true
             // Others were faster than this validator's own votes; what it signs now contradicts itself all the same.
-            case .doubleCommit, .amnesia: round >= order.round
+            // A validator that is also told to be silent stays silent.
+            case .doubleCommit, .amnesia: round >= order.round && !silentHeights.contains(order.height)
             default: order.level.needsQuorum && stage?.spoiled.contains(block.hash) == true
             }
         guard isDone else {

@@ -61,6 +61,9 @@ class Sample(Case):
         self.check(
             [("silent-proposer", "C"), ("too-few-seals", "G"), ("withheld-blob", "P"), ("wrong-gas-used", "S")], "critical")
 
+    def test_a_silent_validator_that_is_also_told_to_commit_twice_stays_silent(self):
+        self.assertEqual(run("simulate", "--feature", "verdicts", "--seed", 1599, check=False).returncode, 0)
+
     def test_the_silent_proposer_of_an_earlier_round_is_named(self):
         with Network(rangers=1) as network:
             answer = network.json("inject", "overspend", "--level", "P", "--round", 1, "--wait", "60s")
