@@ -21,9 +21,13 @@ struct ActiveCensorship: Sendable {
 
     var injections: [(injection: Injection, hasOccurred: Bool)] = []
     var delayedBuild: Action?
+    var omittingBuilds: Int = 0
 }
 
 extension ByzantineNode {
+    /// From how many of its blocks it has left a transaction out, since its latest censorship began.
+    package var censoredBuildCount: Int { censorship.omittingBuilds }
+
     func refusalOfCensorship(_ order: Injection) -> String? {
         guard let target = order.censorship else { return "censorship needs an account" }
         if let stranger = target.censors.first(where: { node.council(at: node.tail.height + 1).member($0) == nil }) {
@@ -44,6 +48,7 @@ extension ByzantineNode {
     mutating func beginCensorship(_ order: Injection) {
         guard censors(of: order).contains(address) else { return settle(order, .bystander) }
         censorship.injections.append((order, false))
+        censorship.omittingBuilds = 0
     }
 
     mutating func endCensorship(because reason: String, where isMeant: (Injection) -> Bool) {
@@ -63,6 +68,7 @@ extension ByzantineNode {
             censorship.injections[index].hasOccurred = true
             if !hasOccurred { recordOmission(for: order, at: request.ancestry.height, round: round) }
         }
+        if censored.candidates.count < request.candidates.count { censorship.omittingBuilds += 1 }
         let build: Action = .build(censored, round: round, by: executor)
         guard censored.candidates.isEmpty, !request.candidates.isEmpty, request.overrides.isEmpty,
             node.blockTime == .zero, round == 0

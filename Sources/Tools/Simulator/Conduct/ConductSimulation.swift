@@ -1,6 +1,7 @@
 import Chain
 import FaultCatalog
 import Lab
+import Misconduct
 import Node
 import Primitives
 import Ranger
@@ -27,6 +28,8 @@ struct ConductSimulation {
         .silentValidator, .silentProposer, .overspend, .censorship, .custom, .doubleCommit, .censorship,
     ]
 
+    /// A censor that has left a transaction out of this many blocks must have been reported.
+    private static let censoredBuildsMax: Int = 7
     private static let checkInterval: Duration = .milliseconds(250)
     /// A calm network that takes longer has stalled.
     private static let calmTimeMax: Duration = .seconds(150)
@@ -84,9 +87,16 @@ struct ConductSimulation {
         if fault == .censorship, generator.chance(60) { slowDown() }
         inject()
         // A report needs at most four turns, and the fault starts within one more.
-        let deadline: Height = lab.head + Height(5 * validators.count + 4)
+        // A censor's turn is lost while the transaction, or the request for reports, is still on its way.
+        let turns: Int = fault == .censorship ? 8 : 5
+        let deadline: Height = lab.head + Height(turns * validators.count + 4)
         wait("the chain has stalled") { $0.lab.head >= deadline || $0.fault != nil && $0.unnamedCulprits.isEmpty }
-        if let name = unnamedCulprits.first { fail("a ranger has not named \(name) by block \(deadline)") }
+        // The censor whose turn follows an honest validator's may find no transaction of the account.
+        let overdue: String? = unnamedCulprits.first { name in
+            let builds: Int? = lab.world.machines[lab.index(of: name)].byzantine?.censoredBuildCount
+            return fault != .censorship || builds ?? 0 >= Self.censoredBuildsMax
+        }
+        if let name = overdue { fail("a ranger has not named \(name) by block \(deadline)") }
     }
 
     private mutating func inject() {
