@@ -180,7 +180,7 @@ struct Snapshots {
     /// Puts a snapshot into `target`, in the place of the network that is there, and starts nothing.
     ///
     /// - Parameter name: Its name, or the path of its folder: with a slash.
-    /// - Returns: The block from which it goes on, and the settings that now differ from those before.
+    /// - Returns: The block from which it continues, and the settings that now differ from those before.
     func restore(_ name: String, to target: NetworkFolder) async throws -> (height: Height, changedSettings: [String]) {
         for network in [folder, target] { try ChainReplacement.recover(at: network.path) }
         let source = name.contains("/") ? name : try path(of: name)

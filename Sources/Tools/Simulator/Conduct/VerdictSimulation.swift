@@ -23,7 +23,7 @@ extension Simulation {
     }
 }
 
-/// One injection, and what else goes on in its network.
+/// One injection, and what else happens in its network.
 struct VerdictPlan: CustomStringConvertible {
     /// Every fault is detected well within this time, censorship included.
     static let patience: Duration = .seconds(60)
