@@ -158,7 +158,11 @@ class Settlements(Services):
     def send_without_mining(self, name, path, **body):
         self.chain("evm_setIntervalMining", 0)
         self.post("channel", name, path, **body)
-        wait_until("the transaction is pending", lambda: self.chain("txpool_status")["pending"] != "0x0")
+        # Another node may have a transaction in the pool too.
+        wait_until("the transaction is pending", lambda: self.has_pending_transaction(name))
+
+    def has_pending_transaction(self, name):
+        return bool(self.chain("txpool_contentFrom", self.status("channel", name)["account"])["pending"])
 
     def settle(self, name, partner):
         self.chain("hardhat_mine", PAST_TIMEOUT)
@@ -188,11 +192,14 @@ class Settlements(Services):
 
     def test_a_restarted_node_replaces_its_underpriced_transaction(self):
         self.send_without_mining("alice", "channels/hub2/deposit", amount="1 KLAY")
+        alice = self.status("channel", "alice")["account"]
         self.command("channel kill alice")
         self.chain("hardhat_setNextBlockBaseFeePerGas", hex(750 * GWEI))
-        self.mine_by_the_clock()
+        # The base fee falls with each block, so a timer could let the deposit in before the vote has set the floor.
+        self.chain("evm_setAutomine", True)
         self.network.run("vote", "kip71.lowerboundbasefee", 25 * GWEI)
-        self.assertNotEqual(self.chain("txpool_status")["pending"], "0x0")
+        self.mine_by_the_clock()
+        self.assertTrue(self.chain("txpool_contentFrom", alice)["pending"])
         self.command("channel start alice")
         self.command("channel close alice hub2 --force --no-wait")
         self.assertEqual(self.settle("alice", "hub2"), 0)

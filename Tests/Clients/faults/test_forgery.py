@@ -84,9 +84,10 @@ class Forgeries(Case):
     def test_a_recovery_that_comes_at_once_asks_first(self):
         self.start(blockTime="300ms")
         self.network.run("inject", "hidden-mint", "--node", "cn1")
-        stop = wait_until("the halt", lambda: self.network.clients[-1]("council_status")["stopped"])
+        # A ranger halts before it has built the proof.
+        fault = wait_until("the proof", lambda: (self.network.clients[-1]("council_status")["stopped"] or {}).get("fault"))
         self.recover()
-        self.assertEqual(self.network.json("faults", "show", stop["fault"])["forgery"]["outcome"], "confirmed")
+        self.assertEqual(self.network.json("faults", "show", fault)["forgery"]["outcome"], "confirmed")
 
     def test_a_root_without_a_state_shows_nothing_and_blames_no_disk(self):
         self.start()
