@@ -17,6 +17,7 @@ from formats import (
     VALIDATORS_MAX,
     Block,
     Council,
+    Extension,
     Header,
     Record,
     Transaction,
@@ -49,12 +50,17 @@ from votes import Era
 SYSTEM_CALLER: bytes = to_address(2**160 - 2)
 ALWAYS_WARM: set[bytes] = {to_address(number) for number in (0x3FD, 0x3FE, 0x3FF)}
 AUTHORIZATION_REFUND: int = 12_500
+# The slots of the Council contract from which on it lists the voted values.
+BLOCK_REWARD_SLOT, REWARD_SPLIT_SLOT = 4 << 32, 5 << 32
+VOTED_VALUES_MAX: int = 1000
 
 
 class Execution:
     """The `run_` methods return the first broken rule, or None."""
 
     def __init__(self, genesis: Genesis, header: Header, state: State) -> None:
+        if genesis.economy:
+            raise Unverifiable("the chain has an economy, which changes the execution of every block")
         self.genesis: Genesis = genesis
         self.header: Header = header
         self.state: State = state
@@ -62,7 +68,7 @@ class Execution:
         self.bloom: int = 0
         self.receipts: list[bytes] = []
 
-    def run_block(self, era: Era, block: Block) -> str | None:
+    def run_block(self, era: Era, block: Block, parent_extension: Extension) -> str | None:
         self._begin_block(era.record_starting(self.header.number))
         self.state.finish_step(0)
         for index, transaction in enumerate(block.transactions(), 1):
@@ -76,6 +82,7 @@ class Execution:
             ("receiptsRoot", self.header.receipts_root == list_root(self.receipts)),
             ("accessListRoot", block.extension.access_list_root == list_root(self.state.access_list())),
             ("nextCouncil", not block.extension.next_council),
+            ("gasLimit", block.extension.gas == parent_extension.gas),
         ) or first_broken(("stateRoot", self.header.state_root == self.state.update_tries()))
 
     def run_transaction(self, transaction: Transaction, index: int) -> str | None:
@@ -176,7 +183,7 @@ class Execution:
             raise Unverifiable(f"the Council contract has {count} validators")
         for start in range(FIRST_VALIDATOR_SLOT, FIRST_VALIDATOR_SLOT + 4 * count, 4):
             x, y, _, voter = (self.state.access(COUNCIL, STORAGE, slot) for slot in range(start, start + 4))
-            voters[x, y] = voter
+            voters[x, y] = voter % 2**160
         if voters.keys() == {halves(one.public_key) for one in validators}:
             return
         words = [word for one in validators for word in validator_words(one, voters.get(halves(one.public_key), 0))]
@@ -187,9 +194,13 @@ class Execution:
     def _end_block(self) -> None:
         rules = self.genesis.rules
         self._system_call(REWARDS)
-        self._expect_zero(COUNCIL, 4 << 32, 5 << 32)
-        poc, kir = (rules.block_reward * percent // 100 for percent in (rules.poc_percent, rules.kir_percent))
-        for address, share in (self.header.beneficiary, rules.block_reward - poc - kir), (rules.poc_fund, poc), (rules.kir_fund, kir):
+        reward = self._voted(BLOCK_REWARD_SLOT, rules.block_reward)
+        split = self._voted(REWARD_SPLIT_SLOT, rules.proposer_percent << 16 | rules.poc_percent << 8 | rules.kir_percent)
+        percents = split >> 16, split >> 8 & 0xFF, split & 0xFF
+        if sum(percents) != 100:
+            raise Unverifiable("a cheat code has changed the split of the block reward")
+        _, poc, kir = (reward * percent // 100 for percent in percents)
+        for address, share in (self.header.beneficiary, reward - poc - kir), (rules.poc_fund, poc), (rules.kir_fund, kir):
             if share:
                 self.state.add(address, BALANCE, share)
         self._system_call(COUNCIL)
@@ -197,6 +208,17 @@ class Execution:
         self._system_call(PARAMETERS)
         self._expect_zero(PARAMETERS, 1, 2, 0, 3, 4)
 
+    def _voted(self, first_slot: int, default: int) -> int:
+        """The last voted value that is in force at this height."""
+        count = self.state.access(COUNCIL, STORAGE, first_slot)
+        if count > VOTED_VALUES_MAX:
+            raise Unverifiable(f"the council has voted {count} times on the block reward")
+        for slot in reversed(range(first_slot + 1, first_slot + 2 * count, 2)):
+            first_height, value = (self.state.access(COUNCIL, STORAGE, one) for one in (slot, slot + 1))
+            if first_height <= self.header.number:
+                return value
+        return default
+
     def _expect_zero(self, address: bytes, *slots: int) -> None:
         if any(self.state.access(address, STORAGE, slot) for slot in slots):
-            raise Unverifiable("an earlier vote or cheat code affects the end of the block")
+            raise Unverifiable("a pending vote or a cheat code affects the end of the block")

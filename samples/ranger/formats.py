@@ -27,9 +27,13 @@ VALIDATORS_MAX: int = 100
 TRANSACTIONS_MAX: int = 131_072
 CHAIN_ID_MAX: int = 2**63 - 37
 NONCE_MAX: int = 2**64 - 1
+OVERRIDES_MAX: int = 8192
+FORK_GENESIS_VERSION: int = 6
 ZERO_HASH: bytes = bytes(32)
 KLAYTN_TYPES: set[int] = {base + variant for base in (0x08, 0x10, 0x20, 0x28, 0x30, 0x38, 0x48) for variant in range(3)}
 PROPOSAL, PREPARE, COMMIT, ROUND_CHANGE = range(4)
+# The kinds of override that replace a rule of the header.
+SET_BASE_FEE, SET_GAS_LIMIT, SET_PREV_RANDAO, MINE = 10, 11, 13, 14
 
 T = TypeVar("T")
 # Any RLP item: bytes, or a list of items.
@@ -102,8 +106,8 @@ def _parse(schema: Any, item: Item) -> Any:
         return int.from_bytes(item, "big")
     if origin is list:
         return [_parse(arguments[0], part) for part in item]
-    if schema is Extension and item and parse(Number, item[0]) >= 3:
-        raise Unverifiable("a block has cheat codes or voted gas settings")
+    if schema is Extension and item and parse(Number, item[0]) == FORK_GENESIS_VERSION:
+        raise Unverifiable("an extension has the version of a fork's genesis")
     require(0 <= len(schema._fields) - len(item) <= len(schema._field_defaults), f"{schema.__name__} has {len(item)} items")
     value = schema(*map(_parse, schema.__annotations__.values(), item))
     if hasattr(value, "validate"):
@@ -131,6 +135,7 @@ def halves(data: bytes) -> tuple[int, int]:
 class Council:
     def __init__(self, item: Item) -> None:
         members = parse(list[Item], item)
+        self.encoded: bytes = encode(item)
         self.hash: bytes = hash_of(item)
         self.committee_size: int | None = None
         if members and isinstance(members[-1], bytes):
@@ -229,6 +234,29 @@ class Header(NamedTuple):
     requests_hash: Hash
 
 
+class GasSettings(NamedTuple):
+    """What the council has voted for the next block."""
+
+    gas_limit: Annotated[list[Number], 0, 1]
+    base_fee_min: Annotated[list[Word], 0, 1]
+    base_fee_max: Annotated[list[Word], 0, 1]
+
+
+class Override(NamedTuple):
+    """A cheat code. `change` has its kind and its values."""
+
+    id: Number
+    change: Annotated[list[Item], 2, 4]
+
+
+class Cheats(NamedTuple):
+    overrides: Annotated[list[Override], 0, OVERRIDES_MAX]
+    coinbase: Annotated[list[Address], 0, 1]
+    timestamp_interval: Annotated[list[Number], 0, 1]
+    parent_run: Number
+    clock_offset: Number
+
+
 class Extension(NamedTuple):
     version: Number
     council_hash: Hash
@@ -236,14 +264,54 @@ class Extension(NamedTuple):
     milliseconds: Number
     next_council: list[Item] | None = None
     rules_version: Number | None = None
+    clock: Annotated[list[Number], 5, 5] | None = None
+    optional_gas: GasSettings | None = None
+    optional_cheats: Cheats | None = None
+
+    @property
+    def gas(self) -> GasSettings:
+        return self.optional_gas or GasSettings([], [], [])
+
+    @property
+    def cheats(self) -> Cheats:
+        return self.optional_cheats or Cheats([], [], [], 0, 0)
+
+    @property
+    def lowest_version(self) -> int:
+        needs = {5: self.cheats, 4: self.gas, 3: self.clock or [], 2: [self.next_council, self.rules_version]}
+        return next((version for version, fields in needs.items() if any(fields)), 1)
+
+    @property
+    def has_lasting_cheats(self) -> bool:
+        return bool(any(self.clock or []) or self.cheats.coinbase or self.cheats.timestamp_interval)
+
+    @property
+    def has_cheats(self) -> bool:
+        """The clock offset does not count, because no rule depends on it."""
+        return bool(self.has_lasting_cheats or self.cheats.overrides or self.cheats.parent_run)
+
+    @property
+    def run_length(self) -> int:
+        """The number of empty blocks that are derived from this one, and have no seals."""
+        changes = [one.change for one in self.cheats.overrides]
+        return parse(Number, changes[-1][-1]) if changes and changes[-1][0] == to_item(MINE) else 0
 
     def validate(self) -> None:
-        require(len(to_item(self)) == (6 if self.version == 2 else 4), "an extension does not fit its version")
+        lengths = {0: [4], 1: [4], 2: [6], 3: [7], 4: [8]}.get(self.version, [8, 9 if any(self.cheats) else 8])
+        require(len(to_item(self)) in lengths, "an extension does not fit its version")
         if self.next_council:
             Council(self.next_council)
 
+    def overrides(self, kind: int) -> bool:
+        return any(one.change[0] == to_item(kind) for one in self.cheats.overrides)
+
     def is_bound_to(self, header: Header) -> bool:
         return header.extra_data == hash_of(self)
+
+    def last_hash(self, header: Header) -> bytes:
+        """The hash that the next sealed block names as its parent."""
+        digest = hash_of(header)
+        return digest[:24] + ((int.from_bytes(digest[24:], "big") + self.run_length) % 2**64).to_bytes(8, "big")
 
 
 class Transaction:

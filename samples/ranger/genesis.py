@@ -1,4 +1,4 @@
-"""Derives the rules, the first council, the state and block 0 from genesis.json."""
+"""Derives the rules, the first council and block 0 from genesis.json."""
 
 from hashlib import sha256
 from typing import Any, NamedTuple
@@ -26,7 +26,9 @@ from tries import EMPTY_ROOT, Store
 
 RULES_VERSION: int = 11
 OPERATORS: int = 64
-COUNCIL, REWARDS, PARAMETERS, ACCOUNT_KEYS = map(to_address, (0x400, 0x401, 0x402, 0x408))
+KLAY: int = 10**18
+COUNCIL, REWARDS, PARAMETERS, STAKING, RANGERS, CONTRIBUTIONS = map(to_address, range(0x400, 0x406))
+ACCOUNT_KEYS: bytes = to_address(0x408)
 BEACON_ROOTS: bytes = from_hex("000f3df6d732807ef1319fb7b8bb8522d0beac02")
 HISTORY: bytes = from_hex("0000f90827f1c53a10cb7a02335b175320002935")
 CODE_HASHES: dict[bytes, bytes] = {
@@ -61,6 +63,17 @@ class Rules(NamedTuple):
     code_bytes_max: int
 
 
+class Economy(NamedTuple):
+    minimum_stake: int
+    ranger_bond: int
+    withdrawal_delay: int
+    epoch_length: int
+    claim_delay: int
+    find_split: list[int]
+    contribution_split: list[int]
+    proposer_part: int
+
+
 class Allocation(NamedTuple):
     nonce: int
     balance: int
@@ -84,6 +97,7 @@ def validator_words(validator: Validator, voter: int) -> list[int]:
 def read_rules(file: dict[str, Any]) -> Rules:
     rest = dict(file["rules"])
     split, features = rest.pop("rewardSplit"), rest.pop("features", {})
+    rest.pop("economy", None)
     rules = Rules._make([
         number(file["chainId"]), number(rest.pop("transactionGasMax")), number(rest.pop("blockReward")),
         *(number(split[key]) for key in ("proposer", "pocFund", "kirFund")),
@@ -102,15 +116,28 @@ def read_rules(file: dict[str, Any]) -> Rules:
     return rules
 
 
-def read_accounts(alloc: dict[str, Any], council: Council) -> dict[bytes, Allocation]:
+def read_economy(fields: dict[str, Any]) -> Economy:
+    return Economy._make([
+        *(number(fields[key]) for key in ("minimumStake", "rangerBond", "withdrawalDelay", "epochLength", "claimDelay")),
+        *([int(share) for share in fields[key].split("/")] for key in ("findSplit", "contributionSplit")),
+        number(fields.get("proposerPart", -1)) + 1])
+
+
+def add_economy(accounts: dict[bytes, Allocation], council: Council, economy: Economy) -> None:
+    stake, count = economy.minimum_stake * KLAY, len(council.validators)
+    slots = [int.from_bytes(keccak(b"\x03" + one.address + one.reward_address), "big") for one in council.validators]
+    accounts[STAKING] = Allocation(1, count * stake, b"\xfe", [(0, count * stake), *((slot, stake) for slot in sorted(slots))])
+    accounts[RANGERS] = accounts[CONTRIBUTIONS] = accounts[REWARDS] = Allocation(1, 0, b"\xfe", [])
+    accounts[REWARDS] = Allocation(1, 0, b"\xfe", [(0, sum(one.balance for one in accounts.values()))])
+    accounts[COUNCIL].slots.extend([(2**41, 1), (2**41 + 2, int.from_bytes(council.hash, "big"))])
+
+
+def read_accounts(alloc: dict[str, Any], council: Council, economy: Economy | None) -> dict[bytes, Allocation]:
     accounts = {}
     for name, fields in alloc.items():
         slots = sorted((number(slot), number(value)) for slot, value in fields.get("storage", {}).items())
         accounts[from_hex(name)] = Allocation(
             number(fields.get("nonce", 0)), number(fields.get("balance", 0)), from_hex(fields.get("code", "")), slots)
-    for address, code_hash in CODE_HASHES.items():
-        if address not in accounts or keccak(accounts[address].code) != code_hash:
-            raise Unverifiable(f"the system contract 0x{address.hex()} has other code")
     words = [word for validator in council.validators for word in validator_words(validator, 0)]
     accounts[COUNCIL] = Allocation(1, 0, b"\xfe", [(0, len(council.validators)), *enumerate(words, FIRST_VALIDATOR_SLOT)])
     for native in (0x402, 0x406, 0x407, 0x408, 0x409):
@@ -118,33 +145,41 @@ def read_accounts(alloc: dict[str, Any], council: Council) -> dict[bytes, Alloca
     for operator in range(OPERATORS):
         key = PrivateKey(keccak(b"firetower/operator/%d" % operator)).public_key.format(compressed=False)
         accounts[keccak(key[1:])[12:]] = Allocation(0, 10**27, b"", [])
+    if economy:
+        add_economy(accounts, council, economy)
+    for address, code_hash in CODE_HASHES.items():
+        if address not in accounts or keccak(accounts[address].code) != code_hash:
+            raise Unverifiable(f"the system contract 0x{address.hex()} has other code")
     return {address: one._replace(slots=[pair for pair in one.slots if pair[1]]) for address, one in sorted(accounts.items())}
 
 
 class Genesis:
     def __init__(self, file: dict[str, Any]) -> None:
         self.rules: Rules = read_rules(file)
+        self.economy: Economy | None = read_economy(file["rules"]["economy"]) if "economy" in file["rules"] else None
         features = file["rules"]["features"]
         self.blobs: dict[str, int] = {key: number(value) for key, value in features["blobs"]["parameters"].items()}
         parameters = {
             "blobs": encode(sorted((key.encode(), value) for key, value in self.blobs.items())),
             "chainTree": from_hex(features["chainTree"]["parameters"])}
         self.recovery_keys: list[bytes] = decode(parameters["chainTree"])[0]
-        rules = [RULES_VERSION, *self.rules, [[name.encode(), 1, parameters.get(name, b"")] for name in sorted(FLAGS | FEATURES)]]
+        if self.economy:
+            parameters["economy"] = encode(self.economy)
+        names = sorted(FLAGS | FEATURES | parameters.keys())
+        rules = [RULES_VERSION, *self.rules, [[name.encode(), 1, parameters.get(name, b"")] for name in names]]
 
         validators = [Validator(from_hex(one["publicKey"]), from_hex(one["rewardAddress"])) for one in file["council"]]
         self.council: Council = Council(to_item(sorted(validators, key=lambda one: one.address)))
-        accounts = read_accounts(file["alloc"], self.council)
-        self.store: Store = Store([])
-        leaves = {}
+        accounts = read_accounts(file["alloc"], self.council, self.economy)
+        store, leaves = Store([]), {}
         for address, account in accounts.items():
-            storage_root = self.store.update(EMPTY_ROOT, {slot_key(slot): encode(value) for slot, value in account.slots})
-            leaves[keccak(address)] = encode([account.nonce, account.balance, storage_root, self.store.add(account.code)])
+            storage_root = store.update(EMPTY_ROOT, {slot_key(slot): encode(value) for slot, value in account.slots})
+            leaves[keccak(address)] = encode([account.nonce, account.balance, storage_root, keccak(account.code)])
 
         milliseconds, gas_limit, base_fee = (number(file[key]) for key in ("timestampMilliseconds", "gasLimit", "baseFeePerGas"))
         extension = Extension(1, self.council.hash, EMPTY_ROOT, milliseconds)
         header = Header(
-            parent_hash=ZERO_HASH, beneficiary=bytes(20), state_root=self.store.update(EMPTY_ROOT, leaves),
+            parent_hash=ZERO_HASH, beneficiary=bytes(20), state_root=store.update(EMPTY_ROOT, leaves),
             transactions_root=EMPTY_ROOT, receipts_root=EMPTY_ROOT, logs_bloom=bytes(256), number=0, gas_limit=gas_limit,
             gas_used=0, timestamp=milliseconds // 1000, extra_data=hash_of(extension), prev_randao=ZERO_HASH,
             base_fee=base_fee, blob_gas_used=0, excess_blob_gas=0, parent_beacon_root=hash_of(rules), **FIXED_FIELDS)

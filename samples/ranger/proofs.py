@@ -67,7 +67,7 @@ def convict(kind: str, rule: str | None, signers: Signers) -> Fault:
 
 
 def require_parent(header: Header, parent: Header, extension: Extension) -> None:
-    require(header.parent_hash == hash_of(parent) and extension.is_bound_to(parent), "the parent is not the header's")
+    require(header.parent_hash == extension.last_hash(parent) and extension.is_bound_to(parent), "the parent is not the header's")
 
 
 def limited_store(items: list[bytes], bytes_max: int) -> Store:
@@ -162,7 +162,8 @@ class ExecutionProof(NamedTuple):
             or any(check_transaction(era.genesis, header, one) for one in self.block.transactions())
         ), "the block is invalid before its execution")
         store = limited_store(self.witness, WITNESS_BYTES_MAX)
-        rule = Execution(era.genesis, header, State(ParentState(store, self.parent.state_root))).run_block(era, self.block)
+        execution = Execution(era.genesis, header, State(ParentState(store, self.parent.state_root)))
+        rule = execution.run_block(era, self.block, self.parent_extension)
         store.require_used(self.witness)
         return convict("EXEC", rule, signers)
 
@@ -291,6 +292,7 @@ class CouncilChange(NamedTuple):
         require(council.hash != era.council(height).hash, "a block of the history keeps the council")
         self.sealed.signers(era)
         era.councils[height + 1] = council
+        era.history.append(self)
 
 
 class Bundle(NamedTuple):
@@ -313,14 +315,33 @@ FORMS: dict[int, type[Evidence]] = {
     FORK: ForkProof, TRANSACTION: TransactionProof}
 
 
-def verify(genesis: Genesis, data: bytes) -> Fault:
+class Conviction(NamedTuple):
+    """A fault, the era whose council has judged it, and its proof without a bundle."""
+
+    fault: Fault
+    era: Era
+    proof: bytes
+
+    @property
+    def council_source(self) -> str:
+        return self.era.council_source(self.fault.height)
+
+    @property
+    def guilty_in_trusted_council(self) -> bool:
+        """Anybody can write a recovery record that names their own keys."""
+        trusted = {one.address for one in self.era.genesis.council.validators}
+        return self.council_source != "recoveryRecord" or trusted.issuperset(self.fault.guilty)
+
+
+def verify(genesis: Genesis, data: bytes) -> Conviction:
     """Takes a proof or a bundle. Raises `Invalid` or `Unverifiable` unless it proves a fault."""
     require(len(data) <= 3 * PROOF_BYTES_MAX, "the file is too large")
     items, history = parse(list[Item], decode(data)), list[CouncilChange]()
     if items[:1] == [BUNDLE_TAG]:
         _, items, included, history = parse(Bundle, items)
         require(all(encode(one) == genesis.encoded for one in included), "the bundle has another genesis")
-    require(len(encode(items)) <= PROOF_BYTES_MAX, "the proof is too large")
+    proof = encode(items)
+    require(len(proof) <= PROOF_BYTES_MAX, "the proof is too large")
     if items[1:2] == [to_item(PAIR)]:
         items[2:4] = [items[2:4]]
     version, form, evidence, record = parse(Proof, items)
@@ -331,6 +352,6 @@ def verify(genesis: Genesis, data: bytes) -> Fault:
     if form == BLOB:
         raise Unverifiable("a proof of a wrong blob needs KZG verification")
     if form == TRANSACTION and len(evidence) > 5:
-        return parse(StepProof, [evidence[:5], *evidence[5:]]).verify(era)
+        return Conviction(parse(StepProof, [evidence[:5], *evidence[5:]]).verify(era), era, proof)
     parsed: Evidence = parse(FORMS[form], evidence)
-    return parsed.verify(era)
+    return Conviction(parsed.verify(era), era, proof)

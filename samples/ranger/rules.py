@@ -1,4 +1,7 @@
-"""The four groups of block rules that need no state. Each `check_` function returns the first broken rule, or None."""
+"""The four groups of block rules that need no state. Each `check_` function returns the first broken rule, or None.
+
+A function that has to skip a rule still checks the others, and raises `Unverifiable` if none of them is broken.
+"""
 
 from typing import NamedTuple
 
@@ -11,9 +14,13 @@ from formats import (
     MIB,
     NONCE_MAX,
     PROPOSAL,
+    SET_BASE_FEE,
+    SET_GAS_LIMIT,
+    SET_PREV_RANDAO,
     ZERO_HASH,
     Block,
     Extension,
+    GasSettings,
     Header,
     Transaction,
     Unverifiable,
@@ -49,29 +56,43 @@ def check_header(era: Era, header: Header, extension: Extension, signers: Signer
     council, committee = era.council(vote.height), era.committee(vote.height, header.parent_hash)
     record = era.record_starting(vote.height)
     known_parent = record.block if record else era.genesis.hash if vote.height == 1 else None
-    fixed = header._replace(prev_randao=seed(header.parent_hash, header.number), parent_beacon_root=ZERO_HASH, **FIXED_FIELDS)
+    prev_randao = header.prev_randao if extension.overrides(SET_PREV_RANDAO) else seed(header.parent_hash, header.number)
+    fixed = header._replace(prev_randao=prev_randao, parent_beacon_root=ZERO_HASH, **FIXED_FIELDS)
     proposers = [proposer(committee, vote.height, round) for round in range(min(vote.round + 1, len(committee)))]
-    return first_broken(
+    rule = first_broken(
         ("number", header.number == vote.height),
         ("parentHash", known_parent in (None, header.parent_hash)),
         ("proposer", vote.kind != PROPOSAL or signers.addresses == [proposer(committee, vote.height, vote.round).address]),
         ("extraData", extension.is_bound_to(header)),
         ("fixedFields", header == fixed and header.blob_gas_used % GAS_PER_BLOB == 0),
         ("fixedFields", header.blob_gas_used == 0 or header.transactions_root != EMPTY_ROOT),
-        ("fixedFields", extension.version == (2 if extension.next_council or extension.rules_version else 1)),
+        ("fixedFields", extension.version == extension.lowest_version),
         ("nextCouncil", extension.council_hash == council.hash != hash_of(extension.next_council or [])),
         ("timestamp", header.timestamp == extension.milliseconds // 1000),
         ("gasUsed", header.gas_used <= header.gas_limit),
-        ("proposer", header.beneficiary in [one.reward_address for one in proposers]))
+        ("proposer", header.beneficiary in (extension.cheats.coinbase or [one.reward_address for one in proposers])))
+    if not rule and extension.cheats.overrides:
+        raise Unverifiable("the block has cheat codes")
+    return rule
 
 
-def next_base_fee(rules: Rules, parent: Header) -> int:
-    """EIP-1559."""
+def is_next_gas_limit(genesis: Genesis, parent: Header, voted: GasSettings, gas_limit: int) -> bool:
+    if voted.gas_limit:
+        return [gas_limit] == voted.gas_limit
+    if genesis.economy:
+        return gas_limit == parent.gas_limit
+    bound = max(parent.gas_limit // genesis.rules.gas_limit_divisor, 1)
+    return abs(gas_limit - parent.gas_limit) < bound and gas_limit >= genesis.rules.gas_limit_min
+
+
+def next_base_fee(rules: Rules, parent: Header, voted: GasSettings) -> int:
+    """EIP-1559, within the voted bounds."""
     target = parent.gas_limit // rules.elasticity
     if target == 0 or parent.base_fee >= 2**192:
         raise Unverifiable("the parent's gas limit or base fee is too extreme for EIP-1559")
     change = parent.base_fee * abs(parent.gas_used - target) // target // rules.base_fee_denominator
-    return parent.base_fee + (max(change, 1) if parent.gas_used > target else -change)
+    fee = parent.base_fee + (max(change, 1) if parent.gas_used > target else -change)
+    return min([max([fee, *voted.base_fee_min]), *voted.base_fee_max])
 
 
 def blob_base_fee(genesis: Genesis, header: Header) -> int:
@@ -95,18 +116,22 @@ def next_excess_blob_gas(genesis: Genesis, parent: Header) -> int:
 def check_succession(era: Era, header: Header, extension: Extension, parent: Header, parent_extension: Extension) -> str | None:
     if parent_extension.rules_version:
         raise Unverifiable("the parent changes the chain rules")
-    rules, record = era.genesis.rules, era.record_starting(header.number)
+    genesis, record = era.genesis, era.record_starting(header.number)
+    voted, run_length = parent_extension.gas, parent_extension.run_length
     new_council = record.council if record else parent_extension.next_council
-    return first_broken(
-        ("parentHash", header.parent_hash == hash_of(parent)),
-        ("number", header.number == parent.number + 1),
+    rule = first_broken(
+        ("parentHash", header.parent_hash == parent_extension.last_hash(parent)),
+        ("number", header.number == parent.number + run_length + 1),
         ("nextCouncil", extension.council_hash == (hash_of(new_council) if new_council else parent_extension.council_hash)),
+        ("overrides", extension.cheats.parent_run == run_length),
         ("timestamp", extension.milliseconds > parent_extension.milliseconds),
-        ("gasLimit", abs(header.gas_limit - parent.gas_limit) < max(parent.gas_limit // rules.gas_limit_divisor, 1)),
-        ("gasLimit", header.gas_limit >= rules.gas_limit_min),
-        ("baseFee", header.base_fee == next_base_fee(rules, parent)),
-        ("fixedFields", header.excess_blob_gas == next_excess_blob_gas(era.genesis, parent)),
+        ("gasLimit", extension.overrides(SET_GAS_LIMIT) or is_next_gas_limit(genesis, parent, voted, header.gas_limit)),
+        ("baseFee", extension.overrides(SET_BASE_FEE) or header.base_fee == next_base_fee(genesis.rules, parent, voted)),
+        ("fixedFields", run_length > 0 or header.excess_blob_gas == next_excess_blob_gas(genesis, parent)),
         ("rulesVersion", not extension.rules_version or extension.rules_version > RULES_VERSION))
+    if not rule and (extension.has_cheats or parent_extension.has_lasting_cheats):
+        raise Unverifiable("cheat codes affect the block")
+    return rule
 
 
 def check_body(genesis: Genesis, block: Block) -> str | None:

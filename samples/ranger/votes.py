@@ -57,6 +57,8 @@ class Era:
         self.identity: bytes = genesis.hash
         # By the first height at which each is in force.
         self.councils: dict[int, Council] = {0: genesis.council}
+        # The sealed headers that have changed the council, as a bundle lists them.
+        self.history: list[object] = []
         if record:
             self.identity = hash_of([b"firetower/continuation/1", genesis.rules.chain_id, genesis.hash, record])
             self.councils[self.first_height] = Council(record.council)
@@ -66,6 +68,11 @@ class Era:
 
     def council(self, height: int) -> Council:
         return self.councils[max(start for start in self.councils if start <= height)]
+
+    def council_source(self, height: int) -> str:
+        if self.record and height >= self.first_height:
+            return "recoveryRecord"
+        return "genesis" if self.council(height) is self.genesis.council else "history"
 
     def committee(self, height: int, parent_hash: bytes) -> list[Validator]:
         council = self.council(height)

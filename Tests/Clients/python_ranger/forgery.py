@@ -138,11 +138,17 @@ class Forger:
     def execute(self, height):
         """The era, the parent, the block, its witness and its access list."""
         era, store = self.follower.era_at(height), self.follower.store
-        parent, block = (sealed.block for sealed in self.follower.blocks[height - 1:height + 1])
+        parent, block = self.follower.parent_of(height), self.follower.blocks[height].block
         store.used.clear()
         state = State(ParentState(store, parent.header.state_root))
-        assert Execution(self.genesis, block.header, state).run_block(era, block) is None
+        assert Execution(self.genesis, block.header, state).run_block(era, block, parent.extension) is None
         return era, parent, block, store.witness(), state.access_list()
+
+    def base_fee_proof(self, height):
+        parent, block = self.follower.parent_of(height), self.follower.blocks[height].block
+        block, certificate = self.seal(block, base_fee=block.header.base_fee + 1)
+        evidence = [block.header, block.extension, [0, certificate], [1, parent.header, parent.extension]]
+        return encode([2, proofs.HEADER, evidence, self.follower.era_at(height).record])
 
     def block_proof(self, height):
         """Of a wrong state root, which needs the complete witness."""

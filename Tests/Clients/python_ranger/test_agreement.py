@@ -7,7 +7,15 @@ def test_it_reproduces_the_vectors_of_the_specification():
     load("comparison").check_vectors()
 
 
-def test_it_gives_no_verdict_outside_its_scope():
+def test_only_a_single_run_gives_up_on_its_node():
+    load("comparison").check_retries()
+
+
+def test_it_starts_at_the_head_of_a_long_chain_with_two_blocks():
+    load("comparison").check_start_at_latest()
+
+
+def test_it_continues_after_blocks_outside_its_scope():
     load("comparison").check_scope()
 
 

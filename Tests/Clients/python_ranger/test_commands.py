@@ -1,11 +1,14 @@
 """Runs the Python ranger as a program, on networks whose validators all collude."""
 
 import json
+import tempfile
 import unittest
+from pathlib import Path
 
 from python_ranger import sample
-from support.client import wait_until
+from support.client import mined, wait_until
 from support.network import REAL_TIME, Network
+from support.paths import REPOSITORY
 
 RULES = {"hidden-mint": "stateRoot", "wrong-storage-write": "accessListRoot"}
 # Blocks come only with transactions, and without the cheat code that mines on request.
@@ -20,6 +23,21 @@ def seal_fault(network, name):
     validator.pay(to=None, data="0x6001600155")
     wait_until("the invalid block", lambda: validator.head("number") >= height)
     return height
+
+
+class Verification(unittest.TestCase):
+    def test_it_says_where_the_council_came_from(self):
+        vectors = json.loads((REPOSITORY / "docs/reference/specification-vectors.json").read_bytes())
+        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (directory / "genesis.json").write_text(json.dumps(vectors["genesisFile"]))
+        words = ("verify", "proof", "--genesis", "genesis.json", "--json")
+        for is_trusted, strict_code in ((True, 0), (False, 1)):
+            vector = dict(next(one for one in vectors["valid"] if one["guiltyInTrustedCouncil"] == is_trusted))
+            (directory / "proof").write_text(vector.pop("proof"))
+            del vector["name"]
+            for options, expected in (((), 0), (("--require-trusted-council",), strict_code)):
+                code, output = sample.run(directory, *words, *options)
+                self.assertEqual((code, json.loads(output)), (expected, vector))
 
 
 class Collusion(unittest.TestCase):
@@ -46,8 +64,8 @@ class Collusion(unittest.TestCase):
         genesis = json.loads((network.folder / "genesis.json").read_bytes())
         (network.directory / "other.json").write_text(json.dumps(genesis | {"chainId": 5}))
         self.assertEqual(sample.run(network.directory, "follow", network.url, "--genesis", "other.json")[0], 2)
-        validator.pay(to=f"0x{0x400:040x}", gas="0x20000")
-        self.assertEqual(ranger.wait(60), 2)
+        mined(validator, validator.pay(to=f"0x{0x400:040x}", gas="0x20000"))
+        self.assertEqual(sample.run(network.directory, "follow", network.url, "--once")[0], 2)
 
     def test_a_ranger_that_has_not_seen_the_block_accepts_the_proof(self):
         for name, rule in RULES.items():

@@ -3,7 +3,7 @@
 from python_ranger.sample import load
 
 KLAYTN_TYPES = {"execution-without-code", "forged-fee-payer", "no-account-key", "poor-fee-payer", "replaced-key", "wrong-fee-payer", "wrong-fee-ratio"}
-CHEAT_CODES = {"contract-as-sender", "wrong-run-length"}
+CHEAT_CODES = {"contract-as-sender"}
 WITHOUT_PROOF = {
     "censorship", "invented-override", "lying-ranger", "silent-proposer", "silent-validator", "too-few-seals", "unsigned-wrong-blob", "withheld-blob"}
 
