@@ -223,8 +223,8 @@ let process: [Target] = [
         "ChainClient",
         uses: [
             "Platform", "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess",
-            "Coordination", "Network", "HTTPHeads", "NodeAPI", "Providers", "Configuration", .nio, .nioPosix, .nioHTTP1,
-            .nioWebSocket,
+            "Coordination", "Ranger", "Network", "HTTPHeads", "NodeAPI", "Providers", "Configuration", .nio, .nioPosix,
+            .nioHTTP1, .nioWebSocket,
         ]),
     // Goes over the chains of networks that others run, which it knows by their JSON-RPC alone.
     shell(
@@ -454,9 +454,9 @@ let featureCommands: [Target] = [
     shell(
         "CourtCommands",
         uses: [
-            "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts",
-            "CourtAgents", "Configuration", "ChainClient", "NodeHost", "CourtService", "Simulator", "Scenarios",
-            "Launcher", "LabRunner", "Commands", "CourtSimulator", .arguments,
+            "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Wasm", "ChainAccess",
+            "CourtContracts", "CourtAgents", "Configuration", "ChainClient", "NodeHost", "CourtService", "Simulator",
+            "Scenarios", "Launcher", "LabRunner", "Commands", "CourtSimulator", .arguments,
         ], excluding: ["Dashboard"]),
 
     shell(
@@ -478,9 +478,9 @@ let featureCommands: [Target] = [
     shell(
         "PlasmaCommands",
         uses: [
-            "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "PlasmaAgents", "Configuration",
-            "ChainClient", "ServiceHost", "PlasmaService", "Simulator", "Scenarios", "Launcher", "LabRunner",
-            "Commands", "PlasmaSimulator", .arguments,
+            "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "PlasmaAgents", "FaultCatalog",
+            "Configuration", "ChainClient", "ServiceHost", "PlasmaService", "Simulator", "Scenarios", "Launcher",
+            "LabRunner", "Commands", "PlasmaSimulator", .arguments,
         ], excluding: ["Dashboard"]),
     shell(
         "ReserveCommands",
@@ -729,7 +729,7 @@ let processTests: [Target] = [
     tests(
         "RPCTests",
         uses: [
-            "Primitives", "Health", "Compression", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation",
+            "Platform", "Primitives", "Health", "Compression", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation",
             "EthereumChain", "Calls", "FaultProofs", "SystemContracts", "Coordination", "Consensus", "FaultCatalog",
             "Ranger", "Incidents", "RPCServer", "NodeAPI", "EthJSON", "EthRPC", "ChainRPC", "SampleChain", "RPCCases",
             .nio, .nioPosix, .nioHTTP1,

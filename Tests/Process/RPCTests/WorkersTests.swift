@@ -1,8 +1,5 @@
+import Platform
 import Testing
-
-@testable import EthRPC
-@testable import JSON
-@testable import RPCServer
 
 /// The threads of methods, when the server stops while some still run.
 @Suite(.timeLimit(.minutes(5))) struct WorkersTests {
@@ -11,10 +8,10 @@ import Testing
         func add() { count += 1 }
     }
 
-    @Test func `a task that a stopped pool still has comes to its end, however often it waits`() async throws {
+    @Test func `a task that a stopped pool still has comes to its end, however often it waits`() async {
         let workers = Workers(threads: 1)
         let counter = Counter()
-        try await workers.stop()
+        await workers.stop()
         await Task(executorPreference: workers) { for _ in 0..<100_000 { await counter.add() } }.value
         #expect(await counter.count == 100_000)
     }

@@ -1,6 +1,7 @@
 package import JSON
 package import NIOCore
 package import NIOHTTP1
+import Platform
 import Primitives
 import Synchronization
 import Waiting

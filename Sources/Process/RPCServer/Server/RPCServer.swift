@@ -2,6 +2,7 @@ internal import HTTPHeads
 import JSON
 import NIOCore
 import NIOPosix
+internal import Platform
 package import Primitives
 import Synchronization
 import Waiting
@@ -166,8 +167,8 @@ public final class RPCServer: Sendable {
         _ = await Task {
             await Poll(every: .milliseconds(5), atMost: Self.answersDeadline).until { await load.waiting == 0 }
         }.value
-        // These fail only if the threads have ended already.
-        try? await workers.stop()
+        await workers.stop()
+        // This fails only if the threads have ended already.
         try? await group.shutdownGracefully()
     }
 }

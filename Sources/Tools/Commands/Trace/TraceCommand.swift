@@ -6,6 +6,7 @@ import JSON
 import Launcher
 import NIOCore
 import NodeAPI
+import Platform
 import Primitives
 
 struct TraceCommand: AsyncParsableCommand {
@@ -41,7 +42,10 @@ struct TraceCommand: AsyncParsableCommand {
         }
     }
 
-    func run() async throws {
+    /// A call tree needs a larger stack than some systems give to a thread.
+    func run() async throws { try await Workers.run { [self] in try await printTrace() } }
+
+    private func printTrace() async throws {
         var catalog = ABICatalog()
         for path in abi { try ABIFiles.add(path, to: &catalog) }
         if abi.isEmpty, !json { ABIFiles.addProject(to: &catalog) }
