@@ -151,9 +151,7 @@ public struct Transaction: Sendable {
     /// Only chains for development take such transactions. No signature has this form: r is an address, s is zero. The
     /// address zero is written with one more bit, since nothing at all is what other chains have in place of a signature.
     public var claimedSender: Address? {
-        let address = Address(lastBytesOf: signature.r.hash)
-        guard signature.s.isZero, !signature.yParity, !signature.r.isZero, klaytn == nil else { return nil }
-        return signature == .claim(of: address) ? address : nil
+        signature.isClaim && klaytn == nil ? Address(lastBytesOf: signature.r.hash) : nil
     }
 
     /// `content` from `sender`, which has not signed it. The preconditions of `init` hold.
@@ -187,6 +185,9 @@ extension AccountSignature {
     public static func claim(of account: Address) -> AccountSignature {
         AccountSignature(r: account == .zero ? 1 << 160 : UInt256(account), s: 0, yParity: false)
     }
+
+    /// Whether it is one of those.
+    public var isClaim: Bool { s.isZero && self == .claim(of: Address(lastBytesOf: r.hash)) }
 }
 
 /// The hash covers every field and the signature, so it stands for the whole.

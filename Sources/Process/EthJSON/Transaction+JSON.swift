@@ -12,6 +12,13 @@ extension Transaction {
         let reader: JSONReader = try .init(json)
         try self.init(fields: reader)
         let named: Hash32 = try reader.required("hash")
+        // An impersonated transaction is served with an `s` of 1, and hashed with 0.
+        let claim: AccountSignature = .init(r: signature.r, s: 0, yParity: signature.yParity)
+        if hash != named, signature.s == 1, claim.isClaim, case let claimed = Transaction(content, signature: claim),
+            claimed.hash == named
+        {
+            self = claimed
+        }
         guard hash == named else {
             throw JSONMismatch(.wrong(expected: "\(hash) (computed from the fields)", found: "\(named)"), at: "hash")
         }

@@ -186,7 +186,8 @@ extension JSONWriter {
         name("r")
         quantity(signature?.r ?? 0)
         name("s")
-        quantity(signature?.s ?? 0)
+        // Decoders refuse a signature with only one zero. anvil serves 1 too.
+        quantity(signature.map { $0.isClaim ? 1 : $0.s } ?? 0)
         if content.kind != .legacy {
             name("yParity")
             quantity(parity)
