@@ -61,4 +61,10 @@ extension UInt256 {
         else { return nil }
         self = peb
     }
+
+    /// The same for files, in which a bare number may be in peb or in KLAY, depending on its key.
+    public init?(withUnit text: String) {
+        guard text.last?.isLetter == true else { return nil }
+        self.init(typedKLAY: text)
+    }
 }

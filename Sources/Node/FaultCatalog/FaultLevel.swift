@@ -13,9 +13,10 @@ public enum FaultLevel: String, Sendable, Hashable, CaseIterable {
     /// The lab causes the other levels from outside the nodes.
     public static let injectable: [FaultLevel] = [.proposal, .sealed, .fork, .gossip, .conduct, .availability]
 
-    /// An injectable level by its name or its code.
-    public init?(named text: String) {
-        guard let level = Self.injectable.first(where: { $0.rawValue == text || $0.name == text }) else { return nil }
+    /// Reads a level's name or code in any letter case, for options, files and JSON-RPC.
+    public init?(named text: String, among levels: [FaultLevel] = injectable) {
+        guard let level = levels.first(where: { $0.rawValue == text.uppercased() || $0.name == text.lowercased() })
+        else { return nil }
         self = level
     }
 

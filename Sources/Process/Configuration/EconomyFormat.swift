@@ -23,7 +23,7 @@ extension JSONFormat<EconomyRules?> {
     /// 1000, or "1000 KLAY" as amounts are written elsewhere.
     private static let wholeKLAY: JSONFormat<UInt64> = .integer(in: 0...EconomyRules.amountMax).reading {
         json, number throws(JSONMismatch) in
-        guard let word = json.trimmedString, let peb = UInt256(inKLAY: word) else { return try number.read(json) }
+        guard let word = json.trimmedString, let peb = UInt256(withUnit: word) else { return try number.read(json) }
         let (whole, rest) = peb.quotientAndRemainder(dividingBy: UInt64(1).klay)
         guard rest.isZero, let amount = whole.asUInt64, amount <= EconomyRules.amountMax else {
             throw JSONMismatch(

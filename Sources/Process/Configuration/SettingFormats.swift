@@ -87,7 +87,7 @@ extension JSONFormat<UInt256> {
     ) { json in
         if case .number(let digits) = json { return try? UInt256(decimal: digits) }
         guard let word = json.trimmedString else { return nil }
-        return (try? UInt256(decimal: word)) ?? (try? UInt256(hex: word)) ?? UInt256(inKLAY: word)
+        return (try? UInt256(decimal: word)) ?? (try? UInt256(hex: word)) ?? UInt256(withUnit: word)
     } write: {
         .string($0.description)
     }

@@ -1,4 +1,5 @@
 internal import Configuration
+internal import FaultCatalog
 package import JSON
 internal import Lab
 
@@ -106,4 +107,9 @@ extension JSONValue {
         try reader.rejectKeys(otherThan: keys.names + others)
         return try keys.read(reader)
     }
+}
+
+extension JSONFormat<FaultLevel> {
+    static let level: JSONFormat<FaultLevel> = .word(
+        keyword.expected, parse: { FaultLevel(named: $0, among: FaultLevel.allCases) }, write: { $0.rawValue })
 }

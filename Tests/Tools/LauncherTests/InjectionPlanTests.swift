@@ -8,7 +8,7 @@ import Testing
 struct `An injection plan` {
     @Test
     func `takes only the levels that can be injected`() {
-        #expect(["Q", "N", "S", "gossip"].map(FaultLevel.init(named:)) == [nil, nil, .sealed, .gossip])
+        #expect(["Q", "N", "S", "gossip"].map { FaultLevel(named: $0) } == [nil, nil, .sealed, .gossip])
     }
 
     @Test

@@ -178,7 +178,7 @@ struct TestNetwork: Sendable {
         _ fault: String, level: String? = nil, node: String? = nil, round: UInt64? = nil
     ) async throws -> Height {
         let order = FaultOrder(
-            fault: try #require(FaultKind(rawValue: fault)), level: level.flatMap(FaultLevel.init(named:)), node: node,
+            fault: try #require(FaultKind(rawValue: fault)), level: level.flatMap { FaultLevel(named: $0) }, node: node,
             height: .ahead(4), round: round, seed: 1)
         return try await FaultLab(network).inject(order).height
     }

@@ -38,12 +38,9 @@ public struct FaultDefinition: Hashable, Sendable {
     public init(_ settings: FaultSettings) throws(FaultFileError) {
         var reader: FaultReader = try FaultReader(settings)
         (self.settings, name, summary) = (settings, reader.text("name"), reader.text("summary"))
-        chosenLevel = try reader.choice(
-            "level",
-            among: [
-                ("sealed", .sealed), ("proposal", .proposal), ("conduct", .conduct), ("S", .sealed), ("P", .proposal),
-                ("C", .conduct),
-            ])
+        chosenLevel = try reader.value("level", "one of sealed, proposal, conduct, S, P, C") {
+            FaultLevel(named: $0, among: [.sealed, .proposal, .conduct])
+        }
         round = try reader.count("round", max: Int(FaultKind.roundMax)).map(UInt64.init)
         expectedRule = try reader.choice("expect.rule", among: (["none"] + ProvenFault.rules).map { ($0, $0) })
         let guilty: FaultLevel? = try reader.choice(

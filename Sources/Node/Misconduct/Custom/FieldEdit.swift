@@ -22,7 +22,7 @@ public enum ValueEdit: Hashable, Sendable {
         let sign: Character? = text.first.flatMap { "+-^".contains($0) ? $0 : nil }
         let digits: Substring = text.dropFirst(sign == nil ? 0 : 1)
         // Without a unit, an amount is in peb.
-        let amount: UInt256? = bits == 256 && digits.last?.isLetter == true ? UInt256(typedKLAY: String(digits)) : nil
+        let amount: UInt256? = bits == 256 ? UInt256(withUnit: String(digits)) : nil
         guard let number = UInt256(decimalOrHex: digits) ?? amount,
             bits == 256 || number >> bits == 0
         else { return nil }
