@@ -65,11 +65,15 @@ package struct RootCommand: AsyncParsableCommand {
         OpenFiles.raiseLimit()
         do {
             if try await runHelperProcess(arguments) { return }
-            if [[], ["help"], ["--help"], ["-h"]].contains(arguments) { return say(HelpText.overview) }
-            let words: [String] =
-                arguments == ["help", "all"] ? ["--help"] : try CommandPath.resolve(arguments, from: Self.self)
-            try ValueHint.checkWait(in: words)
-            try await run(try await asyncParseAsRoot(words))
+            if [[], ["help"], ["--help"], ["-h"]].contains(arguments) {
+                say(HelpText.overview)
+            } else {
+                let words: [String] =
+                    arguments == ["help", "all"] ? ["--help"] : try CommandPath.resolve(arguments, from: Self.self)
+                try ValueHint.checkWait(in: words)
+                try await run(try await asyncParseAsRoot(words))
+            }
+            if Console.hasLostOutput { throw ExitCode.failure }
         } catch let unknown as UnknownCommand {
             Console.complain("Error: \(unknown)\n")
             exit(withError: ExitCode.validationFailure)
@@ -83,7 +87,7 @@ package struct RootCommand: AsyncParsableCommand {
                     ? Console.print(HelpLayout.arranged(HelpText.withoutOlderSpellings(text), for: arguments))
                     : Console.complain(complaint + "\n")
             }
-            exit(withError: code)
+            exit(withError: code.isSuccess && Console.hasLostOutput ? ExitCode.failure : code)
         }
     }
 

@@ -25,7 +25,7 @@ public struct LogFollow: Sendable {
         }
         guard follow else { return }
         let start = cursors
-        await untilInterrupted { await self.follow(from: start) }
+        await untilInterrupted { if Console.endWithOutput() { await self.follow(from: start) } }
     }
 
     /// A line for people: with the names of nodes, and without the module that logs.

@@ -17,7 +17,7 @@ public struct Watch: Sendable {
 
     /// Shows the network until Ctrl-C or SIGTERM.
     public func run() async {
-        await untilInterrupted { await show() }
+        await untilInterrupted { if Console.endWithOutput() { await show() } }
     }
 
     private func show() async {
