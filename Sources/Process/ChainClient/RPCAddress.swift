@@ -31,10 +31,11 @@ public struct RPCAddress: Hashable, Sendable {
         (self.endpoint, isSecure, target) = (endpoint, false, "/")
     }
 
-    /// Reads `http[s]://[user[:password]@]host[:port][/path][?query]`. Without a scheme it is http.
+    /// Reads `http[s]://[user[:password]@]host[:port][/path][?query]`. Without a scheme it is http, and a bare port is
+    /// one of this machine.
     public init(parsing url: String) throws(RPCAddressError) {
         guard url.utf8.allSatisfy({ (33...126).contains($0) }) else { throw .badCharacter }
-        var rest = url[...]
+        var rest = (UInt16(url) == nil ? url : "127.0.0.1:\(url)")[...]
         var scheme = "http"
         if let mark = url.firstRange(of: "://"), url[..<mark.lowerBound].allSatisfy(\.isLetter) {
             scheme = url[..<mark.lowerBound].lowercased()

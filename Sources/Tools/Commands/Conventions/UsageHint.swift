@@ -2,6 +2,9 @@ import Launcher
 
 /// Points from a command line that people often try, and that the parser has refused, to the form that works.
 enum UsageHint {
+    /// Commands that people take for faults of `inject`.
+    static let disturbances: [String] = ["partition", "kill", "stop", "pause", "delay", "skew"]
+
     /// The parser's message, with the hint in place of its guess at a misspelled option.
     static func added(to message: String, about arguments: [String]) -> String {
         let words: [String] = Array(arguments.drop { $0 == "testnet" })
@@ -26,6 +29,12 @@ enum UsageHint {
             return "Set the numbers of nodes with --validators and --rangers, as in \(code("up --validators 7"))."
         case "up" where refuses("--host"):
             return "To listen on another address, pass a file such as {\"rpcHost\": \"0.0.0.0\"} to --manifest."
+        case "up" where refuses("--config"), "prepare" where refuses("--config"):
+            return "Use --manifest for a network's settings, as in \(code("\(command) --manifest manifest.json"))."
+        case "logs" where refuses("--tail"):
+            return "Use --lines, as in \(code("logs --lines 100")), or --follow."
+        case "inject" where names.first.map(disturbances.contains) == true:
+            return "That is a command of its own: \(code(words.joined(separator: " ")))."
         case "up" where refuses("-b"):
             return "Use --block-time, as in \(code("up --block-time 2s"))."
         case "up" where hasExtra:
