@@ -85,6 +85,17 @@ extension Node {
         if !hashes.isEmpty { drop(hashes) }
     }
 
+    /// Drops the transactions that a vote has excluded, because each would block all later ones of its sender.
+    mutating func dropExcluded() {
+        let hashes: [Hash32] = pool.excluded(by: chain.gas)
+        guard let first = hashes.first else { return }
+        drop(hashes)
+        note(
+            .remark(
+                "dropped \(hashes.count.counted("transaction")), such as \(first): the block gas limit or the minimum base "
+                    + "fee excludes \(hashes.count == 1 ? "it" : "them")"))
+    }
+
     /// Tells of what could run now and could not before.
     mutating func announce(_ ready: [PooledTransaction]) {
         if !ready.isEmpty { emit(.announce(ready.map(\.sent))) }

@@ -14,7 +14,7 @@ extension Node {
     public var rounds: [RoundSummary] { buffer.rounds }
 
     /// The nonce a client should use next for `address`, where it has transactions waiting here.
-    public func pendingNonce(of address: Address) -> UInt64? { mempool.pool.nextNonce(of: address) }
+    public func pendingNonce(of address: Address) -> UInt64? { mempool.pool.freeNonce(of: address) }
 
     /// Who agrees on the block at `height`; nil above the head's successor.
     public func committee(at height: Height) -> Committee? {

@@ -59,6 +59,21 @@ public struct TransactionPool: Sendable {
     /// The nonce after the sender's pending transactions; nil where nothing of it waits.
     public func nextNonce(of address: Address) -> UInt64? { senders[address]?.nextNonce }
 
+    /// The nonce for a client's next transaction. A sender's own authorization (EIP-7702) uses one too. geth does not count
+    /// that, and refuses a second transaction instead.
+    func freeNonce(of address: Address) -> UInt64? {
+        guard let sender = senders[address], !limits.isDefensive, authorities[address] != nil else {
+            return nextNonce(of: address)
+        }
+        var nonce: UInt64 = sender.nonce
+        while let pooled = sender.transaction(at: nonce) {
+            nonce += 1
+            guard pooled.authorities.contains(address) else { continue }
+            for authorization in pooled.transaction.authorizations where authorization.nonce == nonce { nonce += 1 }
+        }
+        return nonce
+    }
+
     /// What the pool takes the account for; nil if no waiting transaction names it. A sender's code hash only tells
     /// whether it has code.
     func account(_ address: Address) -> Account? {
@@ -262,6 +277,14 @@ public struct TransactionPool: Sendable {
     func underpriced(at baseFee: UInt256) -> [Hash32] {
         senders.sorted { $0.key < $1.key }.flatMap { _, sender in
             sender.pending.drop { $0.transaction.maxFeePerGas >= baseFee }.map(\.transaction.hash)
+        }
+    }
+
+    /// The transactions that no block can include under these terms.
+    func excluded(by terms: GasTerms) -> [Hash32] {
+        senders.sorted { $0.key < $1.key }.flatMap { _, sender in
+            sender.waiting.map(\.transaction)
+                .filter { $0.gasLimit > terms.gasLimit ?? .max || $0.maxFeePerGas < terms.bounding(0) }.map(\.hash)
         }
     }
 
