@@ -83,3 +83,16 @@ extension RLPError {
         .invalidValue(at: 0, "\(type) has no kind \(kind)")
     }
 }
+
+/// A last field that a record may lack.
+package struct TrailingField<Value: RLPEncodable & RLPDecodable>: RLPEncodable, RLPDecodable {
+    package let value: Value?
+
+    package init(_ value: Value?) { self.value = value }
+
+    package func encode(into encoder: inout RLPEncoder) { value?.encode(into: &encoder) }
+
+    package init(from decoder: inout RLPDecoder) throws(RLPError) {
+        value = decoder.isAtEnd ? nil : try Value(from: &decoder)
+    }
+}

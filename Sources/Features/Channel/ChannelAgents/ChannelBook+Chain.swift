@@ -184,6 +184,8 @@ extension ChannelBook {
             purpose: .answer(channel.id), call: ContractCall(ChannelABI.update, inputs, to: settings.contracts.network))
     }
 
+    private static var settlementGas: UInt64 { 300_000 }
+
     private mutating func settlement(of index: Int, _ chain: ChannelFacts) -> DueCall? {
         // The closer goes first, so that the two do not both pay for it.
         guard facts.now.hasReached(chain.settleableAt.advanced(by: chain.closer == account ? 0 : margin)),
@@ -195,9 +197,12 @@ extension ChannelBook {
             channels[index].id.number, sides[0].0, sides[0].1.transferred, sides[0].1.locked, sides[0].1.locksroot,
             sides[1].0, sides[1].1.transferred, sides[1].1.locked, sides[1].1.locksroot
         )
-        return DueCall(
+        var call: DueCall = .init(
             purpose: .settle(channels[index].id),
             call: ContractCall(ChannelABI.settleChannel, inputs, to: settings.contracts.network))
+        // An estimate would count a pending answer that no block may ever include.
+        call.gasLimit = Self.settlementGas
+        return call
     }
 
     private mutating func unlocking(_ index: Int, _ chain: ChannelFacts, isSent: Bool) -> DueCall? {

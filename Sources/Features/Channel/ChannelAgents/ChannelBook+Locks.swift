@@ -17,6 +17,7 @@ extension ChannelBook {
                 decideOnLock(at: position, in: index)
             case .unlock(_, let secret): if let removed { collect(removed, secret: secret, in: index) }
             case .expire:
+                if let removed, removed.state == .credited { channels[index].forfeited += removed.lock.amount }
                 if let removed, removed.state != .refused {
                     report(.lockExpired, peer: channels[index].partner, amount: removed.lock.amount)
                 }
@@ -208,7 +209,11 @@ extension ChannelBook {
         guard obstacleToSigning(in: index) == nil else { return }
         let held = channels[index].sent.locks[position]
         if let secret = held.secret {
-            guard misbehavior != .withholdSecret else { return }
+            guard misbehavior != .withholdSecret else {
+                // The cheater keeps the money if the secret was not registered in time.
+                if facts.hasExpired(held.lock) { commit(.expire(secrethash: held.lock.secrethash), in: index) }
+                return
+            }
             commit(.unlock(payment: held.transfer.payment, secret: secret), in: index)
         } else if held.state == .refused || (facts.hasExpired(held.lock) && !awaitsIncoming(held, in: index)) {
             commit(.expire(secrethash: held.lock.secrethash), in: index)

@@ -134,7 +134,9 @@ extension ChannelBook {
     }
 
     /// What the payout of a settled channel lacks of the payments in the node's log.
-    package func shortfall(of index: Int) -> UInt256 {
+    package func shortfall(of index: Int) -> UInt256 { channels[index].forfeited + settlementShortfall(of: index) }
+
+    private func settlementShortfall(of index: Int) -> UInt256 {
         guard let chain = onChain(index), chain.isFinished, !channels[index].hasLostLog else { return 0 }
         // A lock whose secret the node has counts as received, although it expires unless the secret is registered.
         let owed: UInt256 = chain[account].deposit + channels[index].received.paid

@@ -163,6 +163,8 @@ package struct PaymentChannel: Sendable {
     var hasSettlement = false
     /// Whether the node may have signed or received proofs that are missing from its log.
     package var hasLostLog = false
+    /// Payments that the node had counted as received, and whose locks have expired before it could register the secret.
+    package var forfeited: UInt256 = 0
     var session = Session()
 
     var acceptsUpdates: Bool { (closure == .none || closure == .draining) && !hasLostLog }
@@ -174,14 +176,19 @@ package struct PaymentChannel: Sendable {
 }
 
 extension PaymentChannel: RLPCodable {
+    /// A forfeited amount is a further last item, which earlier releases have not written.
     package func encode(into encoder: inout RLPEncoder) {
         encoder.fields(
-            id, partner, sent, received, CodedList(outbox), wantedDeposit, closure, hasSettlement, hasLostLog)
+            id, partner, sent, received, CodedList(outbox), wantedDeposit, closure, hasSettlement, hasLostLog,
+            TrailingField(forfeited.isZero ? nil : forfeited))
     }
 
     package init(from decoder: inout RLPDecoder) throws(RLPError) {
         let updates: CodedList<BalanceUpdate>
-        (id, partner, sent, received, updates, wantedDeposit, closure, hasSettlement, hasLostLog) = try decoder.fields()
+        let loss: TrailingField<UInt256>
+        (id, partner, sent, received, updates, wantedDeposit, closure, hasSettlement, hasLostLog, loss) =
+            try decoder.fields()
+        forfeited = loss.value ?? 0
         outbox = updates.elements
     }
 }
