@@ -10,6 +10,8 @@ public enum ChainError: Error, Hashable, Sendable, CustomStringConvertible {
     case malformed(String)
     /// An operation that consists of several requests failed.
     case failed(String, reason: String)
+    /// The sender's balance is too low for a transaction.
+    case unaffordable(String, reason: String)
     /// The task was cancelled while it waited. A transaction that was sent may still be included.
     case cancelled
 
@@ -18,7 +20,7 @@ public enum ChainError: Error, Hashable, Sendable, CustomStringConvertible {
         case .unavailable(let reason): "a node is not responding: \(reason)"
         case .rejected(let rejection): rejection.description.escapingControls()
         case .malformed(let reason): "a node returned an invalid response: \(reason)"
-        case .failed(let what, let reason): "\(what): \(reason)"
+        case .failed(let what, let reason), .unaffordable(let what, let reason): "\(what): \(reason)"
         case .cancelled: "interrupted: the network is still running, and the request may still take effect"
         }
     }

@@ -44,6 +44,11 @@ public protocol ChainView: Sendable {
     func submit(_ transaction: Transaction) async throws(ChainError)
     /// Offers a transaction to other nodes than the one that has it. Those that do not take it are ignored.
     func rebroadcast(_ transaction: Transaction) async
+
+    /// Whether the chain has halted or stalled, or else censors one of `senders`. Only `obstacle(for:)` calls this.
+    func interference(with senders: [Address]) async -> InclusionObstacle?
+    /// The account's transaction with the lowest nonce in the pool. Nil also if the view cannot read the pool.
+    func firstPooled(of account: Address) async throws(ChainError) -> TransactionTerms?
 }
 
 /// A block by its position.

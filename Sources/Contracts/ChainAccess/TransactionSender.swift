@@ -57,14 +57,17 @@ public struct TransactionSender: Sendable {
     }
 
     /// Why the first pending transaction has been passed over for many blocks. Its owner reports that as a health finding.
-    public private(set) var obstacle: String?
+    public private(set) var obstacle: InclusionObstacle?
+    /// The head at which that was found.
+    private var obstacleHeight: Height?
 
     /// Why an agent with this balance could not act when a duty arises. Nil if it could.
-    public static func shortage(of account: Address, balance: UInt256, baseFee: UInt256) -> String? {
+    public static func shortage(of account: Address, balance: UInt256, baseFee: UInt256) -> InclusionObstacle? {
         guard !baseFee.isZero, balance / UInt256(dutyGas) < FeeOffer(price: baseFee, tip: FeePolicy.tip).cap else {
             return nil
         }
-        return "\(account) has \(balance.formattedKLAY), which does not pay for the gas of a transaction"
+        return .funds(
+            of: account, "\(account) has \(balance.formattedKLAY), which does not pay for the gas of a transaction")
     }
 
     /// A gas limit for `call`, a quarter above the estimate, or twice that if the call has run out of gas before.
@@ -78,7 +81,7 @@ public struct TransactionSender: Sendable {
             guard case .rejected = error, case let balance = try await chain.balance(of: account), balance < call.value
             else { throw error }
             let (needed, found) = call.value.formattedKLAY(versus: balance)
-            throw .failed("\(account) cannot pay \(needed)", reason: "its balance is \(found)")
+            throw .unaffordable("\(account) cannot pay \(needed)", reason: "its balance is \(found)")
         }
     }
 
@@ -121,7 +124,8 @@ public struct TransactionSender: Sendable {
                     continue
                 }
                 if balance.isZero, error.rejection == .insufficientFunds {
-                    throw .failed("\(account) has no KLAY on chain \(chain.chainID) to pay for gas", reason: "\(error)")
+                    throw .unaffordable(
+                        "\(account) has no KLAY on chain \(chain.chainID) to pay for gas", reason: "\(error)")
                 }
                 // Without a response the node may have it, so it must be followed like any other.
                 guard error.isUnavailable else { throw error }
@@ -184,17 +188,26 @@ public struct TransactionSender: Sendable {
         }
         pending = remaining
         if let fees { await unblock(progress, fees, on: chain) }
-        noteObstacle(at: progress.head)
+        await noteObstacle(at: progress.head, on: chain)
         return results
     }
 
-    private mutating func noteObstacle(at head: Height) {
+    private mutating func noteObstacle(at head: Height, on chain: some ChainView) async {
         guard let first = pending.first else { return obstacle = nil }
         let since: Height = min(head, first.firstSince ?? head)
         pending[0].firstSince = since
-        obstacle =
-            head - since < Self.overdueBlocks
-            ? nil : "\(first.transaction.hash.hex) is still pending: \(first.waitReason)"
+        guard head - since >= Self.overdueBlocks else { return obstacle = nil }
+        guard obstacle == nil || obstacleHeight != head else { return }
+        obstacleHeight = head
+        var found: InclusionObstacle =
+            if case .notAccepted(let error) = first.waitReason {
+                InclusionObstacle(error, of: account)
+            } else {
+                await chain.obstacle(for: [account], sending: first.transaction)
+                    ?? InclusionObstacle(.other, first.waitReason.description)
+            }
+        found.message = "\(first.transaction.hash.hex) is still pending: \(found.message)"
+        obstacle = found
     }
 
     /// An inner call that runs out of gas leaves each caller a 64th of its gas (EIP-150), so some remains unused.

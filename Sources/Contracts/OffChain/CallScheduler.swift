@@ -22,9 +22,9 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
         var notBefore: Height = 0
         var failures = 0
         /// Of the latest transaction that failed, until it is reported.
-        var unreportedFailure: String?
+        var unreportedFailure: InclusionObstacle?
         /// Why it keeps failing.
-        var problem: String?
+        var problem: InclusionObstacle?
         /// What its transaction sends to the creator of the CREATE2 proxy, for that one's gas.
         var proxyFunding: UInt256 = 0
     }
@@ -37,13 +37,13 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
     }
 
     /// Why the account cannot pay for gas. Nil if it can.
-    package private(set) var shortage: String?
+    package private(set) var shortage: InclusionObstacle?
     /// Why the node cannot perform its duties.
-    package var problems: [String] {
+    package var problems: [InclusionObstacle] {
         if let shortage { return [shortage] }
-        return Array(
-            Set(attempts.values.compactMap(\.problem) + [sender.obstacle].compactMap(\.self)).sorted().prefix(
-                Self.problemsMax))
+        let all: Set<InclusionObstacle> = Set(
+            attempts.values.compactMap(\.problem) + [sender.obstacle].compactMap(\.self))
+        return Array(all.sorted { $0.description < $1.description }.prefix(Self.problemsMax))
     }
 
     private static var problemsMax: Int { 4 }
@@ -71,7 +71,7 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
                 attempts[purpose]?.notBefore = receipt.height
                 costs.note(receipt, prepaying: attempts[purpose]?.proxyFunding ?? 0)
             }
-            guard let failure = result.failure else {
+            guard let failure = InclusionObstacle(result, of: sender.account) else {
                 attempts[purpose]?.problem = nil
                 continue
             }
@@ -115,7 +115,7 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
             defer { attempts[call.purpose] = attempt }
             attempt.proxyFunding = 0
             if attempt.failures >= Self.failuresUntilWarning, let failure = attempt.unreportedFailure.take() {
-                warnings.append((call.purpose, failure))
+                warnings.append((call.purpose, failure.message))
                 attempt.problem = failure
             }
             do throws(ChainError) {
@@ -133,7 +133,7 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
                 if attempt.failures >= Self.failuresUntilWarning
                     || ![.reverted, .poolFull, .syncing].contains(error.rejection)
                 {
-                    attempt.problem = error.description
+                    attempt.problem = InclusionObstacle(error, of: sender.account)
                 }
             }
             if attempt.transactions.isEmpty { attempt.notBefore = height + 1 }

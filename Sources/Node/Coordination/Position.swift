@@ -109,6 +109,8 @@ package struct NodeFacts: Hashable, Sendable {
     package var peers: [Address] = []
     /// The nodes that it has banned, or that an injected fault separates from it.
     package var cut: [Address] = []
+    /// The addresses of the keys whose recovery records it accepts. Earlier releases do not report them.
+    package var deciders: [Address]?
 
     package init(_ address: Address, headHash: Hash32, council: VotingSet) {
         (self.address, self.headHash, self.council) = (address, headHash, council)

@@ -149,10 +149,14 @@ extension Node {
     /// How long it is until the next block is due: the rest of the block period. Without one, no time if transactions
     /// wait, else the idle period.
     mutating func timeUntilDue() -> Duration {
+        time.isSkippingEmptyBlock = false
         if isAwaitingWork { return .zero }
         guard blockTime > .zero else { return waitsForOrigin ? min(idlePeriod, Self.originRetryPeriod) : idlePeriod }
         let rest = freshRollback == nil ? .zero : min(blockTime, Self.pauseAfterRollback)
-        return time.timeUntilBlockIsDue(estimate: max(rest, restOfPeriodByClock))
+        let wait: Duration = time.timeUntilBlockIsDue(estimate: max(rest, restOfPeriodByClock))
+        guard settings.skipsEmptyBlocks, clock.rhythm == .configured, !hasWork else { return wait }
+        time.isSkippingEmptyBlock = true
+        return wait + max(.zero, settings.idlePeriod - blockTime)
     }
 
     /// The time that a revert has to restore the pending overrides of its snapshot, such as a mining mode.

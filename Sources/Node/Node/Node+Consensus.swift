@@ -23,8 +23,17 @@ extension Node {
 
     /// Transactions have come while nobody had anything to do.
     mutating func endIdleness() {
-        guard takesPart, consensus.height == tail.height + 1, isAwaitingWork else { return }
-        perform(consensus.blockIsDue(restartTimer: true))
+        guard takesPart, consensus.height == tail.height + 1 else { return }
+        if isAwaitingWork { return perform(consensus.blockIsDue(restartTimer: true)) }
+        // The block time still has to pass.
+        if time.isSkippingEmptyBlock, hasWork, !consensus.isUnderWay { rescheduleBlock() }
+    }
+
+    /// - Precondition: No block of this height is under way.
+    mutating func rescheduleBlock() {
+        let wait: Duration = timeUntilDue()
+        perform(consensus.postpone(by: wait))
+        emit(.setTimer(.blockDue, after: wait))
     }
 
     mutating func roundTimedOut() {
@@ -233,6 +242,7 @@ extension Node {
             return halt(because: "a commit certificate does not match its block: \(error)")
         }
         checkOverrides(of: validated.block)
+        let earlierGas: GasTerms = chain.gas
         tail = ChainHead(validated.block, certificate: certificate)
         ranger.archive.skip(after: validated.number, before: tail.height + 1)
         let (height, hash) = (validated.number, validated.hash)
@@ -253,6 +263,7 @@ extension Node {
         for remark in validated.remarks { note(.contractSaid(remark, height: height)) }
         announce(mempool.update(after: validated.changes, overridden: overrides.state))
         if pool.limits.dropsUnderpriced { dropUnderpriced() }
+        if chain.gas != earlierGas { dropExcluded() }
         if pool.blobCount > 0 { updateBlobBaseFee() }
         if validated.block.header.blobGasUsed > 0 { advanceSidecars() }
         noteUnreadablePool(after: validated.block)

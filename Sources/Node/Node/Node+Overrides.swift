@@ -110,9 +110,7 @@ extension Node {
     private mutating func restartBlockPeriod() {
         guard takesPart, consensus.height == tail.height + 1, !consensus.isUnderWay, !isAwaitingWork else { return }
         time.restartPeriod(blockTime)
-        let wait = timeUntilDue()
-        perform(consensus.postpone(by: wait))
-        emit(.setTimer(.blockDue, after: wait))
+        rescheduleBlock()
     }
 
     // MARK: Telling others

@@ -1,6 +1,7 @@
 import Chain
 import Consensus
 package import Coordination
+import Crypto
 package import Primitives
 
 // A node as a participant of a `NetworkOperation`.
@@ -41,7 +42,7 @@ extension Node {
         (facts.hasProvenFault, facts.hasPendingTransactions) = (isFrozen, pool.pendingCount + pool.queuedCount > 0)
         facts.hasCommittedNext = takesPart && consensus.height == tail.height + 1 && consensus.prepared != nil
         (facts.peers, facts.cut) = (table.peers.filter { $0.hello != nil }.map(\.address), cut + banned)
-        facts.syncTimePerBlock = syncTimePerBlock
+        (facts.syncTimePerBlock, facts.deciders) = (syncTimePerBlock, settings.deciders.map(\.address))
         var report: PositionReport = PositionReport(progress(towards: request), at: position)
         report.node = facts
         return report

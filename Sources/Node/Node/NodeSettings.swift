@@ -18,6 +18,8 @@ public struct NodeSettings: Sendable {
     public let blockTime: Duration
     /// With a block time of zero: how long to wait for transactions before an empty block is made.
     public let idlePeriod: Duration
+    /// Whether the idle period also applies with a block time.
+    public var skipsEmptyBlocks: Bool = false
     /// The mining mode of a development chain until a cheat code sets one.
     public var initialMining = ChainClock.Rhythm.configured
     /// Whether blocks that are mined on demand within one second have the same timestamp.

@@ -10,6 +10,8 @@ struct NodeTime: Sendable {
     private var epoch: Int64
     private var pace = BlockPace()
     private var workPace = WorkPace()
+    /// Whether the next block is scheduled later than the block time, because no transaction was pending.
+    var isSkippingEmptyBlock: Bool = false
 
     init(wallClockStart: UInt64) {
         epoch = Int64(clamping: wallClockStart)

@@ -13,8 +13,7 @@ extension ChainClient {
         guard try await haltVerdict(at: nodes, within: soundnessTimeout).get() else { return }
         throw .failed(
             "the council has sealed an invalid block, so results on this chain cannot be trusted",
-            reason: "`firetower status` shows the fault. `firetower recover` resumes a root chain from its last valid "
-                + "block, and a child chain is rolled back or frozen by its parent")
+            reason: String(InclusionObstacle.haltAdvice.dropLast()))
     }
 
     /// Whether one of `nodes` says that it has stopped for a proven fault. False does not show that the chain is sound.

@@ -10,6 +10,8 @@ extension ChainClient {
     /// How long a command waits for a block to include its transaction.
     public static let inclusionTimeout = Duration.seconds(60)
     private static let stallCheckInterval = Duration.seconds(1)
+    /// While blocks come, only every so many checks ask all nodes, which may be under load.
+    private static let liveCheckPeriod: Int = 4
     /// How often a call is submitted if other senders keep using its nonce.
     private static let submissionsMax = 10
 
@@ -70,14 +72,15 @@ extension ChainClient {
         during work: () async throws(Failure) -> Value
     ) async throws(Failure) -> Value {
         let watcher = Task {
-            var (notice, seen): (WaitNotice, Height?) = (WaitNotice(self), nil)
+            var (notice, seen, checks): (WaitNotice, Height?, Int) = (WaitNotice(self), nil, 0)
             while await Poll(every: Self.stallCheckInterval).next() {
                 // If no node responds, the notice says so.
-                if let height = try? await height() {
-                    if let seen, seen != height { notice = WaitNotice(self) }
-                    seen = height
+                let height: Height? = try? await height()
+                checks += 1
+                if height == seen || height == nil || checks.isMultiple(of: Self.liveCheckPeriod) {
+                    await notice.reportIfDue()
                 }
-                await notice.reportIfDue()
+                seen = height
             }
         }
         defer { watcher.cancel() }
@@ -91,13 +94,13 @@ extension ChainClient {
         _ sender: inout TransactionSender, timeout: Duration = inclusionTimeout
     ) async throws(ChainError) -> [(id: PendingTransaction.ID, result: TransactionResult)] {
         var results: [(id: PendingTransaction.ID, result: TransactionResult)] = []
-        var (notice, end) = (WaitNotice(self), ContinuousClock.now + timeout)
+        var (notice, end) = (WaitNotice(self, senders: [sender.account]), ContinuousClock.now + timeout)
         while true {
             var silence: ChainError?
             do throws(ChainError) {
                 let new = try await sender.update(on: self)
                 results += new
-                if !new.isEmpty { (notice, end) = (WaitNotice(self), .now + timeout) }
+                if !new.isEmpty { (notice, end) = (WaitNotice(self, senders: [sender.account]), .now + timeout) }
             } catch {
                 // A node that restarts still has the transaction, and `update` sends it again to one that does not.
                 guard error.isUnavailable else { throw error }
@@ -107,10 +110,10 @@ extension ChainClient {
             guard !Task.isCancelled else { throw .cancelled }
             let reason = silence?.description ?? (first.waitReason == .inPool ? nil : first.waitReason.description)
             guard ContinuousClock.now < end else {
-                let stall = reason == nil ? await stallReason() : nil
+                let cause: String? = await obstacle(for: [sender.account])?.message ?? reason
                 throw .failed(
                     "\(first.transaction.hash.hex) is still pending on chain \(chainID)",
-                    reason: reason ?? "no block included it within \(timeout.text)" + (stall.map { ": \($0)" } ?? ""))
+                    reason: "no block included it within \(timeout.text)" + (cause.map { ": \($0)" } ?? ""))
             }
             await notice.waitForChange(reason)
         }
@@ -118,11 +121,12 @@ extension ChainClient {
 
     /// Checks a condition now and after each change of the chain.
     ///
+    /// - Parameter senders: The accounts whose transactions the condition needs, if they are known.
     /// - Returns: False if the time ran out.
-    package func wait(atMost timeout: Duration, until condition: () async throws(ChainError) -> Bool)
-        async throws(ChainError) -> Bool
-    {
-        var notice: WaitNotice = WaitNotice(self)
+    package func wait(
+        atMost timeout: Duration, for senders: [Address] = [], until condition: () async throws(ChainError) -> Bool
+    ) async throws(ChainError) -> Bool {
+        var notice: WaitNotice = WaitNotice(self, senders: senders)
         let end: ContinuousClock.Instant = .now + timeout
         while try await !condition() {
             guard !Task.isCancelled else { throw .cancelled }
@@ -139,55 +143,11 @@ extension ChainClient {
         try await mining { () throws(ChainError) in try await wait(atMost: timeout, until: condition) }
     }
 
-    /// Why the chain makes no block, according to the caller or else the node. Nil if both consider it live.
-    public func stallReason() async -> String? {
-        if let explained = await options.explainStall?() { return explained }
-        // The readiness at this address is that of the relaying node.
-        guard nodes.current.address.relayTarget == nil else { return await miningAdvice() }
-        do throws(RPCClientError) {
-            let reasons = try await nodes.current.hindrances()
-            return await reasons.isEmpty ? miningAdvice() : reasons.joined(separator: "; ")
-        } catch {
-            return error.description
-        }
-    }
-}
-
-/// Tells the user why a command is still waiting. A loop that waits for blocks calls `waitForChange` in every turn.
-public struct WaitNotice: Sendable {
-    private let chain: ChainClient
-    private var changes: ChainSubscription
-    private var next = ContinuousClock.now + firstDelay
-
-    private static let firstDelay = Duration.seconds(4)
-    private static let interval = Duration.seconds(20)
-
-    public init(_ chain: ChainClient) { (self.chain, changes) = (chain, ChainSubscription(chain)) }
-
-    /// Returns after the chain's next change, or after a fraction of a second without one.
-    public mutating func waitForChange(_ reason: String? = nil) async {
-        await reportIfDue(reason)
-        await changes.next()
-    }
-
-    /// - Parameter reason: What the caller knows. If nil, the chain is asked whether it has stalled.
-    public mutating func reportIfDue(_ reason: String? = nil) async {
-        guard ContinuousClock.now >= next else { return }
-        let reason = if let reason { reason } else { await chain.stallReason() }
-        // Cancellation makes the requests of the diagnosis fail, which says nothing about the nodes.
-        guard !Task.isCancelled else { return }
-        // A live chain with a long block time needs no notice, but may stall later.
-        next = .now + (reason == nil ? Self.firstDelay : Self.interval)
-        if let reason { chain.options.reportWait("waiting for a block on chain \(chain.chainID): \(reason)") }
-    }
-}
-
-extension ChainClient {
     /// Returns when blocks have included what these accounts have in the pool now.
     package func waitForPendingTransactions(of accounts: [Address]) async throws(ChainError) {
         for account in accounts {
             let goal: UInt64 = try await nonce(of: account, at: .pending)
-            let isDone: Bool = try await wait(atMost: Self.inclusionTimeout) { () throws(ChainError) in
+            let isDone: Bool = try await wait(atMost: Self.inclusionTimeout, for: [account]) { () throws(ChainError) in
                 try await nonce(of: account, at: .latest) >= goal
             }
             guard isDone else {

@@ -91,7 +91,9 @@ public struct NodeConfiguration: Hashable, Sendable {
     }
 
     public var blockTimeMilliseconds: UInt64 { self.blockTime.wholeMilliseconds }
-    public var idlePeriodMilliseconds: UInt64 { values.effectiveIdlePeriod.wholeMilliseconds }
+    public var idlePeriodMilliseconds: UInt64 { values.blockIntervalMax.wholeMilliseconds }
+    /// Whether that period applies, so that a block may take longer than the block time.
+    public var skipsEmptyBlocks: Bool { self.blockTime == .zero || self.emptyBlockPeriod != nil }
 
     /// The longest endpoint that nodes tell each other, in bytes.
     public static let announceBytesMax = 64

@@ -147,6 +147,14 @@ public struct TestnetManifest: Hashable, Sendable {
 
     /// The idle period that nodes get.
     public var effectiveIdlePeriod: Duration { values.effectiveIdlePeriod }
+
+    /// Why an `idlePeriod` that was set has no effect. Nil if it has one.
+    package var idlePeriodWarning: String? {
+        guard let idle = self.idlePeriod, isChosen(\.idlePeriod) else { return nil }
+        if self.emptyBlockPeriod != nil { return "idlePeriod has no effect, because emptyBlockPeriod is set" }
+        guard self.blockTime > .zero, idle > self.blockTime else { return nil }
+        return "idlePeriod has no effect unless the block time is 0. To skip empty blocks, set emptyBlockPeriod"
+    }
 }
 
 extension SettingValues {
@@ -154,10 +162,17 @@ extension SettingValues {
 
     var effectiveIdlePeriod: Duration { self[SettingTable.shared.idlePeriod] ?? max(blockTime, .seconds(1)) }
 
+    /// The longest time between two blocks.
+    var blockIntervalMax: Duration { self[SettingTable.shared.emptyBlockPeriod] ?? effectiveIdlePeriod }
+
     func checkIdlePeriod(_ reader: JSONReader) throws(JSONMismatch) {
-        guard effectiveIdlePeriod < blockTime || effectiveIdlePeriod == .zero else { return }
-        throw reader.mismatch(
-            SettingTable.key(\.idlePeriod),
-            expected: "a duration above 0 and no shorter than the block time (\(blockTime.text))")
+        let periods: [(key: String, value: Duration)] = [
+            (SettingTable.key(\.idlePeriod), effectiveIdlePeriod),
+            (SettingTable.key(\.emptyBlockPeriod), blockIntervalMax),
+        ]
+        for (key, period) in periods where period < blockTime || period == .zero {
+            throw reader.mismatch(
+                key, expected: "a duration above 0 and no shorter than the block time (\(blockTime.text))")
+        }
     }
 }

@@ -27,6 +27,8 @@ final class Coordinator: BarrierService {
     let silentUntil: Mutex<[Address: ContinuousClock.Instant]> = .init([:])
 
     private static let gossipTimeout: Duration = .seconds(12)
+    /// For a request to a peer that cannot be asked by JSON-RPC instead.
+    static let outsiderTimeout: Duration = .seconds(2)
     private static let connectionsMax: Int = 16
 
     init(_ name: String, host: Host, network: (any LaunchedNetwork)?, extensions: [NodeExtension]) {
@@ -167,7 +169,13 @@ final class Coordinator: BarrierService {
             guard let hello = peer.hello else { continue }
             contacts.append(
                 Contact(hello.name, .node(peer.address, endpoint: "")) {
-                    await host.report(ofPeer: peer.address, on: $0)
+                    // A ranger that has halted stays behind, and only its own report says why.
+                    let report: PositionReport = await host.report(ofPeer: peer.address, on: $0)
+                    guard case .blocked = report.progress,
+                        let own = await host.askOverLink(peer.address, PositionRequest(), within: Self.outsiderTimeout),
+                        own.node?.hasProvenFault == true
+                    else { return report }
+                    return PositionReport(.blocked("halted at a proven fault"))
                 })
         }
         return contacts

@@ -41,7 +41,9 @@ private struct PositionMessage: JSONDocument {
 
 extension Host {
     /// Nil if the peer is not connected, or has not reached the position in time.
-    func askOverLink(_ address: Address, _ request: PositionRequest) async -> PositionReport? {
+    func askOverLink(_ address: Address, _ request: PositionRequest, within timeout: Duration? = nil) async
+        -> PositionReport?
+    {
         // These frames must not change which frames an injected fault loses.
         guard !hasLinkFaults, let peer = node.peers.first(where: { $0.address == address && $0.hello != nil }) else {
             return nil
@@ -50,7 +52,9 @@ extension Host {
         let id: Int64 = positionExchange.lastID
         positionExchange.asked[id] = (peer.number, nil)
         send(PositionMessage(id: id, request: request), as: MessageTag.positionRequest.block, to: peer.number)
-        _ = await changes.wait(atMost: PositionExchange.timeout) { positionExchange.asked[id]?.report != nil }
+        _ = await changes.wait(atMost: timeout ?? PositionExchange.timeout) {
+            positionExchange.asked[id]?.report != nil
+        }
         return positionExchange.asked.removeValue(forKey: id)?.report
     }
 

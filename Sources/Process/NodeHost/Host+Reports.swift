@@ -11,6 +11,7 @@ import Primitives
 import RPCServer
 import Ranger
 import Storage
+import Validation
 
 // What JSON-RPC asks of the running node.
 extension Host {
@@ -61,6 +62,7 @@ extension Host {
             archivedVotes: node.ranger.archive.count, archivedHeights: node.ranger.archive.heightCount,
             keyClashes: node.keyClashes)
         report.headAgeMilliseconds = node.millisecondsSinceHead
+        (report.genesisHash, report.refusals) = (board.chain.genesis.hash, peerRefusals.all)
         report.tokenFingerprint = node.tokenFingerprint
         report.ignoredFault = ignoredFault.map { StopReport($0, head: node.tail.height) }
         report.wallClockMilliseconds = wallClockMilliseconds

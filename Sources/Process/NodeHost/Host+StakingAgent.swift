@@ -1,8 +1,12 @@
 import Chain
+import ChainAccess
+import ChainClient
+import Configuration
 import Crypto
 import EVM
 import EconomyAgents
 import FaultProofs
+import Health
 import Logging
 import Misconduct
 import NIOCore
@@ -58,7 +62,17 @@ extension Host {
         }
     }
 
-    var stakingProblem: String? { staking?.problem }
+    /// There is no check while the agent can send its transactions.
+    func stakingChecks(of settings: NodeConfiguration) async -> [HealthCheck] {
+        guard let (account, own) = staking?.problem else { return [] }
+        var obstacle: InclusionObstacle = own
+        if obstacle.cause == .other {
+            // The agent reads only the state, which shows neither the pool nor a censor.
+            let chain: ChainClient = .init([RPCAddress(settings.rpc)], chainID: board.chain.rules.chainID)
+            obstacle = await chain.obstacle(for: [account]) ?? obstacle
+        }
+        return [.agent("staking", of: settings.name, blockedBy: obstacle.message, advice: obstacle.advice)]
+    }
 
     /// Has this member hold a drill soon.
     ///

@@ -65,6 +65,7 @@ actor Host {
     private static let earlyEventsMax = 4_096
     var timers: HostTimers = HostTimers()
     var positionExchange: PositionExchange = PositionExchange()
+    var peerRefusals: PeerRefusals = .init()
     /// After a rollback, every peer sends the same record.
     var lastRecoveryMessage: (frame: Bytes, message: Message)?
     /// The pool's answers to clients that are being served right now.

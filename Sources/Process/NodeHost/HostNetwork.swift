@@ -18,7 +18,9 @@ final class HostNetwork: NetworkEvents {
         host.assumeIsolated { host in
             host.handle(.peerUp(peer.value, key: key, isInbound: isInbound))
             if members?.roster.map(\.address).contains(key.address) == true { host.handle(.peerListed(peer.value)) }
-            if !isInbound { host.handle(.reached(endpoint: remote.description, peer.value)) }
+            guard !isInbound else { return }
+            _ = host.peerRefusals.note(nil, at: remote)
+            host.handle(.reached(endpoint: remote.description, peer.value))
         }
     }
 
@@ -38,7 +40,8 @@ final class HostNetwork: NetworkEvents {
 
     func connectFailed(to endpoint: Endpoint, reason: DisconnectReason) {
         host.assumeIsolated { host in
-            host.log.debug("cannot connect to \(endpoint): \(reason)")
+            let isNewRefusal: Bool = host.peerRefusals.note(reason, at: endpoint)
+            host.log.log(level: isNewRefusal ? .warning : .debug, "cannot connect to \(endpoint): \(reason)")
             if case .selfConnection = reason {
                 host.handle(.keyClash(host.publicKey, endpoint: endpoint.description))
             }

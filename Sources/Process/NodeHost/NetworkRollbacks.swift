@@ -34,6 +34,7 @@ struct NetworkRollbacks: RollbackService {
     func rollBack(_ choose: @escaping @Sendable () async throws(RPCError) -> RollbackRequest?) async throws(RPCError)
         -> RollbackReceipt?
     {
+        try await requireTrustedKey()
         // The signers are about to discard their state.
         await coordinator.forgeries.finish()
         let chosen: Mutex<Result<RecoveryRecord?, RPCError>?> = Mutex(nil)
@@ -51,6 +52,21 @@ struct NetworkRollbacks: RollbackService {
         if case .some(nil) = record { return nil }
         let done: OperationReceipt = try result.confirmed("the rollback has begun, and will spread")
         return record?.map { RollbackReceipt(era: $0.era, height: $0.height, hash: $0.block, absent: done.absent) }
+    }
+
+    /// A ranger that was set up by hand may have a key of its own. It would roll back alone, and never sync again.
+    private func requireTrustedKey() async throws(RPCError) {
+        guard coordinator.roster.isEmpty else { return }
+        let (isRanger, peers): (Bool, [Peer]) = await host.moment { ($0.isRanger, $0.peers) }.answer
+        guard isRanger, let peer = peers.first(where: \.isCouncil) ?? peers.first,
+            let deciders = await host.askOverLink(peer.address, PositionRequest(), within: Coordinator.outsiderTimeout)?
+                .node?.deciders,
+            !deciders.contains(key.publicKey.address)
+        else { return }
+        throw .server(
+            "nothing was rolled back, because the network does not accept this ranger's recovery records: send the request "
+                + "to one of its own nodes, or add the key \(key.publicKey.bytes.hex) to \"deciders\" in their config.json"
+        )
     }
 
     private func plan(_ request: RollbackRequest, isRecovery: Bool) async throws(RPCError) -> RollbackPlan {

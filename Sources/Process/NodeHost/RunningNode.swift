@@ -236,6 +236,7 @@ package struct RunningNode: Sendable {
             deciders: settings.deciders + (settings.decider.map { [$0.publicKey] } ?? []))
         if chain.rules.isForDevelopment { nodeSettings.initialMining = settings.initialMining }
         nodeSettings.tokenKey = settings.rpcToken.map { TokenKey(token: $0, genesis: chain.genesis.hash) }
+        nodeSettings.skipsEmptyBlocks = settings.skipsEmptyBlocks
         nodeSettings.blobRetention = settings.blobRetention
         nodeSettings.sharesTimestamps = settings.emulation.profile.sharesTimestamps
         if chain.rules.hasOverrides { nodeSettings.initialClockOffset = settings.emulation.clockOffset }
@@ -287,8 +288,8 @@ package struct RunningNode: Sendable {
         }
         configuration.signers = board.signers
         configuration.rhythm = BlockRhythm(
-            blockTime: .milliseconds(settings.blockTimeMilliseconds),
-            idlePeriod: .milliseconds(settings.idlePeriodMilliseconds))
+            blockTime: settings.blockTime,
+            idlePeriod: settings.skipsEmptyBlocks ? .milliseconds(settings.idlePeriodMilliseconds) : nil)
         configuration.network = neighbours.map { ObservedNetwork($0, coordinator) }
         if let neighbours { configuration.networkHealth = { await neighbours.health() } }
         configuration.identity = NodeIdentity(
@@ -303,9 +304,7 @@ package struct RunningNode: Sendable {
             configuration.callObserver = { console.show($0, gas: $1) }
         }
         configuration.featureHealthChecks = extensions.compactMap(\.healthChecks) + [coordinator.miningChecks]
-        configuration.featureHealthChecks.append { [host] _ in
-            HealthCheck.agent("staking", of: settings.name, blockedBy: await host.stakingProblem)
-        }
+        configuration.featureHealthChecks.append { [host] _ in await host.stakingChecks(of: settings) }
         configuration.eras = Self.rollbacks(settings, coordinator, readers)
         configuration.developmentAccounts = try settings.developmentAccounts?.keys ?? []
         if let wallet = settings.developmentAccounts {

@@ -1,4 +1,5 @@
 import Chain
+import ChainAccess
 import EconomyAgents
 import FaultProofs
 import Primitives
@@ -24,7 +25,7 @@ struct StakingDriver {
 
     init(_ agent: StakingAgent) { self.agent = agent }
 
-    var problem: String? { agent.problem }
+    var problem: (account: Address, obstacle: InclusionObstacle)? { agent.problem.map { (agent.address, $0) } }
     var isRanger: Bool { agent.isRanger }
 
     /// The blocks that a drill needs for its next step. Zero without a drill.

@@ -1,3 +1,4 @@
+package import ChainAccess
 import Configuration
 import Coordination
 package import JSON
@@ -97,11 +98,11 @@ package struct ServiceFinding: JSONDocument {
 
 extension ServiceKind {
     /// The health findings for `CallScheduler.problems`.
-    package func findings(blockedBy problems: [String], account: Address) -> [ServiceFinding] {
+    package func findings(blockedBy problems: [InclusionObstacle]) -> [ServiceFinding] {
         problems.map {
             ServiceFinding(
-                "\(name).blocked", "the node cannot send its transactions: \($0)",
-                "If it lacks KLAY, run `firetower fund \(account) AMOUNT`.")
+                "\(name).blocked", "the node cannot send its transactions: \($0.message)",
+                $0.advice ?? "See `firetower status`.")
         }
     }
 

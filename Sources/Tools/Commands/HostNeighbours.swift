@@ -96,6 +96,7 @@ final class HostNeighbours: LaunchedNetwork {
     func nodes() async -> [NetworkNode] {
         let areProcesses = hasOwnProcesses
         let network = network
+        await network.launched?.refresh()
         return network.record.nodes.map { node in
             NetworkNode(
                 name: node.name, role: node.role.rawValue, address: node.address, account: node.rewardAddress,

@@ -234,10 +234,13 @@ struct InjectCommand: AsyncParsableCommand {
         if let fault = FaultKind(rawValue: name) { return edits.isGiven ? .custom : fault }
         if name == "random" || FaultFile.shipped.contains(where: { $0.name == name }) { return .custom }
         let names: [String] = FaultKind.builtIn.map(\.rawValue) + FaultFile.shipped.map(\.name)
+        let isCommand: Bool = UsageHint.disturbances.contains(name)
         let hint: String =
-            name.contains { "./".contains($0) }
-            ? "pass a fault file as `--file \(Invocation.quoted(name))`; "
-            : nearest(to: name, among: names).map { "did you mean \($0)? " } ?? ""
+            isCommand
+            ? "that is a command of its own, see `\(Invocation.testnet("\(name) --help"))`; "
+            : name.contains { "./".contains($0) }
+                ? "pass a fault file as `--file \(Invocation.quoted(name))`; "
+                : nearest(to: name, among: names).map { "did you mean \($0)? " } ?? ""
         let list = Invocation.testnet("inject --list")
         throw TestnetError.operation("unknown fault \(name)", reason: "\(hint)`\(list)` lists all faults")
     }
@@ -245,7 +248,7 @@ struct InjectCommand: AsyncParsableCommand {
     /// The level that --level gives by name or by code, in any letter case.
     private func chosenLevel(of fault: FaultKind) throws(TestnetError) -> FaultLevel? {
         guard let level else { return nil }
-        if let known = FaultLevel(named: level.lowercased()) ?? FaultLevel(named: level.uppercased()) { return known }
+        if let known = FaultLevel(named: level) { return known }
         throw .operation(
             "cannot inject \(fault.rawValue)", reason: "level: expected \(FaultLevel.format.expected), found \(level)")
     }
@@ -268,6 +271,7 @@ struct InjectCommand: AsyncParsableCommand {
             throw .operation("invalid --node", reason: "expected names such as cn1,cn2, or all")
         }
         try order.censor(victim, by: names, in: network)
+        if let warning = try order.shardWarning(in: network) { Console.complain("warning: \(warning)\n") }
         if height == nil { order.height = .ahead(1) }
         return order
     }

@@ -2,6 +2,7 @@ import Chain
 import ChainAccess
 import ChainClient
 import Configuration
+import Incidents
 package import JSON
 package import Launcher
 package import Primitives
@@ -241,7 +242,7 @@ extension ServiceFleet {
             }
         }
         let (end, client) = (ContinuousClock.now + timeout, ServiceClient(node, timeout: .seconds(5)))
-        var notice = WaitNotice(view.chainClient())
+        var notice = WaitNotice(view.chainClient(), senders: try ([node] + nodes).map { try $0.account() }.distinct)
         while true {
             guard state(of: node) != .stopped else {
                 throw TestnetError.died(node: node.name, log: process(node).log)
@@ -253,13 +254,23 @@ extension ServiceFleet {
                 // It may still be starting. The timeout reports a service that stays silent.
             }
             guard .now < end else {
+                let cause: String =
+                    notice.obstacle.map { Invocation.pastable($0.message, in: view.location) + ", and " } ?? ""
                 throw TestnetError.operation(
                     "timed out after \(timeout.text) waiting for \(what)",
-                    reason: "the node keeps trying. See \(command("status")) and "
+                    reason: "\(cause)the node keeps trying. See \(command("status")) and "
                         + (supervised?.command("logs \(node.directoryName)") ?? node.path("log")))
             }
-            await notice.reportIfDue()
+            if notice.isDue { await notice.reportIfDue(try await blockage(of: node)) }
             guard await Poll(every: .milliseconds(40)).next() else { throw TestnetError.waitGivenUp }
+        }
+    }
+
+    /// The service's own account of a transaction that it cannot submit, which therefore is in no pool.
+    private func blockage(of node: ServiceFolder) async throws -> String? {
+        let findings: [ServiceFinding] = try await ServiceReport(of: node).health?.findings ?? []
+        return findings.first { $0.code == "\(Self.kind.name).blocked" }.map {
+            "\(node.name): \($0.message). \($0.advice)"
         }
     }
 }

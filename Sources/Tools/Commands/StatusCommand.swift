@@ -29,7 +29,9 @@ struct StatusCommand: AsyncParsableCommand {
             if check, status.exitCode != 0 { throw ExitCode(status.exitCode) }
             return
         }
-        let network: any NetworkView = try await options.open()
+        // If the node at the URL does not respond, nothing has been checked.
+        let network: any NetworkView =
+            check && options.url != nil ? try await answering { try await options.open() } : try await options.open()
         let health = check ? await NetworkHealth.settled(of: network) : await NetworkHealth(of: network)
         let (statuses, condition) = (health.statuses, health.condition)
         let services: [ServiceStatus] = try ServiceStatus.all(of: network)

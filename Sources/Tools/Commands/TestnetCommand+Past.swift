@@ -10,16 +10,22 @@ import Primitives
 struct RecoverCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
-        abstract: "Recover from an invalid sealed block or a fork by rolling back to the last good block.",
+        abstract: "Recover from an invalid sealed block, a fork or a lost quorum.",
         discussion: """
-            Validators that are proven guilty are removed from the council and continue as observers. `add validator \
-            NAME` votes one back in. Transactions from the discarded blocks return to the transaction pool.
+            The chain is rolled back to the last good block. Validators that are proven guilty are removed from the \
+            council and continue as observers. `add validator NAME` votes one back in. Transactions from the discarded \
+            blocks return to the transaction pool.
             """)
 
     @Flag(
         name: [.customLong("keep-validators"), .long],
         help: "Keep the guilty validators in the council, for example after an injected fault.")
     var keep = false
+    @Option(
+        help: ArgumentHelp(
+            "Also remove these validators, such as cn3,cn4. This resumes a chain whose quorum is lost for good.",
+            valueName: "nodes"))
+    var without: [String] = []
     @Flag(help: "Print what would be done, and change nothing.")
     var dryRun = false
     @OptionGroup var options: NetworkOptions
@@ -29,21 +35,14 @@ struct RecoverCommand: ResultCommand {
         let network = try await options.open()
         let way = NetworkRollback(network)
         try way.requireOwnDecision()
-        guard let fault = try await way.fault() else {
+        guard let (height, guilty) = try await plan(way, in: network) else {
             say("nothing to recover from: no node has halted because of a fault")
+            if case let condition = await ChainCondition(of: network), !condition.goesOn { say(condition.text) }
             return ["recovered": false, "height": .null, "removed": .array([])]
         }
-        if !keep { try await way.requireProof(of: fault) }
-        let names = fault.signers.map(\.name).joined(separator: ", ")
-        say("\(fault.reason)\(names.isEmpty ? "" : "; signed by \(names)")")
-        guard keep || !fault.areAllMembers else {
-            throw TestnetError.operation(
-                "no validator would be left in the council",
-                reason: "run \(network.command("recover --keep-validators")) to keep all validators")
-        }
-        let guilty = keep ? [] : fault.signers
+        let names: String = guilty.map(\.name).joined(separator: ", ")
         let (rollBack, remove): (String, String) = dryRun ? ("would roll back", "remove") : ("rolling back", "removing")
-        say("\(rollBack) to block \(fault.lastGood)\(guilty.isEmpty ? "" : " and \(remove) \(names) from the council")")
+        say("\(rollBack) to block \(height)\(guilty.isEmpty ? "" : " and \(remove) \(names) from the council")")
         let away: [String] = network.record.council.filter {
             network.presence(of: $0) != .running && !guilty.contains($0)
         }.map(network.describePresence)
@@ -57,9 +56,9 @@ struct RecoverCommand: ResultCommand {
             )
         }
         let removed: JSONValue = .texts(guilty.map(\.name))
-        guard !dryRun else { return ["recovered": false, "height": .integer(fault.lastGood), "removed": removed] }
+        guard !dryRun else { return ["recovered": false, "height": .integer(height), "removed": removed] }
         let outcome = try await interruptible { () throws(TestnetError) in
-            try await way.rollBack(from: fault.lastGood, without: guilty, keepsTransactions: true)
+            try await way.rollBack(from: height, without: guilty, keepsTransactions: true)
         }
         say(
             outcome.hasNextBlock
@@ -68,9 +67,31 @@ struct RecoverCommand: ResultCommand {
         outcome.tellOfTransactions()
         await network.updateDisruptionBudget { say($0) }
         for node in guilty where network.record.nodes.contains(node) {
-            say("to add \(node.name) to the council again: \(network.command("add validator \(node.name)"))")
+            say(
+                network.local?.isLost(node) == true
+                    ? "to take \(node.name) off the list of nodes: \(network.command("remove \(node.name)"))"
+                    : "to add \(node.name) to the council again: \(network.command("add validator \(node.name)"))")
         }
         return .object(outcome.fields.merging(["recovered": true, "removed": removed]) { $1 })
+    }
+
+    /// The last block to keep, and the validators to remove. Nil if there is nothing to do.
+    private func plan(_ way: NetworkRollback, in network: any NetworkView) async throws -> (Height, [NodeRecord])? {
+        let lost: [NodeRecord] = try way.validators(
+            named: without.flatMap { $0.split { $0 == "," || $0 == " " }.map(String.init) })
+        guard let fault = try await way.fault(ignoring: lost) else {
+            return lost.isEmpty ? nil : (try await way.lastBlock(continuingWithout: lost), lost)
+        }
+        if !keep { try await way.requireProof(of: fault) }
+        let names: String = fault.signers.map(\.name).joined(separator: ", ")
+        say("\(fault.reason)\(names.isEmpty ? "" : "; signed by \(names)")")
+        guard keep || !fault.areAllMembers else {
+            throw TestnetError.operation(
+                "no validator would be left in the council",
+                reason: "run \(network.command("recover --keep-validators")) to keep all validators")
+        }
+        let guilty: [NodeRecord] = keep ? [] : fault.signers
+        return (fault.lastGood, guilty + lost.filter { !guilty.contains($0) })
     }
 }
 

@@ -8,7 +8,9 @@ import Ranger
 extension ChainCondition {
     public init(_ statuses: [NodeStatus], in surroundings: ChainSurroundings) {
         let assembly = Assembly(statuses)
-        let leader = statuses.filter { $0.height != nil }.max { ($0.height ?? 0) < ($1.height ?? 0) }
+        let leader = statuses.filter { $0.height != nil && $0.expectedGenesis == nil }.max {
+            ($0.height ?? 0) < ($1.height ?? 0)
+        }
         // A timestamp comes from the proposer's clock, which may be wrong.
         let measured: UInt64? = statuses.filter { $0.height == leader?.height }.compactMap {
             $0.watch?.headAgeMilliseconds
@@ -24,9 +26,12 @@ extension ChainCondition {
         names = [Address: String](
             statuses.map { ($0.node.address, $0.node.name) }, uniquingKeysWith: { first, _ in first })
 
-        let hindrances = words.hindrances + (assembly.diagnosis?.disturbanceLines ?? []).map { WatchFrame.cut($0, 600) }
+        disturbanceLines = (assembly.diagnosis?.disturbanceLines ?? []).map { WatchFrame.cut($0, 600) }
+        let hindrances = words.hindrances + disturbanceLines
         guard statuses.contains(where: { $0.state != .stopped }) else {
-            (cause, text) = (.down, "No node is running. Run \(words.command("up")) to resume the chain.")
+            let advice: [String] =
+                statuses.contains(where: \.isLost) ? hindrances : ["Run \(words.command("up")) to resume the chain."]
+            (cause, text) = (.down, (["No node is running."] + advice).joined(separator: " "))
             return
         }
         guard !assembly.mayBeCutOff else {
@@ -55,7 +60,7 @@ extension ChainCondition {
             } ?? ""
         let standing = "The chain has stalled at \(place)\(since)"
         cause = words.cause ?? (assembly.canAgree ? .unknown : .partition)
-        text = (["\(standing): \(words.want)."] + hindrances).joined(separator: " ")
+        text = (["\(standing): \(words.want)."] + hindrances + words.quorumAdvice).joined(separator: " ")
     }
 
     /// No chain is called late before.
@@ -137,7 +142,14 @@ struct ConditionWords {
         }
         switch hindrance {
         case .stopped:
-            return "Stopped: \(who) (\(names.count == 1 ? commands("start") : "\(command("up")) starts them"))."
+            // `up` needs the files of all nodes.
+            let isOneByOne: Bool = names.count == 1 || statuses.contains(where: \.isLost)
+            return "Stopped: \(who) (\(isOneByOne ? commands("start") : "\(command("up")) starts them"))."
+        case .lost:
+            return "The directory of \(names.enumeration) is gone. Restore it from a backup, or run "
+                + "\(command("remove \(names.joined(separator: " "))")) while the chain is live."
+        case .otherGenesis(let expected):
+            return "Refused for another genesis: \(who). \(Self.genesisAdvice(expected, commands("resync")))"
         case .paused: return "Paused: \(who) (\(commands("resume")))."
         case .silent: return "Not responding: \(who) (check \(commands("logs")))."
         case .halted(let why):
@@ -163,7 +175,28 @@ struct ConditionWords {
             return
                 "Banned for a minute for a protocol violation: \(who) (see \(command("logs \(banners[0])")))."
         }
-        return "Cut off from \((assembly.sides.first ?? []).enumeration): \(who) (\(remedy))."
+        let refusal: PeerRefusal? = statuses.first { names.contains($0.node.name) }?.watch?.refusals.first
+        let detail: String = refusal.flatMap { surroundings.isParted ? nil : $0.text } ?? remedy
+        return "Cut off from \((assembly.sides.first ?? []).enumeration): \(who) (\(WatchFrame.cut(detail, 300)))."
+    }
+
+    static func genesisAdvice(_ expected: Hash32, _ command: String) -> String {
+        "Let \"genesis\" in its config.json name the file whose block 0 is \(expected), and run \(command)."
+    }
+
+    /// The way out if the validators that the quorum lacks never return. Empty if there is none, or no need for it.
+    var quorumAdvice: [String] {
+        let absent: [String] = statuses.filter {
+            $0.hasSeat == true && assembly.hindrances[$0.node.name]?.cause == .processes
+        }
+        .map(\.node.name)
+        guard surroundings.canRecover, !assembly.canAgree, assembly.sides.count == 1, !absent.isEmpty,
+            cause == .processes
+        else { return [] }
+        let line: String = command("recover --without \(absent.joined(separator: ","))")
+        return [
+            "If \(absent.count == 1 ? "\(absent[0]) is" : "they are") lost for good, \(line) continues with the others."
+        ]
     }
 
     private var remedy: String {
@@ -195,7 +228,7 @@ struct ConditionWords {
         for status in statuses where status.state == .running {
             let name = status.node.name
             switch assembly.hindrances[name] {
-            case .cutOff: states[name] = "cut off"
+            case .cutOff, .otherGenesis: states[name] = "cut off"
             case .votesLost: states[name] = "not voting"
             case nil where status.node.role == .council && status.hasSeat == false: states[name] = Self.notInCouncil
             case nil where !assembly.canAgree && status.node.role == .council: states[name] = "no quorum"

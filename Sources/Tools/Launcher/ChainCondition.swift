@@ -1,8 +1,10 @@
 internal import Configuration
+import Health
 import Incidents
 internal import JSON
 package import NodeAPI
 public import Primitives
+internal import Ranger
 
 /// Whether a network's chain goes on, judged by what all its nodes say at one moment.
 public struct ChainCondition: Sendable {
@@ -37,6 +39,16 @@ public struct ChainCondition: Sendable {
     let names: [Address: String]
     /// Of the members of the council.
     package let conduct: CouncilConduct
+    /// What is injected, as sentences.
+    let disturbanceLines: [String]
+
+    /// Those, followed by what the nodes have observed of the validators.
+    package var conductLines: [String] {
+        let findings: [HealthFinding] = conduct.validators.flatMap {
+            $0.findings(about: names[$0.score.validator] ?? $0.score.validator.hex)
+        }
+        return disturbanceLines + findings.map { WatchFrame.cut("\($0.subject): \($0.message).", 600) }
+    }
 
     /// For `status --json`.
     var json: JSONValue {
@@ -67,29 +79,33 @@ public struct ChainSurroundings: Sendable {
     var now: UInt64
     /// Nil to write commands as "firetower heal", without paths.
     var location: NetworkLocation? = .init(directory: Invocation.usualDirectory)
+    /// Whether `recover` can take validators out of the council. The parent of a child chain decides that.
+    var canRecover: Bool = true
     /// Set outside a cluster.
     var forwardCommand: String?
 
     /// For a health report, which must read the same in every process, and which nodes send to any client.
     package var withoutPaths: ChainSurroundings {
-        ChainSurroundings(blockPeriod: blockPeriod, isParted: isParted, now: now, location: nil)
+        ChainSurroundings(blockPeriod: blockPeriod, isParted: isParted, now: now, location: nil, canRecover: canRecover)
     }
 }
 
 extension ChainSurroundings {
     /// Those of `network` at this moment.
     package init(_ network: any NetworkView) {
-        let isBusy = network.record.blockTime > .zero
+        let isBusy = network.record.blockTime > .zero && (try? network.skipsEmptyBlocks()) != true
         self.init(
             blockPeriod: isBusy ? network.record.blockTime : (try? network.blockIntervalMax()) ?? .seconds(1),
             isParted: Links(network).areCut, now: System.wallMilliseconds() / 1_000, location: network.location,
-            forwardCommand: network.forwardCommand)
+            canRecover: !network.hasParent, forwardCommand: network.forwardCommand)
     }
 }
 
 /// Why a node does not do its part.
 enum Hindrance: Hashable {
     case stopped
+    /// It has stopped, and its files are gone.
+    case lost
     case paused
     case silent
     case halted(String)
@@ -98,10 +114,16 @@ enum Hindrance: Hashable {
     /// It has lost its log of votes, and casts none before it knows what it has signed.
     case votesLost
     case cutOff
+    /// Its genesis is not this one.
+    case otherGenesis(expected: Hash32)
 
     init?(_ status: NodeStatus) {
+        if let expected = status.expectedGenesis {
+            self = .otherGenesis(expected: expected)
+            return
+        }
         switch status.state {
-        case .stopped: self = .stopped
+        case .stopped: self = status.isLost ? .lost : .stopped
         case .paused: self = .paused
         case .running where status.reach == .peersOnly: return nil
         case .running where status.trouble != nil: self = .silent
@@ -120,11 +142,11 @@ enum Hindrance: Hashable {
 
     var cause: ChainCondition.Cause {
         switch self {
-        case .stopped, .paused, .silent: .processes
+        case .stopped, .lost, .paused, .silent: .processes
         case .halted: .halted
         case .distrusts: .fault
         case .votesLost: .votesLost
-        case .cutOff: .partition
+        case .cutOff, .otherGenesis: .partition
         }
     }
 }

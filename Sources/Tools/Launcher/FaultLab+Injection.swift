@@ -1,3 +1,5 @@
+internal import Chain
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import FaultCatalog
@@ -170,8 +172,21 @@ extension FaultLab {
         } catch {
             if order.height.isFlexible, try await self.head(of: nodes) >= height { return .tooLate(for: height, error) }
             guard case .unanswered(_, .refused(let refusal)) = error else { throw error }
-            throw .operation("cannot inject \(order.fault.rawValue)", reason: explain(refusal.message))
+            throw .operation(
+                "cannot inject \(order.fault.rawValue)",
+                reason: try await absenceFromCouncil(plan) ?? explain(refusal.message))
         }
+    }
+
+    /// Nil unless the order names a validator that has left the council.
+    private func absenceFromCouncil(_ plan: InjectionPlan) async throws(TestnetError) -> String? {
+        guard let actor = plan.actor, actor.role == .council, plan.order.fault.row.author != .ranger else { return nil }
+        let council: Council = try await onChain { () throws(ChainError) in
+            try await network.chainClient().council(sealing: .pending)
+        }
+        guard council.member(actor.address) == nil else { return nil }
+        return "\(actor.name) was removed from the council, by a recovery or a vote; to add it again, run "
+            + network.command("add validator \(actor.name)")
     }
 
     /// Nodes know only the addresses of the others, and not why they are absent.

@@ -1,3 +1,4 @@
+import Chain
 import Configuration
 import Misconduct
 package import Primitives
@@ -22,5 +23,16 @@ extension FaultOrder {
             censors.append(node.address)
         }
         (censorship, node) = (CensorshipTarget(account: account, censors: censors), nil)
+    }
+
+    /// Nil unless it censors the root of shards, whose blocks lack the transactions that are sent to the router.
+    package func shardWarning(in network: any NetworkView) throws(TestnetError) -> String? {
+        guard let account = censorship?.account, !network.hasParent, let shards = try network.rules().shards else {
+            return nil
+        }
+        let home: String = NetworkFolder.name(ofShard: shards.defaultHome(of: account))
+        return
+            "only the root chain is censored, and transactions through the router go to a shard. To censor those, add "
+            + "--child \(home), or the shard that the account has moved to"
     }
 }

@@ -7,6 +7,7 @@ internal import Primitives
 public struct LocalNetwork: Sendable {
     public let folder: NetworkFolder
     public let record: NetworkRecord
+    private(set) var handStarted: HandStartedNodes = .init()
 
     /// Opens the network in `folder`, running or not.
     public init(_ folder: NetworkFolder) throws(TestnetError) {

@@ -217,6 +217,7 @@ struct Demand {
             applied.values.differs(from: current.values, in: $0)
         }
         if let idle = applied.idlePeriod, idle < applied.blockTime { applied.idlePeriod = nil }
+        applied.emptyBlockPeriod = applied.emptyBlockPeriod.map { max($0, applied.blockTime) }
         return (applied, changed)
     }
 }

@@ -101,6 +101,15 @@ package struct NetworkChecks {
         switch hindrances[name] {
         case nil, .distrusts: return nil
         case .stopped: return .down(name, isRanger: isRanger, .stopped)
+        case .lost:
+            var finding: HealthFinding = .down(name, isRanger: isRanger, .stopped)
+            finding.advice = "Its directory is gone. Restore it from a backup, or run `firetower remove \(name)`."
+            return finding
+        case .otherGenesis(let expected):
+            return HealthFinding(
+                isRanger ? .rangerCutOff : .validatorCutOff, .warning, subject: name,
+                "its peers refuse the node, because it has another genesis",
+                advice: ConditionWords.genesisAdvice(expected, "`firetower resync \(name)`"))
         case .paused: return .down(name, isRanger: isRanger, .paused)
         case .silent: return .down(name, isRanger: isRanger, .silent)
         case .votesLost: return .notVoting(name)
@@ -111,7 +120,8 @@ package struct NetworkChecks {
             return HealthFinding(
                 isRanger ? .rangerCutOff : .validatorCutOff, .warning, subject: name,
                 "the node cannot reach the validators that produce blocks",
-                advice: "If links were cut on purpose, run `firetower heal`.")
+                advice: status.watch?.refusals.first.map { "Its last attempt failed: \($0.text)." }
+                    ?? "If links were cut on purpose, run `firetower heal`.")
         }
     }
 
@@ -131,7 +141,9 @@ package struct NetworkChecks {
     /// Nil for a ranger that has another finding to explain its lag.
     private func lag(of ranger: NodeStatus) -> RangerLag? {
         // A node that has yet to follow a rollback is not ahead of those that have.
-        let current = statuses.filter { ($0.watch?.clock.rolledBackAt ?? 0) >= (ranger.watch?.clock.rolledBackAt ?? 0) }
+        let current = statuses.filter {
+            $0.expectedGenesis == nil && ($0.watch?.clock.rolledBackAt ?? 0) >= (ranger.watch?.clock.rolledBackAt ?? 0)
+        }
         guard hindrances[ranger.node.name] == nil, let height = ranger.height, let since = ranger.headSince,
             let leader = current.max(by: { ($0.height ?? 0) < ($1.height ?? 0) }), let top = leader.height,
             let newest = leader.headSince

@@ -39,7 +39,7 @@ extension NetworkFolder {
                 + "this command; \(advice)")
     }
 
-    fileprivate func hasLockedData(_ name: String) throws(TestnetError) -> Bool {
+    func hasLockedData(_ name: String) throws(TestnetError) -> Bool {
         let own: String = directory(of: name)
         var locks: [String] = System.names(in: own).filter { $0.hasSuffix(Self.lockSuffix) }.map { "\(own)/\($0)" }
         // A service has another kind of configuration, and that of a node may be damaged.

@@ -3,6 +3,7 @@ internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 package import Coordination
+internal import Incidents
 internal import JSON
 internal import NodeAPI
 public import Primitives
@@ -52,14 +53,15 @@ public struct NetworkRollback: Sendable {
 
     /// Why nodes have stopped. Of several faults, the lowest counts.
     ///
+    /// - Parameter lost: Nodes that are not expected to respond again.
     /// - Returns: Nil if no node has stopped, and none has a proof against a block of its chain.
     /// - Throws: If none of those that respond has stopped, and those may all have signed an invalid block.
-    public func fault() async throws(TestnetError) -> Fault? {
+    public func fault(ignoring lost: [NodeRecord] = []) async throws(TestnetError) -> Fault? {
         let reader: StatusReader = StatusReader(network)
         let statuses: [NodeStatus] = await reader.read()
         reader.close()
         let stopped = statuses.compactMap { status in status.stopped.map { (status.node, $0) } }
-        if stopped.isEmpty { try requireWitness(among: statuses) }
+        if stopped.isEmpty { try requireWitness(among: statuses.filter { !lost.contains($0.node) }) }
         let lowest: (NodeRecord, StopReport)? = stopped.min { $0.1.lastGoodHeight < $1.1.lastGoodHeight }
         guard let (node, stop) = lowest ?? statuses.ignoredFault.map({ ($0.node, $0.report) }) else { return nil }
         let chain: ChainClient = network.chainClient(of: node)
@@ -71,6 +73,48 @@ public struct NetworkRollback: Sendable {
                     stop.signers.contains($0.address)
                 })
         }
+    }
+
+    /// The block from which a chain that has lost its quorum continues without these validators.
+    ///
+    /// - Throws: If the chain is live, or would still have no quorum.
+    package func lastBlock(continuingWithout lost: [NodeRecord]) async throws(TestnetError) -> Height {
+        let condition: ChainCondition = await ChainCondition(of: network)
+        let names: [String] = lost.map(\.name)
+        guard !condition.goesOn else {
+            throw .operation(
+                "nothing to recover from",
+                reason: "the chain is live, so run \(network.command("remove \(names.joined(separator: " "))"))")
+        }
+        guard let height = condition.height else { throw network.unavailable() }
+        let members: [CouncilMember] = try await onChain { () throws(ChainError) in
+            try await network.chainClient().council(sealing: .pending).members
+        }
+        let failure: String = "cannot continue without \(names.enumeration)"
+        if let outsider = lost.first(where: { node in !members.contains { $0.address == node.address } }) {
+            throw .operation(failure, reason: "\(outsider.name) is not in the council")
+        }
+        guard let rest = try? Council(members.filter { !lost.map(\.address).contains($0.address) }) else {
+            throw .operation(failure, reason: "no validator would be left in the council")
+        }
+        let running: [NodeRecord] = Links(network).groups.first ?? []
+        let missing: [NodeRecord] = network.record.nodes.filter {
+            rest.member($0.address) != nil && !running.contains($0)
+        }
+        guard rest.members.count - missing.count >= rest.whole.quorum else {
+            throw .operation(
+                failure,
+                reason:
+                    "the others would have no quorum either, because they cannot reach \(missing.map(\.name).enumeration)"
+            )
+        }
+        return height
+    }
+
+    /// The validators with these names or addresses.
+    package func validators(named names: [String]) throws(TestnetError) -> [NodeRecord] {
+        network.record.validators(
+            try names.map { name throws(TestnetError) in try network.record.member(name) }.distinct)
     }
 
     /// Nobody loses a seat on the word of the node that passes the report on.
@@ -191,7 +235,8 @@ public struct NetworkRollback: Sendable {
             throw .operation(
                 "this network cannot roll back",
                 reason: "its nodes have no key to sign a recovery record. Run \(network.command("down")) and "
-                    + "\(network.command("up")) to create one; this requires that the manifest allows fault injection")
+                    + "\(network.command("up")) to create one; this requires that the manifest allows fault injection. "
+                    + "Otherwise, use `apply-recovery`, whose --exclude removes validators")
         }
     }
 

@@ -30,6 +30,10 @@ public struct NodeStatus: Sendable {
     public var trouble: String?
     /// Set if it has not responded, and no process id shows whether it runs.
     var reach: Reach?
+    /// Whether it has stopped, and its directory is gone.
+    var isLost: Bool = false
+    /// The network's genesis hash, if this node runs on another one and so has no peers.
+    var expectedGenesis: Hash32?
     // What the node has reported. Each is nil if the node did not respond, or does not have it.
     var head: RPCBlock<Hash32>?
     /// The seals of the head.
@@ -75,6 +79,7 @@ public struct NodeStatus: Sendable {
         var view: HeightView = .init(name: node.name, address: node.address)
         if let watch { view.read(watch) }
         if Hindrance(self)?.cause == .processes { view.absence = state == .running ? "not responding" : state.rawValue }
+        if expectedGenesis != nil { view.absence = "on another chain" }
         if records == nil, let rounds, let council { view.records = [HeightRecord(rounds, of: council)] }
         view.records = (records ?? view.records).filter { $0.key.height == height }
         return view
@@ -186,7 +191,20 @@ public final class StatusReader: Sendable {
             }
             var statuses: [(Int, NodeStatus)] = []
             for await status in group { statuses.append(status) }
-            return await askingPeers(Self.seated(statuses.sorted { $0.0 < $1.0 }.map(\.1)))
+            return await askingPeers(Self.seated(comparingGenesis(statuses.sorted { $0.0 < $1.0 }.map(\.1))))
+        }
+    }
+
+    /// The blocks and the council of a node with another genesis say nothing about this chain.
+    private func comparingGenesis(_ statuses: [NodeStatus]) -> [NodeStatus] {
+        let expected: Hash32 = network.record.genesisHash
+        // After the chain was replaced, it is the roster that is out of date.
+        guard statuses.contains(where: { $0.watch?.genesisHash == expected }) else { return statuses }
+        return statuses.map { status in
+            guard let own = status.watch?.genesisHash, own != expected else { return status }
+            var stranger: NodeStatus = status
+            (stranger.expectedGenesis, stranger.council, stranger.conduct) = (expected, nil, nil)
+            return stranger
         }
     }
 
@@ -230,9 +248,12 @@ public final class StatusReader: Sendable {
         var status = NodeStatus(
             node: node, logPath: network.local?.folder.logPath(of: node.name),
             state: ProcessState(rawValue: presence.rawValue) ?? .running)
+        status.isLost = presence == .stopped && network.local?.isLost(node) == true
         if presence == .unreachable { (status.trouble, status.reach) = ("no response from \(node.rpc)", .lost) }
         guard presence == .running || presence == .paused else { return status }
-        status.processID = network.launched?.process(node).identity?.id
+        if let process = network.launched?.process(node), process.state != .stopped {
+            status.processID = process.identity?.id
+        }
         // A paused process cannot answer; waiting for it would only slow the others' rows.
         guard status.state == .running, let client = clients[node.name] else { return status }
         do throws(RPCClientError) {

@@ -38,6 +38,7 @@ public struct Readiness: Sendable {
         var knownChain = false
         var head: Height?
         var lastError: RPCClientError?
+        var otherGenesis: Hash32?
         while true {
             let line: String? = progress.read(at: clock.now, report)
             let isComputing: Bool = line?.hasPrefix(GenesisFile.progressPrefix) == true
@@ -45,7 +46,7 @@ public struct Readiness: Sendable {
                 // Refusing requests would count as work.
                 guard !isComputing else { break asking }
                 if !knownChain {
-                    try await checkChain(node, client)
+                    try await checkChain(node, client, found: &otherGenesis)
                     knownChain = true
                 }
                 head = try await client.followedHeight()
@@ -55,6 +56,7 @@ public struct Readiness: Sendable {
                 // Not listening yet, or refusing for now: the process and the clock decide.
                 lastError = error
             }
+            if let hash = otherGenesis.take() { try requireOwnGenesis(of: node, serving: hash) }
             if knownChain, let head, head >= height { return }
             guard identity.state != .stopped else {
                 throw .died(node: node.name, log: network.process(node).log)
@@ -89,13 +91,28 @@ public struct Readiness: Sendable {
     }
 
     /// Refuses a node of another chain: somebody else may listen at the port.
-    private func checkChain(_ node: NodeRecord, _ client: RPCClient) async throws(RPCClientError) {
+    private func checkChain(_ node: NodeRecord, _ client: RPCClient, found: inout Hash32?) async throws(RPCClientError)
+    {
         guard let hash = try await client.genesisHash() else {
             throw .malformed(node.rpc, reason: "block 0 has no hash")
         }
         guard hash == network.record.genesisHash else {
+            found = hash
             throw .malformed(node.rpc, reason: "it runs a different chain, with genesis hash \(hash)")
         }
+    }
+
+    /// Throws if that other chain is the one in the node's own genesis file, because waiting cannot help then.
+    private func requireOwnGenesis(of node: NodeRecord, serving hash: Hash32) throws(TestnetError) {
+        let (path, own): (String, Hash32) = try configured { () throws(ConfigurationError) in
+            let path: String = try NodeConfiguration(file: network.folder.configPath(of: node.name)).genesisPath
+            return (path, try GenesisFile(file: path).genesis.hash)
+        }
+        guard own == hash else { return }
+        throw .operation(
+            "\(node.name) runs on another genesis, so its peers refuse it",
+            reason: "block 0 of \(path) is \(hash). "
+                + ConditionWords.genesisAdvice(network.record.genesisHash, network.command("resync \(node.name)")))
     }
 }
 
@@ -105,13 +122,17 @@ extension NetworkView {
 
     /// Whether blocks come as soon as there is a transaction, and hardly ever without one.
     func sealsOnlyTransactions() throws(TestnetError) -> Bool {
-        try blockIntervalMax() > Self.idlePeriodMax && record.blockTime == .zero
+        try blockIntervalMax() > Self.idlePeriodMax ? skipsEmptyBlocks() : false
     }
 }
 
 extension LocalNetwork {
     package func blockIntervalMax() throws(TestnetError) -> Duration {
         try validatorSettings().map { .milliseconds($0.idlePeriodMilliseconds) } ?? record.blockTime
+    }
+
+    package func skipsEmptyBlocks() throws(TestnetError) -> Bool {
+        try validatorSettings()?.skipsEmptyBlocks ?? (record.blockTime == .zero)
     }
 
     /// Whether the network is ready before a block interval has passed: with automine or manual mining, and in the place
@@ -121,7 +142,7 @@ extension LocalNetwork {
     }
 
     private func validatorSettings() throws(TestnetError) -> NodeConfiguration? {
-        guard let node = record.council.first else { return nil }
+        guard let node = record.council.first(where: { !isLost($0) }) else { return nil }
         return try configured { () throws(ConfigurationError) in
             try NodeConfiguration(file: folder.configPath(of: node.name))
         }

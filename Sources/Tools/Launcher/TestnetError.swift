@@ -55,8 +55,8 @@ public enum TestnetError: Error, Sendable, CustomStringConvertible {
                 + Invocation.testnet("reset", in: directory)
         case .lostNode(let node, let directory):
             "\(directory)/\(node) is missing, including the private key of \(node). Restore it from a backup, or start "
-                + "the other nodes one at a time with `\(Invocation.testnet("start NODE", in: directory))`. To start "
-                + "over with a new chain: "
+                + "the other nodes one at a time with `\(Invocation.testnet("start NODE", in: directory))`, and then run "
+                + "`\(Invocation.testnet("remove \(node)", in: directory))`. To start over with a new chain: "
                 + Invocation.testnet("reset", in: directory)
         case .otherShape(let directory, let difference):
             "the network in \(directory) has \(difference): delete it first with "

@@ -59,6 +59,7 @@ public struct Up: Sendable {
             if let blockTime = self.blockTime, let idle = merged.idlePeriod, idle < blockTime {
                 merged.idlePeriod = nil
             }
+            merged.emptyBlockPeriod = merged.emptyBlockPeriod.map { max($0, merged.blockTime) }
             return merged
         }
     }
@@ -76,6 +77,7 @@ public struct Up: Sendable {
     public func run(
         _ wishes: Wishes, report: @Sendable @escaping (String) -> Void
     ) async throws(TestnetError) -> (network: LocalNetwork, outcome: Outcome) {
+        if let warning = wishes.merged.idlePeriodWarning { report("Warning: \(warning)") }
         let (network, outcome, prefix) = try await startUnderLock(wishes, report)
         if let prefix, let hash = wishes.merged.fork?.transactionHash {
             try await network.replay(prefix, upTo: hash, report)
@@ -122,6 +124,8 @@ public struct Up: Sendable {
     private func takeOver(_ wishes: Wishes, _ report: (String) -> Void) async throws(TestnetError) {
         try folder.requireWholeChain()
         let network: LocalNetwork = try .init(folder)
+        // Nodes on other hosts may have taken their directories along.
+        if network.record.hosts == nil { try network.requireNodeDirectories() }
         var record: NetworkRecord = network.record
         // A manifest may move the nodes back to this machine.
         if record.hosts != nil, wishes.manifest == nil || wishes.merged.hosts != nil {

@@ -102,7 +102,7 @@ extension ScenarioOutline {
 
     private var injection: ScenarioKeys<Scenario.Step> {
         let faultKey: ScenarioKeys<String?> = .optional("fault", .string)
-        let levelKey: ScenarioKeys<FaultLevel?> = .optional("level", .keyword)
+        let levelKey: ScenarioKeys<FaultLevel?> = .optional("level", .level)
         let nodes: ScenarioKeys<[String]?> = .optional("nodes", .nodeNames)
         let edits: ScenarioKeys<FaultDefinition?> = .optional("edits", .scenarioValue("a fault", read: faultDefinition))
         return .init(

@@ -12,7 +12,7 @@ extension Scenario {
     /// The keys besides the steps and the manifest.
     private static var heading: ScenarioKeys<Scenario> {
         let faultKey: ScenarioKeys<String?> = .optional("fault", .string)
-        let levelKey: ScenarioKeys<FaultLevel?> = .optional("level", .keyword)
+        let levelKey: ScenarioKeys<FaultLevel?> = .optional("level", .level)
         let seed: ScenarioKeys<UInt64> = .defaulted("seed", .integer(in: 0...UInt64.max), 1)
         let traffic: ScenarioKeys<Traffic> = .defaulted("traffic", .keyword, .none)
         return .init(

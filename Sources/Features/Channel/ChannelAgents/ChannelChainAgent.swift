@@ -21,7 +21,7 @@ package struct ChannelChainAgent: Sendable {
         scheduler = CallScheduler(key: settings.key, proxy: contracts.proxy)
     }
 
-    package var problems: [String] { scheduler.problems }
+    package var problems: [InclusionObstacle] { scheduler.problems }
     package var isSending: Bool { scheduler.isSending }
 
     /// How many blocks may pass before the node must read the chain again. Nil if only a transaction can give it a deadline.

@@ -166,7 +166,7 @@ package actor ChannelHost {
     private var heldLocks: [HashLock] { node.heldLocks }
     private var awaitsBalance: Bool { api.awaitsBalance }
 
-    private func report(_ problems: [String]) { api.problems = problems }
+    private func report(_ problems: [InclusionObstacle]) { api.problems = problems }
     private func warn(_ text: String) { api.warn(text) }
 
     private func observe(_ facts: ChainFacts, readSince began: ContinuousClock.Instant, gasSpent: UInt256) -> [DueCall]

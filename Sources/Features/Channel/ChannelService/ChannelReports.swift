@@ -1,4 +1,5 @@
 import Chain
+import ChainAccess
 import ChannelAgents
 import JSON
 import NIOHTTP1
@@ -130,7 +131,7 @@ struct ChannelReports {
             isProtected: node.isProtected(channel).map { $0 || chain?.state == .settled })
     }
 
-    func status(of node: ChannelNode, gasSpent: UInt256, problems: [String]) -> ChannelStatus {
+    func status(of node: ChannelNode, gasSpent: UInt256, problems: [InclusionObstacle]) -> ChannelStatus {
         let (book, settings) = (node.book, node.book.settings)
         let payments = latest.reversed().lazy.filter { $0.event.kind == .paymentSucceeded }.prefix(Self.paymentsShown)
         return ChannelStatus(
@@ -150,11 +151,11 @@ struct ChannelReports {
         return closed.map { book.facts.now.blocks(until: $0.settleableAt) }.max() ?? 0
     }
 
-    private func findings(of book: ChannelBook, blockedBy problems: [String]) -> [ServiceFinding] {
+    private func findings(of book: ChannelBook, blockedBy problems: [InclusionObstacle]) -> [ServiceFinding] {
         let found: [ServiceFinding] = findings(of: book)
         // That finding names the cause more precisely.
         if found.contains(where: { $0.code == "channel.depositUnfunded" }) { return found }
-        return found + ServiceKind.channel.findings(blockedBy: problems, account: book.settings.account)
+        return found + ServiceKind.channel.findings(blockedBy: problems)
     }
 
     private func findings(of book: ChannelBook) -> [ServiceFinding] {
@@ -188,6 +189,13 @@ struct ChannelReports {
                     "Start all nodes on its route, or advance the chain's clock and height again.")
             }
             let shortfall: UInt256 = book.shortfall(of: index)
+            if !shortfall.isZero, shortfall == book.channels[index].forfeited {
+                return ServiceFinding(
+                    "channel.underpaid",
+                    "\(partner) has taken back \(shortfall.formattedKLAY) that the node had counted as received",
+                    "The secret was not on chain before the lock expired. Close the channel, because \(partner) has cheated."
+                )
+            }
             if !shortfall.isZero {
                 return ServiceFinding(
                     "channel.underpaid",

@@ -1,3 +1,4 @@
+import ChainAccess
 import ChainClient
 import ChannelAgents
 import Configuration
@@ -18,7 +19,7 @@ struct ChannelServer {
     }
 
     var gasSpent: UInt256 = 0
-    var problems: [String] = []
+    var problems: [InclusionObstacle] = []
     var watchtowers: Set<Address> = []
     private let allowsFaults: Bool
     private var reports: ChannelReports

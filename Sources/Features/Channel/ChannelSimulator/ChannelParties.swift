@@ -78,7 +78,7 @@ package struct ChannelParties: Sendable {
 
     package var agents: [SimulatedAgentStatus] {
         network.members.filter { $0.node != nil }.map {
-            SimulatedAgentStatus(.channel, $0.account, problem: $0.agent.problems.first)
+            SimulatedAgentStatus(.channel, $0.account, problem: $0.agent.problems.first?.message)
         }
     }
 

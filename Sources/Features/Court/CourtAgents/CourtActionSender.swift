@@ -34,17 +34,19 @@ struct CourtActionSender: Sendable {
         private(set) var count = 0
         private(set) var lastHeight: Height?
         /// The latest warning, once the action has failed too often for a lost race.
-        private(set) var problem: String?
+        private(set) var problem: InclusionObstacle?
         private static let racesMax: Int = 3
         /// The failures that the action itself caused, unlike a full pool or a rollback.
         var rejections = 0
 
         mutating func add(
-            _ reason: String, to action: CourtAction, at height: Height, _ events: inout [CourtAgentEvent]
+            _ reason: InclusionObstacle, to action: CourtAction, at height: Height, _ events: inout [CourtAgentEvent]
         ) {
             (count, lastHeight) = (count + 1, height)
-            if count > Self.racesMax { problem = "could not \(action.wording.goal): \(reason)" }
-            if count.nonzeroBitCount == 1 { events.append(.warning("could not \(action.wording.goal): \(reason)")) }
+            var failure: InclusionObstacle = reason
+            failure.message = "could not \(action.wording.goal): \(reason.message)"
+            if count > Self.racesMax { problem = failure }
+            if count.nonzeroBitCount == 1 { events.append(.warning(failure.message)) }
         }
     }
 
@@ -72,7 +74,10 @@ struct CourtActionSender: Sendable {
         sender = TransactionSender(key: settings.key, ownsAccount: settings.onlyTasks == nil)
     }
 
-    var problem: String? { sender.obstacle ?? failures.values.compactMap(\.problem).min() }
+    var problem: InclusionObstacle? {
+        sender.obstacle ?? failures.values.compactMap(\.problem).min { $0.description < $1.description }
+    }
+
     var isIdle: Bool { submissions.isEmpty }
 
     func isPending(_ subject: CourtAction.Subject) -> Bool { submissions.contains { $0.action.subject == subject } }
@@ -102,17 +107,15 @@ struct CourtActionSender: Sendable {
             }
             submissions.removeAll { $0.id == submission.id }
             let action = submission.action
-            guard case .included(let receipt) = result else {
-                fail(action, result.failure ?? "", isRejection: false, at: height, &events)
-                continue
-            }
-            if receipt.succeeded {
+            if case .included(let receipt) = result, receipt.succeeded {
                 let cost = "block \(receipt.height), \(receipt.gasUsed.grouped) gas"
                 events.append(.progress("\(action.wording.report) (\(cost))"))
                 return action
             }
-            let reason = "transaction \(receipt.transaction) reverted, possibly because another account acted first"
-            fail(action, reason, isRejection: true, at: height, &events)
+            guard var reason = InclusionObstacle(result, of: sender.account) else { continue }
+            let hasReverted: Bool = reason.cause == .reverts
+            if hasReverted { reason.message += ", possibly because another account acted first" }
+            fail(action, reason, isRejection: hasReverted, at: height, &events)
         }
         return nil
     }
@@ -124,12 +127,14 @@ struct CourtActionSender: Sendable {
                 submissions[index].waits.lastHeight != height
             else { continue }
             let action = submissions[index].action
-            submissions[index].waits.add(pending.waitReason.description, to: action, at: height, &events)
+            submissions[index].waits.add(
+                InclusionObstacle(.other, pending.waitReason.description), to: action, at: height, &events)
         }
     }
 
     private mutating func fail(
-        _ action: CourtAction, _ reason: String, isRejection: Bool, at height: Height, _ events: inout [CourtAgentEvent]
+        _ action: CourtAction, _ reason: InclusionObstacle, isRejection: Bool, at height: Height,
+        _ events: inout [CourtAgentEvent]
     ) {
         if isRejection { failures[action.subject, default: Failures()].rejections += 1 }
         failures[action.subject, default: Failures()].add(reason, to: action, at: height, &events)
@@ -179,7 +184,8 @@ struct CourtActionSender: Sendable {
             } catch {
                 // An action that is rejected must not hold up the others.
                 guard !error.isUnavailable else { throw error }
-                fail(action, error.description, isRejection: !error.isTemporary, at: head.height, &events)
+                fail(
+                    action, .init(error, of: sender.account), isRejection: !error.isTemporary, at: head.height, &events)
             }
         }
         for (action, gas) in estimated {
@@ -189,7 +195,8 @@ struct CourtActionSender: Sendable {
                 hasSent = true
             } catch {
                 guard !error.isUnavailable else { throw error }
-                fail(action, error.description, isRejection: !error.isTemporary, at: head.height, &events)
+                fail(
+                    action, .init(error, of: sender.account), isRejection: !error.isTemporary, at: head.height, &events)
             }
         }
     }

@@ -39,6 +39,12 @@ package struct CourtAgent: Sendable {
         solver = settings.solving.map { TaskSolver(settings, $0, market: market, jobs: jobs) }
     }
 
+    /// The claims that it has found to be false since the last call.
+    package mutating func takeFalseClaims() -> [FalseClaim] {
+        defer { disputes.falseClaims = [] }
+        return disputes.falseClaims
+    }
+
     /// Whether a move is being computed. The next step should then come soon.
     package var isComputingMove: Bool { disputes.isComputing }
 
@@ -154,5 +160,5 @@ package enum CourtAgentEvent: Hashable, Sendable {
 
 extension CourtAgent {
     /// Why it cannot make a move that is due.
-    package var problem: String? { actions.problem }
+    package var problem: InclusionObstacle? { actions.problem }
 }

@@ -46,7 +46,10 @@ struct DisputeTracker: Sendable {
     /// Open moves against which the agent has placed a deposit. Otherwise a cheater would repeat a refuted report.
     private var answered: Set<UInt64> = []
     private var schedule = FallbackSchedule()
+    /// The latest ones that nobody has taken from here yet.
+    var falseClaims: [FalseClaim] = []
 
+    private static let falseClaimsMax: Int = 64
     /// Jobs with the same step budget that check new claims at once.
     private static let checksMax = 2
     /// A check that needs more steps queues again with four times the budget, behind all smaller ones. So claims about
@@ -164,6 +167,12 @@ struct DisputeTracker: Sendable {
             guard let outcome = entry.job.poll()?.value else { continue }
             let root = entry.root
             running.removeAll { $0.root == root }
+            // Also if the claim has been decided meanwhile.
+            if case .checked(isCorrect: false, _) = outcome, settings.solving == nil, analyses[root]?.replies == nil,
+                let claim = analyses[root]?.checker?.claim
+            {
+                falseClaims = (falseClaims + [FalseClaim(root, claim)]).suffix(Self.falseClaimsMax)
+            }
             guard var analysis = analyses[root], disputes.contains(where: { $0.root == root }) else {
                 analyses[root] = nil
                 continue
@@ -206,7 +215,7 @@ private final class ClaimChecker: Sendable {
         case checked(isCorrect: Bool, DisputeTracker.Replies)
     }
 
-    private let claim: CourtMove
+    let claim: CourtMove
     private let settings: CourtAgentSettings
     private let state: Mutex<(run: Computation, finding: Computation.Finding)>
 

@@ -1,5 +1,7 @@
 import Chain
+import ChainAccess
 import ChainClient
+import Configuration
 import CourtContracts
 import Health
 import NodeHost
@@ -17,9 +19,10 @@ package final class CourtActivity: Sendable {
     let node: NodeContext
     let follower: ChainFollower = ChainFollower()
     /// Why the challenger cannot make a move that is due.
-    let problem: Mutex<String?> = Mutex(nil)
+    let problem: Mutex<InclusionObstacle?> = Mutex(nil)
+    let falseClaims: FalseClaims
 
-    init(node: NodeContext) { self.node = node }
+    init(node: NodeContext) { (self.node, falseClaims) = (node, FalseClaims(in: node.settings.dataDirectory)) }
 
     /// Nil if the store cannot be read. The challenger then uses JSON-RPC, which reports the error.
     var mark: Mark? {

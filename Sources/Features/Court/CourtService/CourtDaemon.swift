@@ -49,6 +49,11 @@ package struct CourtDaemon: Sendable {
             if let mark, mark == idleAt { return idle }
             let (events, failure) = await agent.step(on: chain)
             activity?.problem.withLock { [problem = agent.problem] in $0 = problem }
+            for claim in agent.takeFalseClaims() {
+                do { try await activity?.falseClaims.add(claim, on: chain) } catch {
+                    warn("cannot record that claim \(claim.id) is false: \(error.readableDescription)")
+                }
+            }
             for event in events {
                 let line = event.text(node: chain.address.endpoint.description)
                 if case .warning = event { warn(line) } else { log(line) }

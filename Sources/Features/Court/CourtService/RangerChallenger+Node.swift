@@ -34,8 +34,13 @@ extension RangerChallenger {
         }
         guard node.settings.role == .ranger, node.settings.rangersChallenge != .never else { return result }
         result.agents = [{ await run(in: node, activity) }]
+        let chain: ChainClient = .init([RPCAddress(node.settings.rpc)], chainID: node.chain.rules.chainID)
         result.healthChecks = { _ in
-            HealthCheck.agent("challenger", of: node.settings.name, blockedBy: activity.problem.withLock { $0 })
+            let claims: [HealthCheck] = await activity.falseClaims.healthChecks(on: chain)
+            guard let problem = activity.problem.withLock({ $0 }) else { return claims }
+            return claims + [
+                .agent("challenger", of: node.settings.name, blockedBy: problem.message, advice: problem.advice)
+            ]
         }
         result.agentReport = { request in
             guard request.target(on: node.chain.rules.chainID) != nil, activity.hasMoves else {

@@ -128,7 +128,7 @@ package struct CourtParties: Sendable {
 
     package var challengers: [SimulatedAgentStatus] {
         parties.filter { $0.settings.solving == nil }.compactMap { party in
-            party.agent.map { SimulatedAgentStatus(.challenger, party.settings.account, problem: $0.problem) }
+            party.agent.map { SimulatedAgentStatus(.challenger, party.settings.account, problem: $0.problem?.message) }
         }
     }
 

@@ -1,6 +1,6 @@
 import Calls
 public import Chain
-import ChainAccess
+public import ChainAccess
 public import Crypto
 public import EVM
 import EconomyContracts
@@ -43,7 +43,7 @@ public struct StakingAgent: Sendable {
     /// The last offer that was too low to replace the pool's transaction with the same nonce.
     private var outbid: (nonce: UInt64, fees: FeeOffer)?
 
-    private var shortage: String?
+    private var shortage: InclusionObstacle?
     /// How many transactions in a row have had to be replaced.
     private var lateCount: Int = 0
 
@@ -66,8 +66,9 @@ public struct StakingAgent: Sendable {
     public var address: Address { key.address }
 
     /// Why it cannot send its transactions.
-    public var problem: String? {
-        shortage ?? (lateCount < 2 ? nil : "no block has included the last \(lateCount) transactions of \(address)")
+    public var problem: InclusionObstacle? {
+        guard shortage == nil, lateCount >= 2 else { return shortage }
+        return InclusionObstacle(.other, "no block has included the last \(lateCount) transactions of \(address)")
     }
 
     /// Takes up a fault that the node knows of. A ranger claims it. A validator looks for its own drill block in the

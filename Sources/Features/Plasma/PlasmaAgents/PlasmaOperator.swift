@@ -63,7 +63,7 @@ package struct PlasmaOperator: Sendable {
     }
 
     package var hasReadChain: Bool { head != nil }
-    package var problems: [String] { scheduler.problems }
+    package var problems: [InclusionObstacle] { scheduler.problems }
     package var isSending: Bool { scheduler.isSending }
     package var coinCount: Int { deposits.count }
     package var queuedCount: Int { queue.count }

@@ -46,7 +46,7 @@ package struct PlasmaWallet: Sendable {
 
     package var hasReadChain: Bool { book.ledger.head != nil }
 
-    package var problems: [String] { scheduler.problems }
+    package var problems: [InclusionObstacle] { scheduler.problems }
     package var isSending: Bool { scheduler.isSending }
 
     /// Whether it waits for the operator or another wallet, of which no block tells.

@@ -54,7 +54,7 @@ struct OperatorRole: PlasmaRole {
 
     var findings: [ServiceFinding] {
         guard agent.hasLostStore else {
-            return ServiceKind.plasma.findings(blockedBy: agent.problems, account: agent.contract.operatorAccount)
+            return ServiceKind.plasma.findings(blockedBy: agent.problems)
         }
         return [
             ServiceFinding(

@@ -41,7 +41,7 @@ struct WalletRole: PlasmaRole {
     var details: WalletStatus { reports.status(of: wallet) }
     var findings: [ServiceFinding] {
         reports.findings(of: wallet)
-            + ServiceKind.plasma.findings(blockedBy: wallet.problems, account: wallet.book.account)
+            + ServiceKind.plasma.findings(blockedBy: wallet.problems)
     }
 
     mutating func step(on chain: ChainClient) async throws -> [String] {

@@ -98,10 +98,10 @@ package struct SimulatedPlasmaNodes: Sendable {
     }
 
     package var agents: [SimulatedAgentStatus] {
-        let all: [(AccountKey, [String]?)] =
+        let all: [(AccountKey, [InclusionObstacle]?)] =
             wallets.map { ($0.key, $0.node?.problems) } + [(operatorHost.key, operatorHost.node?.problems)]
         return all.compactMap { key, problems in
-            problems.map { SimulatedAgentStatus(.plasma, key.address, problem: $0.first) }
+            problems.map { SimulatedAgentStatus(.plasma, key.address, problem: $0.first?.message) }
         }
     }
 

@@ -53,7 +53,7 @@ extension Feature {
                 let status = try? await shards.ask(ShardAPI.status())
             else { return [] }
             let overview = ShardOverview(status, in: shards)
-            return [overview.headline] + overview.table
+            return [overview.headline] + overview.table + (await shards.conductLines())
         }
         feature.load = { network, options in
             guard let shards = try ShardNetwork(around: network) else { return nil }

@@ -36,6 +36,18 @@ struct ShardNetwork: Sendable {
         self = network
     }
 
+    /// What is injected into each shard, and what its rangers have observed of its validators.
+    func conductLines() async -> [String] {
+        // The health checks report a shard that cannot be opened.
+        let asked: [(String, Task<[String], Never>)] = rules.numbers.map(NetworkFolder.name(ofShard:)).compactMap {
+            name in
+            (try? root.descendant(name)).map { shard in (name, Task { await ChainCondition(of: shard).conductLines }) }
+        }
+        var lines: [String] = []
+        for (name, task) in asked { lines += await task.value.map { "\(name): \($0)" } }
+        return lines
+    }
+
     /// The root chain's directory, for what needs files or processes.
     func directory() throws(TestnetError) -> LocalNetwork {
         if let local = root.local { return local }

@@ -38,8 +38,14 @@ public final class SettingTable: Sendable {
         "idlePeriod", .optional(.duration), default: nil, shownAs: #"the block time, at least `"1s"`"#,
         traits: [.rootOnly],
         """
-        How long to wait before producing an empty block if no transaction is pending. If this exceeds 10 seconds \
-        and the block time is 0, `up` returns without waiting for a block
+        Like `emptyBlockPeriod`, but only with a block time of 0
+        """)
+
+    public let emptyBlockPeriod: NodeSetting<Duration?> = .init(
+        "emptyBlockPeriod", .optional(.duration), default: nil, shownAs: "none", traits: [.rootOnly],
+        """
+        How long to wait before producing an empty block. A block with transactions still follows the block time. If this \
+        exceeds 10 seconds, `up` returns without waiting for a block
         """)
 
     public let basePort: NetworkSetting<Int> = .init(

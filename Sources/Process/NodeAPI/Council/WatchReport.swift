@@ -20,6 +20,9 @@ public struct WatchReport: Sendable {
     package var disturbances: [ActiveDisturbance] = []
     package var tokenFingerprint: Bytes?
     package var ignoredFault: StopReport?
+    /// Earlier releases do not report it.
+    package var genesisHash: Hash32?
+    package var refusals: [PeerRefusal] = []
     /// For the node's own health check; it is not in the document.
     package var isFetchingBlobs: Bool = false
     /// The node's Unix time, including an injected skew. It is for the metrics, and is not in the document.
@@ -60,6 +63,10 @@ public struct WatchReport: Sendable {
         fields.optional(
             "ignoredFault", \.ignoredFault, StopReport.format,
             "A block that is proven invalid, and that this validator builds on because it has colluded in sealing it.")
+        fields.optional("genesisHash", \.genesisHash, .hash)
+        fields.sparse(
+            "refusals", \.refusals, .array(PeerRefusal.format),
+            "The peers that have refused this node's last attempt to connect.")
     }
 
     private static let disturbanceFormat: JSONFormat<ActiveDisturbance> = .object("Disturbance", blank: .init(.fault)) {
@@ -97,6 +104,20 @@ extension HeightView {
         blocksLackingBlobs = status.unavailableBlobs.map { ($0.height, $0.block) }
         halt = status.stopped.map { ($0.lastGoodHeight, $0.cause == .fork, $0.reason) }
         setInability(hasFailed: status.haltedBecause != nil, hasLostVotes: status.silentThrough != nil)
+    }
+}
+
+package struct PeerRefusal: Hashable, JSONDocument {
+    package var peer: String
+    package var reason: String
+
+    package init(peer: String, reason: String) { (self.peer, self.reason) = (peer, reason) }
+
+    package var text: String { "\(peer) refuses the connection: \(reason)" }
+
+    package static let format: JSONFormat<Self> = .object("PeerRefusal", blank: .init(peer: "", reason: "")) { fields in
+        fields.required("peer", \.peer, .string, "Its host and port.")
+        fields.required("reason", \.reason, .string)
     }
 }
 

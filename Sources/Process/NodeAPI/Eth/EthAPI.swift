@@ -114,7 +114,6 @@ package enum EthAPI {
         DebugMethod.txpool_contentFrom, "Returns one sender's transactions in the pool, by nonce.",
         .required("address", .addressArgument), result: "object",
         .field("queued", .dictionary(.string, RPCTransaction.format)))
-
 }
 
 // Views of a block. The result is nil if the node does not have the block.

@@ -149,3 +149,24 @@ extension JSONFormat where Value: Sendable {
             write: { [key: format.write($0)] })
     }
 }
+
+extension EthAPI {
+    /// Reads the transaction with the lowest nonce from the result of `poolContentFrom`.
+    package static let firstPooled: JSONFormat<TransactionTerms?> = .partial("PoolContent", blank: nil) { fields in
+        for key in ["pending", "queued"] {
+            fields.computed(key, .dictionary(.string, pooledTerms)) { _ in
+                nil
+            } set: { (first: inout TransactionTerms?, all: [String: TransactionTerms]) in
+                first = (Array(all.values) + [first].compactMap(\.self)).min { $0.nonce < $1.nonce }
+            }
+        }
+    }
+
+    private static let pooledTerms: JSONFormat<TransactionTerms> = .partial("Transaction", blank: .init()) { fields in
+        fields.required("nonce", \.nonce, .quantity)
+        fields.required("gas", \.gasLimit, .quantity)
+        // The price of a pending transaction is its fee cap.
+        fields.required("gasPrice", \.feeCap, .quantity)
+        fields.defaulted("value", \.value, .quantity)
+    }
+}

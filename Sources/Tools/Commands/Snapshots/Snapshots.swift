@@ -56,6 +56,7 @@ struct Snapshots {
             throw TestnetError.operation(
                 "snapshot \(name) already exists", reason: "delete \(target) or choose another name")
         }
+        for chain in [folder] + folder.descendants.map(\.folder) { try LocalNetwork(chain).requireNodeDirectories() }
         let part = "\(place)/.\(name)"
         try remove(part)
         do {

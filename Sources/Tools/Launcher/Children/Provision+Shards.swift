@@ -60,6 +60,7 @@ extension Provision {
                 manifest.effectiveIdlePeriod > max(manifest.blockTime, .seconds(1)),
                 "shards need empty blocks, so leave out idlePeriod"
             ),
+            (manifest.emptyBlockPeriod != nil, "shards need empty blocks, so leave out emptyBlockPeriod"),
             (manifest.gasLimit < shardGasLimitMin, "shards need a gasLimit of at least \(shardGasLimitMin.grouped)"),
             (manifest.gasLimit > TestnetManifest.transactionGasMax, "shards need a gasLimit of at most 2^53"),
             (manifest.accountBalance >> 224 != 0, "accountBalance is too large for the shards' escrow"),

@@ -58,11 +58,14 @@ struct Ballot: Sendable {
             let height = try await head()
             if !new.isEmpty || lastVote == 0 { lastVote = height }
             voters += new
+            notice.senders = voters.isEmpty ? keys.keys.sorted() : voters.map(\.account)
             let last = lastVote + Height(try await members().count * Self.turnsMax)
             guard !patience.isOver("\(min(height, last)) \(voters.count)", at: .now) else {
+                let cause: String = notice.obstacle.map { ": \($0.message)" } ?? "; see `firetower status`"
                 throw .operation(
                     decision.complaint,
-                    reason: "no new block or vote within \(deadline.text); see \(network.command("status"))")
+                    reason: Invocation.pastable(
+                        "no new block or vote within \(deadline.text)\(cause)", in: network.location))
             }
             guard !Task.isCancelled else { throw .waitGivenUp }
             await notice.waitForChange()
@@ -152,9 +155,23 @@ struct Ballot: Sendable {
                 throw .operation(decision.complaint, reason: failure.description)
             }
         }
-        var voters = accepted.map { TransactionSender(key: $0, fees: fees) }
-        try await onChain { () throws(ChainError) in
-            for index in voters.indices { try await voters[index].submit(call, gasLimit: Self.gas, on: chain) }
+        return try await onChain { () throws(ChainError) in try await submit(call, by: accepted, fees: fees) }
+    }
+
+    private func submit(_ vote: ContractCall, by keys: [AccountKey], fees: FeePolicy) async throws(ChainError)
+        -> [TransactionSender]
+    {
+        var voters: [TransactionSender] = []
+        for key in keys {
+            var voter: TransactionSender = .init(key: key, fees: fees)
+            do throws(ChainError) { try await voter.submit(vote, gasLimit: Self.gas, on: chain) } catch {
+                // The balance suffices, but a vote that an earlier command left in the pool has reserved it.
+                guard error.rejection == .insufficientFunds,
+                    try await chain.nonce(of: key.address, at: .pending) > chain.nonce(of: key.address, at: .latest)
+                else { throw error }
+                continue
+            }
+            voters.append(voter)
         }
         return voters
     }

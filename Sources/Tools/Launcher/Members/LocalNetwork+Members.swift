@@ -20,7 +20,7 @@ extension LocalNetwork {
     {
         let count = role == .council ? record.council.count : record.rangers.count
         let countMax = role == .council ? TestnetManifest.councilMax : TestnetManifest.rangersMax
-        guard count < countMax, let example = record.nodes.first else {
+        guard count < countMax, let example = record.nodes.first(where: { !isLost($0) }) ?? record.nodes.first else {
             throw .operation(
                 "cannot add a node",
                 reason:
@@ -80,6 +80,7 @@ extension LocalNetwork {
     /// Adds `endpoint` to those that a node connects to at its next start, or takes it away. Running nodes learn of one
     /// another by themselves.
     private func setPeer(_ endpoint: Endpoint, of node: NodeRecord, isThere: Bool) throws(TestnetError) {
+        guard !isLost(node) else { return }
         let path = folder.configPath(of: node.name)
         try configured { () throws(ConfigurationError) in
             try NodeConfiguration.edit(file: path) { settings in

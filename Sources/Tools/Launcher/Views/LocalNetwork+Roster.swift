@@ -31,7 +31,11 @@ extension LocalNetwork {
         for (index, listed) in roster.chains.enumerated() {
             let chain: LocalNetwork = try chain(at: listed.path)
             roster.chains[index].links = LinkState(try chain.linkFaults())
-            for name in listed.record.nodes.map(\.name) + listed.services.map(\.name) {
+            for node in listed.record.nodes {
+                roster.chains[index].presence[node.name] = (listed.path == location.child ? self : chain)
+                    .launcherPresence(of: node)
+            }
+            for name in listed.services.map(\.name) {
                 roster.chains[index].presence[name] = NodeProcess(name, in: chain.folder).presence
             }
         }
@@ -45,7 +49,8 @@ extension LocalNetwork {
         }
         return ChainRoster(
             path: location.child, record: record, rules: try rules(), idlePeriod: try blockIntervalMax(),
-            hasParent: hasParent, services: services, relayers: hasParent ? relayers.map(\.node.name) : [])
+            hasEmptyBlockPeriod: try skipsEmptyBlocks() && record.blockTime > .zero, hasParent: hasParent,
+            services: services, relayers: hasParent ? relayers.map(\.node.name) : [])
     }
 
     /// Gives each node of the tree its copy of the roster, so that it needs no other node's files.
@@ -71,7 +76,10 @@ extension LocalNetwork {
 
     /// This network as it runs: under the launcher, or under a supervisor, whose nodes have to be asked.
     package func observed() async throws(TestnetError) -> any NetworkView {
-        guard await isSupervised() else { return self }
+        guard await isSupervised() else {
+            await refresh()
+            return self
+        }
         let direct: RemoteNetwork = try unobserved()
         try await direct.refresh()
         let reached: [NodeRecord] = direct.reachableNodes

@@ -16,7 +16,12 @@ extension LocalNetwork: NetworkView {
     /// Nodes on other hosts leave no process id, and count as running. `observed()` asks them.
     package func presence(of node: NodeRecord) -> NodePresence {
         guard record.hosts == nil else { return .running }
-        return preparedSupervisor == nil ? process(node).presence : .unreachable
+        return preparedSupervisor == nil ? launcherPresence(of: node) : .unreachable
+    }
+
+    func launcherPresence(of node: NodeRecord) -> NodePresence {
+        let presence: NodePresence = process(node).presence
+        return presence == .stopped && handStarted.contains(node) ? .running : presence
     }
 
     package func address(of node: NodeRecord) -> RPCAddress {
@@ -24,7 +29,7 @@ extension LocalNetwork: NetworkView {
     }
 
     /// Process ids and files are read at each use.
-    package func refresh() {}
+    package func refresh() async { if record.hosts == nil { await handStarted.refresh(in: self) } }
 
     package var hasParent: Bool { parentNode != nil }
 

@@ -31,6 +31,7 @@ package struct ChainRoster: JSONDocument {
     package var record: NetworkRecord = .blank
     package var rules: ChainRules = .defaults
     package var idlePeriod: Duration = .zero
+    package var hasEmptyBlockPeriod: Bool = false
     package var hasParent: Bool = false
     package var services: [ServiceRecord] = []
     /// The names of the nodes that relay to the parent chain.
@@ -48,6 +49,8 @@ package struct ChainRoster: JSONDocument {
         fields.required("blockTime", \.record.blockTime, .duration)
         fields.required("rules", \.rules, .chainRules)
         fields.required("idlePeriod", \.idlePeriod, .duration)
+        fields.sparse(
+            "hasEmptyBlockPeriod", \.hasEmptyBlockPeriod, .bool, "Whether that period applies beside a block time.")
         fields.required("hasParent", \.hasParent, .bool)
         fields.required(
             "nodes", \.record.nodes, .array(NodeRecord.format).requiring("at least one node") { !$0.isEmpty })

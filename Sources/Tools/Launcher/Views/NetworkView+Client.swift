@@ -19,11 +19,11 @@ extension NetworkView {
         var options = ChainClient.Options()
         options.timeout = timeout
         let lastReport = Mutex<ContinuousClock.Instant?>(nil)
-        options.reportWait = { line in
+        options.reportWait = { [location] line in
             lastReport.withLock { last in
                 if let last, .now - last < Self.waitReportGap { return }
                 last = .now
-                Console.complain(line + "\n")
+                Console.complain(Invocation.pastable(line, in: location) + "\n")
             }
         }
         options.routeToAncestor = { route(toAncestor: $0) }
@@ -61,8 +61,8 @@ extension NetworkView {
         let network = (try? chain(at: location.child)) ?? self
         let reader = StatusReader(network)
         defer { reader.close() }
-        let condition = ChainCondition(await reader.read(), in: ChainSurroundings(network))
-        return condition.goesOn ? nil : "\(condition.text) See \(command("status"))"
+        let condition = ChainCondition(await reader.read(), in: ChainSurroundings(network).withoutPaths)
+        return condition.goesOn ? nil : "\(condition.text) See `firetower status`"
     }
 }
 

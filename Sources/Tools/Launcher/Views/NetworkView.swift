@@ -25,6 +25,8 @@ package protocol NetworkView: Sendable {
     var hasParent: Bool { get }
     /// The longest time between two blocks of a healthy council.
     func blockIntervalMax() throws(TestnetError) -> Duration
+    /// Whether that time applies, and not the block time, while no transaction is pending.
+    func skipsEmptyBlocks() throws(TestnetError) -> Bool
     func rules() throws(TestnetError) -> ChainRules
     /// The whole genesis, which may be large.
     func loadGenesis() async throws(TestnetError) -> Genesis

@@ -75,7 +75,7 @@ enum PresenceProbe: Sendable {
     private var peers: [Address] { if case .responded(let peers, _) = self { peers } else { [] } }
     private var links: LinkState? { if case .responded(_, let links) = self { links } else { nil } }
 
-    private static func ask(_ node: NodeRecord, at address: RPCAddress) async -> PresenceProbe {
+    static func ask(_ node: NodeRecord, at address: RPCAddress) async -> PresenceProbe {
         let position: RPCRequest<PositionReport> = CoordinationAPI.position(nil)
         let links: RPCRequest<LinkState> = RosterAPI.links()
         do throws(RPCClientError) {

@@ -146,6 +146,7 @@ package struct RemoteNetwork: NetworkView {
 
     package var hasParent: Bool { opened.hasParent }
     package func blockIntervalMax() -> Duration { opened.idlePeriod }
+    package func skipsEmptyBlocks() -> Bool { opened.hasEmptyBlockPeriod || record.blockTime == .zero }
     package func rules() -> ChainRules { opened.rules }
 
     package func loadGenesis() async throws(TestnetError) -> Genesis {

@@ -1,3 +1,4 @@
+import ChainAccess
 import EconomyAgents
 package import Primitives
 
@@ -26,7 +27,7 @@ package struct SimulatedAgentStatus: Sendable {
 extension World {
     package var stakingAgents: [SimulatedAgentStatus] {
         machines.lazy.filter(\.isOn).compactMap(\.stakingAgent).map {
-            SimulatedAgentStatus(.staking, $0.address, problem: $0.problem)
+            SimulatedAgentStatus(.staking, $0.address, problem: $0.problem?.message)
         }
     }
 }
