@@ -184,16 +184,30 @@ struct ChannelFaultRun {
             let isNew: Bool = event?.id ?? 0 > known || count(in: status) > count(in: before[witness])
             return isNew ? event?.message : nil
         }
-        let status = try await fleet.wait(
-            for: "\(witness) to notice", at: fleet.node(witness), ChannelAPI.status(), through: fleet.settlementTime()
-        ) {
-            notice(in: $0) != nil
+        var text: String?
+        try await fleet.wait(for: "\(witness) to notice", at: fleet.node(witness), through: fleet.settlementTime()) {
+            text = notice(in: try ChannelAPI.status().value(of: $0))
+            return try await text != nil ? true : hasCulpritCollected()
+        }
+        if text == nil {
+            let cause: String? = await fleet.view.chainClient().obstacle(for: [try fleet.node(witness).account()])?
+                .message
+            text = "no transaction of \(witness) was included before the deadline" + (cause.map { ": \($0)" } ?? "")
         }
         try await restore()
         let after = try await statuses()
         let costs = before.keys.sorted().compactMap { name in after[name].map { cost(to: name, after: $0) } }
         return ChannelFaultOutcome(
-            fault: fault, culprit: culprit, noticedBy: witness, notice: notice(in: status) ?? "", costs: costs)
+            fault: fault, culprit: culprit, noticedBy: witness, notice: text ?? "", costs: costs)
+    }
+
+    /// Whether the deadline for the honest side has passed, and the culprit has taken the money.
+    private func hasCulpritCollected() async throws -> Bool {
+        guard fault == .oldBalance || fault == .withholdSecret else { return false }
+        let name: String = fault == .oldBalance ? payer : target
+        let channel: ChannelReport? = try await fleet.client(name).request(ChannelAPI.status()).channel(with: hub)
+        if fault == .oldBalance { return channel?.state == .settled }
+        return channel?.shortfall ?? 0 > before[target]?.channel(with: hub)?.shortfall ?? 0
     }
 
     private func watchtower(of client: String) throws -> String {
@@ -210,7 +224,11 @@ struct ChannelFaultRun {
         case .oldBalance:
             _ = try await fleet.waitUntilSettled(payer, hub)
             try await fleet.start([fleet.node(hub)])
-            try await fleet.waitUntilUnwrapped(hub)
+            // The hub has to read the settlement before its result is known.
+            _ = try await fleet.waitUntilSettled(hub, payer)
+            if await fleet.view.chainClient().obstacle(for: [try fleet.node(hub).account()])?.cause != .censored {
+                try await fleet.waitUntilUnwrapped(hub)
+            }
         case .withholdSecret: try await arm(hub, .none)
         case .disappear: try await fleet.start([fleet.node(hub)])
         case .jam: break

@@ -5,8 +5,10 @@ import Configuration
 import CourtAgents
 import CourtContracts
 import CourtService
+import Health
 import JSON
 import Launcher
+import NodeHost
 import Primitives
 import Wasm
 
@@ -86,6 +88,8 @@ struct TaskPostCommand: AsyncParsableCommand {
     var wait: DurationArgument?
     @Flag(help: "Run a solver and a challenger for this task, on spare development accounts, and wait for the result.")
     var solve = false
+    @Flag(help: "Exit with 1 if a ranger knows that the final result is false. Otherwise that is only a warning.")
+    var failIfFalse: Bool = false
     @OptionGroup var output: ResultFormatOptions
     @Flag(help: "Print the task as JSON.")
     var json = false
@@ -107,13 +111,32 @@ struct TaskPostCommand: AsyncParsableCommand {
 
     func run() async throws {
         let (task, problem) = try await answering { try await post() }
-        if json { sayJSON(task.json) }
+        let isFalse: Bool = try await answering { try await isKnownFalse(task) }
+        if json { sayJSON(isFalse ? task.json.setting(["knownFalse": true]) : task.json) }
+        if isFalse {
+            Console.complain(
+                "warning: a ranger knows that this result is false, but its challenge was not included in time\n")
+            if failIfFalse { throw ExitCode.failure }
+        }
         guard let timeout, task.result?.status != 0 else { return }
         if task.result == nil {
             Console.complain("\(problem ?? "no result within \(timeout.text)"): \(task.summary())\n")
         }
         throw ExitCode.failure
     }
+
+    private func isKnownFalse(_ task: MarketTask) async throws -> Bool {
+        guard task.result != nil else { return false }
+        let asked: [Task<HealthReport?, Never>] = try await chain.place.nodes().map { node in
+            // A node that does not respond has nothing to say about the result.
+            Task { try? await RPCClient(node, timeout: Self.healthTimeout).nodeHealth() }
+        }
+        var findings: [HealthFinding] = []
+        for report in asked { findings += await report.value?.findings ?? [] }
+        return findings.contains { $0.code == .falseResult && $0.subject == FalseClaim.subject(task.claim) }
+    }
+
+    private static let healthTimeout: Duration = .seconds(5)
 
     /// - Returns: The latest state of the task, and the reason if the wait ended early without a result.
     private func post() async throws -> (task: MarketTask, problem: String?) {

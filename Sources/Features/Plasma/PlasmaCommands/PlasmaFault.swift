@@ -43,7 +43,8 @@ struct PlasmaFaultOutcome: Sendable {
 struct PlasmaFaultRun {
     private let fleet: PlasmaFleet
     private let fault: PlasmaFault
-    private let thief, victim: ServiceFolder
+    private let thief: ServiceFolder
+    let victim: ServiceFolder
     private let key: AccountKey
     private let contract: PlasmaContract
     private let chain: ChainClient
@@ -156,9 +157,38 @@ struct PlasmaFaultRun {
         attempts.append("\(refusal): transaction \(receipt.transaction.short) reverted")
     }
 
-    private func waitForCoin(_ what: String, until condition: (CoinReport) -> Bool) async throws {
-        try await fleet.wait(for: what, at: victim, WalletAPI.coin(coin), through: fleet.exitTime()) {
-            $0.history.map { condition($0.coin) } ?? false
+    /// Waits until the victim's coin satisfies the condition, and meanwhile lets the thief collect if it can.
+    ///
+    /// - Returns: The coin at that time.
+    @discardableResult
+    private func waitForCoin(_ what: String, until condition: (CoinReport) -> Bool) async throws -> CoinReport? {
+        var (found, triedAt): (CoinReport?, Height?) = (nil, nil)
+        let call: RouteCall = WalletAPI.coin(coin)
+        try await fleet.wait(for: what, at: victim, path: call.path, through: fleet.exitTime()) { response in
+            found = try call.value(of: response).history?.coin
+            guard let found else { return false }
+            if condition(found) { return true }
+            if found.exit != nil, found.exit?.challenger == nil, case let height = try await chain.height(),
+                height != triedAt
+            {
+                triedAt = height
+                try await collect()
+            }
+            return false
+        }
+        return found
+    }
+
+    /// Finishes the thief's exit, if its challenge period has ended.
+    private func collect() async throws(ChainError) {
+        guard fault != .withheldBlock else { return }
+        let finish: ContractCall = .init(PlasmaABI.finishExit, coin, to: contract.address)
+        do throws(ChainError) {
+            try await chain.tryOut(finish, from: key.address)
+            // A challenge may still get into the block first.
+            _ = try await chain.include(finish, from: key, gasLimit: Self.attemptGas)
+        } catch {
+            guard error.rejection == .reverted else { throw error }
         }
     }
 
@@ -172,8 +202,9 @@ struct PlasmaFaultRun {
                 return notice != nil
             }
         }
-        if let ownSpend {
-            try await waitForCoin("the challenge") { $0.exit?.challenger != nil }
+        if let ownSpend,
+            try await waitForCoin("the challenge", until: { $0.exit.map { $0.challenger != nil } ?? true })?.exit != nil
+        {
             let cancel = ABIMethod<CoinID, Void>.nonpayable("cancelExit", "coin")
             try await attempt(
                 ContractCall(cancel, coin, to: contract.address), by: key, "the contract has no way to cancel an exit")
@@ -222,6 +253,11 @@ struct PlasmaFaultRun {
             let status: CoinStatus = try await ServiceClient(victim).request(WalletAPI.coin(coin)).status
             lines.append(status == .owned ? "\(victim.name) still owns the coin" : "the coin is \(status.rawValue)")
             isStopped = isStopped && status == .owned
+        } else if !isStopped {
+            let cause: String? = await chain.obstacle(for: [owner])?.message
+            lines.append(
+                "\(victim.name) has lost the coin, because no challenge was included in time"
+                    + (cause.map { ": \($0)" } ?? ""))
         }
         return PlasmaFaultOutcome(
             fault: fault, coin: coin, noticedBy: notice == nil ? "contract" : victim.name, lines: lines,

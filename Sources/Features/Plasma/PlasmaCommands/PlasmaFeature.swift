@@ -1,5 +1,6 @@
 package import Commands
 import Configuration
+import FaultCatalog
 import JSON
 import LabRunner
 import Launcher
@@ -8,6 +9,7 @@ import PlasmaService
 import PlasmaSimulator
 import Primitives
 import Scenarios
+import ServiceHost
 import Simulator
 
 extension Feature {
@@ -28,7 +30,7 @@ extension Feature {
             }
         }
         feature.scenarioActions = [PlasmaFaultAction.self]
-        feature.scenarioConditions = [NoCoinLossCondition.self]
+        feature.scenarioConditions = [NoCoinLossCondition.self, CoinLossCondition.self]
         feature.addDashboardFiles()
         feature.dashboardCommands = [
             "plasma up", "plasma pay NODE NODE KLAY", "plasma inject FAULT", "plasma deposit NODE KLAY",
@@ -46,20 +48,38 @@ struct PlasmaFaultAction: ScenarioAction {
     static let name = "plasma-fault"
 
     private let fault: PlasmaFault
+    /// The validators that leave the victim's transactions out of their blocks meanwhile.
+    private let censors: [String]
 
     static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
-        .init(.required("fault", JSONFormat<PlasmaFault>.choice)) { Self(fault: $0) }
+        let validator: JSONFormat<String> = .string.requiring("the name of a validator") {
+            outline.validators.contains($0)
+        }
+        return .init(.required("fault", JSONFormat<PlasmaFault>.choice), .defaulted("censors", .array(validator), [])) {
+            Self(fault: $0, censors: $1)
+        }
     }
 
-    var description: String { "inject the Plasma fault \(fault.rawValue)" }
+    var description: String {
+        "inject the Plasma fault \(fault.rawValue)"
+            + (censors.isEmpty ? "" : ", with the owner censored by \(censors.enumeration)")
+    }
+
     var startsProcesses: Bool { true }
 
     func perform(on network: ScenarioNetwork) async throws {
         let fleet = PlasmaFleet(network: try network.launched(), executable: network.executable)
         if try fleet.nodes.isEmpty { try await fleet.up(period: PlasmaFleet.shortPeriod) }
         var run = try PlasmaFaultRun(fault, in: fleet)
+        let lab: FaultLab = .init(network.root)
+        if !censors.isEmpty {
+            var order: FaultOrder = .init(fault: .censorship, level: nil, node: nil, height: .ahead(1), seed: 0)
+            try order.censor(run.victim.account(), by: censors, in: network.root)
+            _ = try await lab.inject(order)
+        }
         _ = try await run.inject()
         network.note(try await run.awaitOutcome())
+        if !censors.isEmpty { _ = try await lab.callOff() }
     }
 }
 
@@ -77,5 +97,25 @@ struct NoCoinLossCondition: ScenarioCondition {
     func problem(on network: ScenarioNetwork) async throws -> String? {
         guard let outcome = network.notes(PlasmaFaultOutcome.self).last else { return "no fault has had an outcome" }
         return outcome.isStopped ? nil : outcome.lines.joined(separator: "; ")
+    }
+}
+
+/// The latest Plasma fault has cost its victim the coin, and the health of its wallet says so.
+struct CoinLossCondition: ScenarioCondition {
+    static let name: String = "coin-loss"
+
+    static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
+        .constant(Self()).requiring(
+            !outline.earlier(PlasmaFaultAction.self).isEmpty, "a step \"plasma-fault\" before this expectation")
+    }
+
+    var description: String { "the thief is paid, and the owner's wallet reports the loss" }
+
+    func problem(on network: ScenarioNetwork) async throws -> String? {
+        guard let outcome = network.notes(PlasmaFaultOutcome.self).last else { return "no fault has had an outcome" }
+        guard !outcome.isStopped else { return outcome.lines.joined(separator: "; ") }
+        let fleet: PlasmaFleet = .init(network: try network.launched(), executable: network.executable)
+        let codes: [String] = try await fleet.reports().flatMap { $0.health?.findings.map(\.code) ?? [] }
+        return codes.contains("plasma.coinLost") ? nil : "no wallet reports a lost coin"
     }
 }
