@@ -133,24 +133,17 @@ struct StoredChain: FiledChain {
             try view.eras(of: genesis.identity)
         }
         let spec = chain
-        let found = try readFarBack { (view) throws(StorageError) -> Result<ExecutionWitness, BlockFault>? in
+        return try readFarBack { (view) throws(StorageError) -> ExecutionWitness? in
             guard let block = try view.block(at: height) else { return nil }
             let recorder = WitnessRecorder(try view.ledger(at: height - 1))
             let senders = try view.senders(at: height)
             do throws(ValidationFailure<StorageError>) {
                 _ = try execute(block, from: senders, reading: recorder, on: spec)
-                return .success(recorder.witness)
             } catch {
-                switch error {
-                case .invalid(let fault): return .failure(fault)
-                case .unreadable(let failure): throw failure
-                }
+                // The witness of an invalid block ends with the transaction that cannot run, and proves that.
+                if case .unreadable(let failure) = error { throw failure }
             }
-        }
-        do throws(BlockFault) {
-            return try found?.get()
-        } catch {
-            throw .unreadable("sealed block \(height) cannot be executed: \(error.readableDescription)")
+            return recorder.witness
         }
     }
 }

@@ -10,7 +10,7 @@ from support.client import mined, wait_until
 from support.network import REAL_TIME, Network
 from support.paths import REPOSITORY
 
-RULES = {"hidden-mint": "stateRoot", "wrong-storage-write": "accessListRoot"}
+RULES = {"hidden-mint": "stateRoot", "overspend": "balance", "wrong-storage-write": "accessListRoot"}
 # Blocks come only with transactions, and without the cheat code that mines on request.
 QUIET = {"blockTime": "0s", "idlePeriod": "3600s"}
 
