@@ -194,12 +194,13 @@ class Settlements(Services):
         self.send_without_mining("alice", "channels/hub2/deposit", amount="1 KLAY")
         alice = self.status("channel", "alice")["account"]
         self.command("channel kill alice")
-        self.chain("hardhat_setNextBlockBaseFeePerGas", hex(750 * GWEI))
-        # The base fee falls with each block, so a timer could let the deposit in before the vote has set the floor.
-        self.chain("evm_setAutomine", True)
-        self.network.run("vote", "kip71.lowerboundbasefee", 25 * GWEI)
+        (deposit,) = self.chain("txpool_contentFrom", alice)["pending"].values()
+        # Sent again after the vote, the deposit stays in the pool and can never pay the base fee.
+        raw = self.chain("eth_getRawTransactionByHash", deposit["hash"])
+        self.chain("hardhat_dropTransaction", deposit["hash"])
         self.mine_by_the_clock()
-        self.assertTrue(self.chain("txpool_contentFrom", alice)["pending"])
+        self.network.run("vote", "kip71.lowerboundbasefee", 25 * GWEI)
+        self.chain("eth_sendRawTransaction", raw)
         self.command("channel start alice")
         self.command("channel close alice hub2 --force --no-wait")
         self.assertEqual(self.settle("alice", "hub2"), 0)
