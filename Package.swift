@@ -14,69 +14,87 @@ let basics: [Target] = [
     library("CSQLite", "sqlite3", apt: "libsqlite3-dev", brew: "sqlite"),
     library("CZlib", "zlib", apt: "zlib1g-dev", brew: "zlib"),
     .systemLibrary(name: "CMachine"),
-    // Everything that differs between Linux and macOS. It exports the C library and Foundation.
+    // All differences between Linux and macOS: system imports and calls, process look-ups.
     shell("Platform", uses: []),
-    // The only ways to wait: for a signal, or by polling what cannot send one.
+    // `ChangeSignal` waits for an event, and `Poll` for a condition that has no event.
     shell("Waiting", uses: []),
     // The sample files and the dashboard, as text in the program.
     pure("EmbeddedFiles"),
+    // UInt256, hashes, addresses, RLP, endpoints.
     pure("Primitives"),
     // Health findings and reports, and the checks that every node runs.
     pure("Health", uses: ["Primitives"]),
+    // The byte format of append-only files: checksums, and crash recovery of the vote log.
     pure("Journals", uses: ["Primitives"]),
+    // gzip decompression with a size limit (zlib).
     pure("Compression", uses: ["CZlib", "Primitives"]),
+    // The round functions of Keccak and BLAKE2b.
     pure("Permutations", uses: ["CMachine"]),
-    // The same once more, compiled for newer processors.
+    // The same functions compiled for AVX2 and BMI, selected at run time.
     pure("Accelerated", uses: ["Permutations"]),
+    // Keccak-256 (implemented here), secp256k1 (libsecp256k1), P-256, SHA-256 and RIPEMD-160 (OpenSSL).
     pure("Crypto", uses: ["COpenSSL", "CSecp256k1", "CMachine", "Primitives", "Permutations", "Accelerated"]),
+    // Merkle Patricia tries over any node store: roots, proofs, witnesses.
     pure("Trie", uses: ["Primitives", "Crypto"]),
+    // BN254 and BLS12-381 for the precompiled contracts: fields, groups, pairings, point evaluation.
     pure("Curves", uses: ["Primitives"]),
-    // Commitments to blobs and their proofs, with Ethereum's trusted setup.
+    // Commitments to blobs, blob proofs and cell proofs. `scripts/trusted_setup.py` writes its copy of the trusted
+    // setup.
     pure("KZG", uses: ["Primitives", "Crypto", "Curves"]),
-    // The JSON parser and writer, and the means to declare documents and JSON-RPC methods.
+    // The JSON parser, with a lenient mode for files that people write, and the writer; the types that declare
+    // documents and methods.
     shell("JSON", uses: ["Primitives", .nio]),
-    // Solidity's ABI, and typed declarations of contract functions and events.
+    // The Solidity ABI. An `ABIMethod` declares a function once, for the contract and for its callers.
     pure("ABI", uses: ["Primitives", "Crypto"]),
 ]
 
 // What a block is, what running it leads to, and whether it is valid.
 let blocks: [Target] = [
+    // The Ethereum virtual machine, up to Osaka. It reads a state and returns the changes, with hooks for tracers.
     pure("EVM", uses: ["Primitives", "Crypto", "Curves"]),
+    // The data types: block, transaction, receipt, council, vote, certificate, genesis.
     pure("Chain", uses: ["Primitives", "Crypto", "Trie"]),
     // The sidecars of blob transactions: their encodings and their verification.
     pure("Blobs", uses: ["Primitives", "Crypto", "KZG", "Chain"]),
+    // `validate`, and `build` and `execute`, which share its code. `ChainSpec` defines a chain.
     pure("Validation", uses: ["Primitives", "Crypto", "Trie", "ABI", "EVM", "Chain"]),
-    // Ethereum's own blocks: for other people's tests and chains.
+    // Ethereum's block rules from Homestead to Osaka, for conformance suites and imported chains.
     pure("EthereumChain", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Blobs", "Validation"]),
-    // How a signed state differs from the correct one.
+    // How the state that an invalid block has signed differs from the correct one.
     pure("Forgery", uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation"]),
-    // How the validators of other people's permissioned networks seal their blocks.
+    // The seal formats of external permissioned networks.
     pure("Seals", uses: ["Primitives", "Crypto", "EthereumChain"]),
-    // What would come of a transaction, or came of one: calls, simulated blocks, traces.
+    // Calls, gas estimation, simulated blocks, traces.
     pure(
         "Calls", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain"]),
 ]
 
 // What can be proven to anybody, and the contracts of the chain, which can check such a proof.
 let contracts: [Target] = [
-    pure("FaultProofs", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Blobs", "Validation", "Forgery"]),
-    // A machine for WebAssembly, any stretch of whose run can be shown to a judge.
+    // `FaultProof` and `verify`, which needs no node.
+    pure(
+        "FaultProofs", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Blobs", "Validation", "Forgery"],
+        excluding: ["README.md"]),
+    // WebAssembly validation and lowering, and one interpreter that runs on flat memory or on a witness.
     pure("Wasm", uses: ["Primitives", "Crypto"]),
-    // What agents and commands see of a chain, and the sender of their transactions.
+    // `ChainView`, which is all that an agent can do with a chain; `ChainCursor`, which reports commits and rollbacks;
+    // `TransactionSender`.
     pure("ChainAccess", uses: ["Primitives", "Crypto", "ABI", "Chain", "FaultProofs"]),
-    // What the nodes of off-chain protocols share: records, deadlines, and calls that follow from the chain's state.
+    // What channel and Plasma nodes share: durable records, deadlines, and sending the calls that are due.
     pure("OffChain", uses: ["Primitives", "Crypto", "ChainAccess"]),
-    // The machinery of native contracts: dispatch, gas, storage, logs, and what a feature adds to a chain.
+    // How a contract written in Swift is called and charged, and `ChainFeature`.
     pure("NativeCalls", uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs"]),
-    // Council votes, block rewards, cheat codes, and Klaytn's account keys and precompiles.
+    // The native contracts Council, Rewards, Development and AccountKeys, and Klaytn's precompiled contracts.
     pure("Governance", uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "NativeCalls"]),
 ]
 
 // The deterministic part of each feature: its native contracts and its agents.
 let featureRules: [Target] = [
+    // The native contracts Staking, Rangers and Contributions.
     pure(
         "EconomyContracts",
         uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "NativeCalls", "Governance"]),
+    // `StakingAgent`: a node's claims, drills and answers.
     pure(
         "EconomyAgents",
         uses: [
@@ -84,27 +102,36 @@ let featureRules: [Target] = [
             "ChainAccess",
             "NativeCalls", "EconomyContracts",
         ]),
+    // The native contracts ChainRegistry and Mailbox.
     pure(
         "ChildChainContracts",
         uses: ["Primitives", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "NativeCalls"]),
+    // `Relayer`; `ParentFollower`, which applies the parent's verdicts and rollbacks; the health checks of the link.
     pure(
         "ChildChainAgents",
         uses: [
             "Primitives", "Health", "Crypto", "ABI", "Chain", "FaultProofs", "ChainAccess", "NativeCalls",
             "ChildChainContracts",
         ]),
+    // The native contract Court.
     pure(
         "CourtContracts",
         uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm", "NativeCalls"]),
+    // `CourtAgent`, which is the solver and the challenger, and its strategy in a dispute.
     pure(
         "CourtAgents",
         uses: ["Primitives", "Health", "Crypto", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts"]),
+    // Which faults apply to a request, and which blocks and logs the gateway delivers.
     pure("GatewayAgents", uses: ["Primitives", "Chain"]),
+    // `ChannelNode`, which is the user, the hub and the watchtower of payment channels, and its chain agent.
     pure("ChannelAgents", uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain"]),
+    // `PlasmaOperator` and `PlasmaWallet`, with the sparse Merkle tree and the exit game.
     pure("PlasmaAgents", uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain"]),
+    // The native contracts Shard and Shards: directory, messages between shards, moves.
     pure(
         "ShardContracts",
         uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "NativeCalls", "ChildChainContracts"]),
+    // `ShardAgent`, which is a shard's relayer; the router's index; the balancer.
     pure(
         "ShardAgents",
         uses: [
@@ -115,6 +142,7 @@ let featureRules: [Target] = [
 
 // The assembly of a chain from its genesis and its features.
 let assembly: [Target] = [
+    // Assembles a `ChainSpec` from a genesis and the features that it names.
     pure(
         "SystemContracts",
         uses: [
@@ -125,21 +153,25 @@ let assembly: [Target] = [
 
 // How nodes agree on blocks and watch each other: one whole node as a value.
 let node: [Target] = [
-    // Positions, barriers and rollbacks across the processes of a network.
-    pure("Coordination", uses: ["Primitives", "Chain"]),
+    // Barriers, snapshots and rollbacks across processes, as a state machine.
+    pure("Coordination", uses: ["Primitives", "Chain"], excluding: ["README.md"]),
+    // QBFT as a state machine that turns events into actions.
     pure("Consensus", uses: ["Primitives", "Crypto", "Chain"]),
     // The table of faults, their levels, and the signs that nodes report.
     pure("FaultCatalog", uses: ["Primitives", "FaultProofs"]),
+    // Block verdicts, the vote archive, which proofs are kept, and the account of each validator's conduct.
     pure("Ranger", uses: ["Primitives", "Chain", "FaultProofs"]),
+    // A whole node as a state machine: messages, sync, transaction pool, roles.
     pure(
         "Node",
         uses: [
             "Primitives", "Health", "Crypto", "EVM", "Chain", "Blobs", "Validation", "FaultProofs", "Coordination",
             "Consensus", "FaultCatalog", "Ranger",
         ]),
-    // The records and verdicts of injections, and the explanation of a height.
+    // The records of injections, the merged conduct, and the judge; the explanation of a height, and the diagnosis of a
+    // stall.
     pure("Incidents", uses: ["Primitives", "Chain", "FaultProofs", "FaultCatalog", "Ranger"]),
-    // Nodes that break the rules on purpose.
+    // All Byzantine behavior, as a wrapper around an unmodified honest node; fault files.
     pure(
         "Misconduct",
         uses: [
@@ -150,37 +182,41 @@ let node: [Target] = [
 
 // Where a node meets the world: sockets, disk, clients.
 let process: [Target] = [
+    // Framed TLS 1.3 connections over TCP (SwiftNIO and OpenSSL); HTTPS for clients.
     shell("Network", uses: ["COpenSSL", "Platform", "Primitives", "Crypto", .nio, .nioPosix]),
+    // Blocks, state, history and tries in SQLite; the vote log.
     shell(
         "Storage",
         uses: [
             "CSQLite", "Platform", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "Forgery",
         ]),
-    // What people see who open a node's address in a browser: the files as they are.
+    // The dashboard's files, and those that features add.
     shell("Page", uses: ["EmbeddedFiles"], excluding: ["Files"]),
-    // Recognizes and writes HTTP heads that repeat on a connection, for servers and clients.
+    // Recognizes and writes HTTP heads that repeat on a connection, which saves decoding and encoding them.
     shell("HTTPHeads", uses: ["Primitives", .nio, .nioHTTP1]),
-    // JSON-RPC over HTTP and WebSocket: transport, dispatch, subscriptions, rpc.discover, metrics. It knows no chain.
+    // The HTTP and WebSocket server of every port; JSON-RPC dispatch, `rpc.discover`, metrics. It knows no chain.
     shell(
         "RPCServer",
         uses: [
             "Platform", "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Page", "HTTPHeads", .nio, .nioPosix,
             .nioHTTP1, .nioWebSocket,
         ]),
-    // The declarations of a node's methods and documents, which its server and its clients share.
+    // The declarations of a node's methods and documents, which its server and its clients share. `Catalog` has the
+    // effect, subject and aliases of every method.
     shell(
         "NodeAPI",
         uses: [
             "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "EthereumChain", "Forgery", "FaultProofs",
             "ChainAccess", "Coordination", "Consensus", "FaultCatalog", "Ranger", "Incidents",
         ]),
-    // Reads blocks, transactions and receipts from the JSON of other nodes.
+    // Reads blocks, transactions and receipts from the JSON of other clients; reads and writes the accounts of a large
+    // genesis.
     shell("EthJSON", uses: ["Primitives", "Crypto", "JSON", "Chain", "EthereumChain"]),
-    // Decodes console.log, and calls, events and revert data by their ABIs, for people to read.
+    // Decodes `console.log`, and calls, events and revert data by their ABIs.
     shell("CallDecoding", uses: ["Primitives", "Crypto", "JSON", "ABI", "EVM"]),
-    // How geth, anvil and Hardhat differ.
+    // Everything in which geth, anvil and Hardhat differ, as one value.
     pure("ToolProfiles", uses: ["Primitives", "EVM"]),
-    // eth_ and net_, with the context and the JSON formats that all methods share.
+    // `eth_` and `net_`, and the context and formats that all methods share.
     shell(
         "EthRPC",
         uses: [
@@ -188,21 +224,21 @@ let process: [Target] = [
             "Calls", "FaultProofs", "Governance", "Coordination", "Consensus", "Ranger", "RPCServer", "NodeAPI",
             "ToolProfiles",
         ]),
-    // anvil's state files: their format, the archive of a loaded one, and dumps.
+    // Reads and writes anvil's state files, and serves the blocks of a loaded one.
     shell(
         "StateFiles",
         uses: [
             "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Blobs", "Validation", "EthereumChain",
             "Calls", "Storage", "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles", "EthRPC", .nio,
         ]),
-    // Methods for developers' tools: debug_, trace_, txpool_, ots_, eth_simulateV1.
+    // `debug_`, `trace_`, `txpool_`, `ots_`, anvil's queries and simulation.
     shell(
         "DebugRPC",
         uses: [
             "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "Governance",
             "RPCServer", "NodeAPI", "CallDecoding", "ToolProfiles", "EthRPC", "StateFiles",
         ]),
-    // council_, ranger_, klay_, testnet_. Assembles the method table and starts the server.
+    // `council_`, `ranger_`, `klay_` and `testnet_`; assembles the method table.
     shell(
         "ChainRPC",
         uses: [
@@ -210,15 +246,17 @@ let process: [Target] = [
             "Calls", "FaultProofs", "NativeCalls", "Governance", "EconomyContracts", "Ranger", "RPCServer", "NodeAPI",
             "ToolProfiles", "EthRPC", "StateFiles", "DebugRPC", .nio, .nioPosix,
         ]),
-    // Which of several nodes to use, and what their errors mean.
+    // Which node a client or the gateway uses, what providers' errors mean, their limits, and when to retry.
     pure("Providers", uses: ["Primitives"]),
+    // The JSON configuration files: genesis, node, manifest; the table of settings.
     shell(
         "Configuration",
         uses: [
             "Platform", "EmbeddedFiles", "Primitives", "Crypto", "JSON", "Chain", "EthereumChain", "NativeCalls",
             "EthJSON", "ToolProfiles",
         ]),
-    // Asks nodes by JSON-RPC: one call, or thousands a second.
+    // The typed JSON-RPC client: a `ChainView` over a chain's nodes, with failover; `ChainFollower`; `UpstreamClient`,
+    // for providers.
     shell(
         "ChainClient",
         uses: [
@@ -226,21 +264,22 @@ let process: [Target] = [
             "Coordination", "Ranger", "Network", "HTTPHeads", "NodeAPI", "Providers", "Configuration", .nio, .nioPosix,
             .nioHTTP1, .nioWebSocket,
         ]),
-    // Goes over the chains of networks that others run, which it knows by their JSON-RPC alone.
+    // Verifies the chains of external networks through their JSON-RPC. `Kaia` has the rules of Klaytn and Kaia, whose
+    // blocks it does not execute.
     shell(
         "Follower",
         uses: [
             "Primitives", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Forgery", "Seals",
             "Calls", "FaultProofs", "Storage", "NodeAPI", "EthJSON", "Providers", "ChainClient",
         ]),
-    // Asks all nodes about injections and heights.
+    // Asks all nodes about injections and heights, for commands and JSON-RPC alike.
     shell(
         "IncidentClient",
         uses: [
             "Primitives", "Health", "JSON", "Chain", "FaultProofs", "ChainAccess", "Ranger", "Incidents", "NodeAPI",
             "ChainClient",
         ]),
-    // A running node: performs the decisions of `Node` on sockets, disk and clock.
+    // A running node: performs the actions of `Node` on sockets, disk and clock.
     shell(
         "NodeHost",
         uses: [
@@ -251,7 +290,8 @@ let process: [Target] = [
             "ToolProfiles", "EthRPC", "StateFiles", "ChainRPC", "Configuration", "ChainClient", "IncidentClient", .nio,
             .nioPosix, .logging,
         ]),
-    // What the processes of off-chain protocols share: directory, records on disk, HTTP API, health, rollbacks.
+    // What the features' own processes, such as channel and Plasma nodes, share: directory, SQLite records, API,
+    // health, and the check that can refuse a rollback.
     shell(
         "ServiceHost",
         uses: [
@@ -263,6 +303,7 @@ let process: [Target] = [
 
 // What features add to a running node: JSON-RPC methods and background agents.
 let featureServices: [Target] = [
+    // Runs that agent, also in rangers.
     shell(
         "CourtService",
         uses: [
@@ -270,12 +311,14 @@ let featureServices: [Target] = [
             "CourtContracts", "CourtAgents", "Coordination", "RPCServer", "NodeAPI", "EthRPC", "Configuration",
             "ChainClient", "NodeHost", .logging,
         ]),
+    // `economy_` methods.
     shell(
         "EconomyService",
         uses: [
             "Primitives", "Health", "JSON", "ABI", "EVM", "Chain", "Validation", "Calls", "FaultProofs", "Governance",
             "EconomyContracts", "EconomyAgents", "RPCServer", "NodeAPI", "EthRPC", "ChainRPC",
         ]),
+    // Runs both in a child's nodes; their JSON-RPC methods.
     shell(
         "ChildChainService",
         uses: [
@@ -283,6 +326,7 @@ let featureServices: [Target] = [
             "ChainAccess", "NativeCalls", "ChildChainContracts", "ChildChainAgents", "Coordination", "RPCServer",
             "NodeAPI", "EthRPC", "ChainRPC", "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
+    // Runs a channel node, with its log, links and HTTP API; reports on channel nodes in a chain node.
     shell(
         "ChannelService",
         uses: [
@@ -291,6 +335,7 @@ let featureServices: [Target] = [
             "NodeHost",
             "ServiceHost", .nio, .nioHTTP1,
         ]),
+    // Runs either, with its HTTP API.
     shell(
         "PlasmaService",
         uses: [
@@ -298,6 +343,7 @@ let featureServices: [Target] = [
             "Coordination", "RPCServer", "NodeAPI", "Configuration", "ChainClient", "NodeHost", "ServiceHost",
             .nioHTTP1,
         ]),
+    // Runs that agent in rangers; the router.
     shell(
         "ShardService",
         uses: [
@@ -306,6 +352,7 @@ let featureServices: [Target] = [
             "Coordination", "RPCServer", "NodeAPI", "EthRPC", "Configuration", "ChainClient", "NodeHost", "ServiceHost",
             "ChildChainService", .logging,
         ]),
+    // Runs the gateway: upstreams, filters, faults, reorganizations.
     shell(
         "GatewayService",
         uses: [
@@ -313,6 +360,7 @@ let featureServices: [Target] = [
             "Coordination", "RPCServer", "NodeAPI", "EthRPC", "Providers", "Configuration", "ChainClient", "NodeHost",
             "ServiceHost", .nio, .nioPosix, .nioHTTP1,
         ]),
+    // Cheat codes; `ChainTimeline`, which owns snapshot, revert, reset and load.
     shell(
         "DropInService",
         uses: [
@@ -321,6 +369,7 @@ let featureServices: [Target] = [
             "RPCServer", "NodeAPI", "ToolProfiles", "EthRPC", "StateFiles", "DebugRPC", "Configuration", "ChainClient",
             "NodeHost", .logging,
         ]),
+    // Fetches and caches the origin's values; forwards queries for blocks before the fork; finds the origin of a reset.
     shell(
         "ForkService",
         uses: [
@@ -333,8 +382,9 @@ let featureServices: [Target] = [
 
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
 let tools: [Target] = [
-    // What is done to a network on purpose, and what must be seen then.
+    // Scenarios, the fault catalog, and the evaluation of results.
     pure("Lab", uses: ["Primitives", "Chain", "FaultProofs", "FaultCatalog", "Incidents"]),
+    // Many nodes and agents on a simulated network, clock and disk. A seed determines the run.
     pure(
         "Simulator",
         uses: [
@@ -343,20 +393,21 @@ let tools: [Target] = [
             "ChildChainContracts", "ShardContracts", "SystemContracts", "Coordination", "Consensus", "FaultCatalog",
             "Ranger", "Node", "Incidents", "Misconduct", "Lab",
         ]),
-    // Reads the scenario files of the lab.
+    // Reads the lab's scenario files.
     shell(
         "Scenarios",
         uses: [
             "Platform", "Primitives", "JSON", "Chain", "FaultProofs", "FaultCatalog", "Misconduct", "Configuration",
             "Lab",
         ]),
-    // What Besu, GoQuorum and geth each mean by a genesis file, and the state dumps that they write.
+    // How Besu, GoQuorum, geth and Kaia each read a genesis, one file per client; their state dumps.
     shell(
         "ClientProfiles",
         uses: [
             "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals",
             "Configuration", "Follower",
         ]),
+    // Creates networks and controls their processes; status, faults, membership.
     shell(
         "Launcher",
         uses: [
@@ -365,14 +416,14 @@ let tools: [Target] = [
             "SystemContracts", "Coordination", "FaultCatalog", "Ranger", "Incidents", "Misconduct", "NodeAPI",
             "ToolProfiles", "StateFiles", "Providers", "Configuration", "ChainClient", "IncidentClient",
         ]),
-    // The load generator: signs and sends thousands of transactions a second, and measures their inclusion.
+    // The load generator, which sends thousands of transactions a second and measures their inclusion.
     shell(
         "Load",
         uses: [
             "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "NodeAPI", "Configuration",
             "ChainClient", "Launcher",
         ]),
-    // Runs the lab's scenarios and the benchmarks on real processes.
+    // Runs scenarios and benchmarks on real processes.
     shell(
         "LabRunner",
         uses: [
@@ -382,6 +433,7 @@ let tools: [Target] = [
         ]),
     // The sample programs and contracts that `firetower example` gives.
     shell("Examples", uses: ["Platform", "EmbeddedFiles"]),
+    // The core commands, and `Feature`.
     shell(
         "Commands",
         uses: [
@@ -396,17 +448,21 @@ let tools: [Target] = [
 
 // The simulation of each feature. That of child chains also combines the others.
 let featureSimulators: [Target] = [
+    // Simulated solvers, challengers and task owners.
     pure(
         "CourtSimulator",
         uses: [
             "Primitives", "Crypto", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts", "CourtAgents", "Simulator",
         ]),
+    // Simulated channel nodes, and the audit of their payments.
     pure(
         "ChannelSimulator",
         uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain", "ChannelAgents", "Simulator"]),
+    // Simulated wallets, operator and thief.
     pure(
         "PlasmaSimulator",
         uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain", "PlasmaAgents", "Simulator"]),
+    // Simulated shards, and the audit of their accounts.
     pure(
         "ShardSimulator",
         uses: [
@@ -414,6 +470,7 @@ let featureSimulators: [Target] = [
             "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "FaultCatalog", "Node",
             "Misconduct", "Simulator",
         ]),
+    // Simulated chain trees, also with all other features.
     pure(
         "ChildChainSimulator",
         uses: [
@@ -426,6 +483,7 @@ let featureSimulators: [Target] = [
 
 // The commands of each feature, and its part of the dashboard.
 let featureCommands: [Target] = [
+    // The commands `drill`, `contributions`, and the economy in `add` and `status`.
     shell(
         "EconomyCommands",
         uses: [
@@ -434,6 +492,7 @@ let featureCommands: [Target] = [
             "ChainClient", "NodeHost", "EconomyService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
         ], excluding: ["Dashboard"]),
 
+    // The commands `register`, `relay`, `exit`, and child chains in `up`, `reset` and `status`.
     shell(
         "ChildChainCommands",
         uses: [
@@ -442,7 +501,7 @@ let featureCommands: [Target] = [
             "NodeAPI", "Configuration", "ChainClient", "IncidentClient", "NodeHost", "ChildChainService", "Simulator",
             "Scenarios", "Launcher", "LabRunner", "Commands", "ChildChainSimulator", .arguments,
         ], excluding: ["Dashboard"]),
-    // Deploys the token bridge between a chain and its child, and moves tokens over it.
+    // Deploys the token bridge, and sends and tracks transfers over it.
     shell(
         "BridgeCommands",
         uses: [
@@ -451,6 +510,7 @@ let featureCommands: [Target] = [
             "ChildChainCommands", .arguments,
         ], excluding: ["Dashboard"]),
 
+    // The commands `task`, `solver` and `challenger`.
     shell(
         "CourtCommands",
         uses: [
@@ -459,6 +519,7 @@ let featureCommands: [Target] = [
             "Scenarios", "Launcher", "LabRunner", "Commands", "CourtSimulator", .arguments,
         ], excluding: ["Dashboard"]),
 
+    // The command `dogecoin` and its demo; reads Dogecoin's blocks and Merkle proofs.
     shell(
         "DogecoinCommands",
         uses: [
@@ -467,6 +528,7 @@ let featureCommands: [Target] = [
             "CourtCommands", .arguments,
         ]),
 
+    // The command `channel`.
     shell(
         "ChannelCommands",
         uses: [
@@ -475,6 +537,7 @@ let featureCommands: [Target] = [
             "Commands", "ChannelSimulator", .arguments,
         ], excluding: ["Dashboard"]),
 
+    // The command `plasma`.
     shell(
         "PlasmaCommands",
         uses: [
@@ -482,18 +545,21 @@ let featureCommands: [Target] = [
             "Configuration", "ChainClient", "ServiceHost", "PlasmaService", "Simulator", "Scenarios", "Launcher",
             "LabRunner", "Commands", "PlasmaSimulator", .arguments,
         ], excluding: ["Dashboard"]),
+    // The command `reserve`.
     shell(
         "ReserveCommands",
         uses: [
             "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "FaultCatalog", "NodeAPI",
             "Configuration", "ChainClient", "Launcher", "Commands", .arguments,
         ]),
+    // The commands `gateway`, `chaos` and its shrinking.
     shell(
         "GatewayCommands",
         uses: [
             "Waiting", "Primitives", "JSON", "Chain", "GatewayAgents", "RPCServer", "Configuration", "ChainClient",
             "NodeHost", "GatewayService", "Launcher", "Commands", .arguments,
         ], excluding: ["Dashboard"]),
+    // The command `anvil`, with its options and its periodic saves.
     shell(
         "DropInCommands",
         uses: [
@@ -501,12 +567,14 @@ let featureCommands: [Target] = [
             "RPCServer", "NodeAPI", "ToolProfiles", "StateFiles", "Configuration", "ChainClient", "NodeHost",
             "DropInService", "Launcher", "Commands", .arguments,
         ]),
+    // The commands `fork`, and the cache in snapshots and `status`.
     shell(
         "ForkCommands",
         uses: [
             "Primitives", "JSON", "Chain", "StateFiles", "Configuration", "ChainClient", "NodeHost", "DropInService",
             "ForkService", "Launcher", "Commands", .arguments,
         ]),
+    // The commands `shards`, the operator's duties, and `load` through the router.
     shell(
         "ShardCommands",
         uses: [
@@ -858,8 +926,8 @@ func library(_ name: String, _ pkgConfig: String, apt: String, brew: String) -> 
 }
 
 /// Decides in values. Only pure modules and C libraries that compute may stand below it.
-func pure(_ name: String, uses dependencies: [Target.Dependency] = []) -> Target {
-    .target(name: name, dependencies: dependencies, swiftSettings: .strict + .tuning(of: name))
+func pure(_ name: String, uses dependencies: [Target.Dependency] = [], excluding excluded: [String] = []) -> Target {
+    .target(name: name, dependencies: dependencies, exclude: excluded, swiftSettings: .strict + .tuning(of: name))
 }
 
 /// Acts on the world: sockets, files, processes, clocks.

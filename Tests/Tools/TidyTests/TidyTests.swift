@@ -137,27 +137,6 @@ struct `The repository` {
         expectNone(try Self.package().violations)
     }
 
-    /// C libraries aside, which are no code of ours.
-    @Test
-    func `the manual lists the modules of Sources, by folder`() throws {
-        let page = try String(contentsOf: Self.root.appending(path: "docs/internals/architecture.md"), encoding: .utf8)
-        let section = try #require(page.split(separator: "\n## ").first { $0.hasPrefix("The modules\n") })
-        var folder = ""
-        let listed = section.split(separator: "\n").filter { $0.hasPrefix("| ") }.dropFirst().map { row in
-            let cells = row.split(separator: "|").map { $0.trimmingCharacters(in: .whitespaces) }
-            if !cells[0].isEmpty { folder = cells[0].trimmingCharacters(in: ["*"]) }
-            return folder + "/" + cells[1]
-        }
-        let folders = Set(
-            try Self.files(in: "Sources").filter { !$0.module.isEmpty }.map {
-                "\($0.path.split(separator: "/")[1])/\($0.module)"
-            })
-        let declared = try Self.package().modules.compactMap { module in
-            folders.first { $0.hasSuffix("/" + module.name) }
-        }
-        #expect(listed.sorted() == declared.sorted())
-    }
-
     @Test
     func `the pure modules are the ones the design names`() throws {
         let pure = Set(try Self.package().modules.filter(\.isPure).map(\.name))
