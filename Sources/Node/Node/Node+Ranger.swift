@@ -54,6 +54,8 @@ extension Node {
     mutating func verified(_ proof: FaultProof, from number: PeerNumber?, _ outcome: ProofOutcome) {
         switch outcome {
         case .proven(let fault):
+            // Its sender is not penalized, because earlier releases pass such proofs on.
+            guard number == nil || hasHadEra(of: fault) else { return ranger.desk.setAside(proof.id) }
             let entry: ProofRetention.Entry = entry(for: proof.id, fault, bytes: proof.rlp.count)
             guard
                 let dropped = ranger.desk.accept(

@@ -2,7 +2,7 @@ public import Chain
 import Consensus
 import Crypto
 import EVM
-import FaultProofs
+package import FaultProofs
 import Primitives
 import Ranger
 import Validation
@@ -25,6 +25,16 @@ extension Node {
     /// Whether a proven fault is one of this era: of another, it stops nobody.
     func isOfOurEra(_ fault: ProvenFault) -> Bool {
         fault.recovery == eras.recovery(at: fault.height)
+    }
+
+    /// Whether the chain has had the era of a fault. Anybody can invent a record that makes their own keys the council.
+    package func hasHadEra(of fault: ProvenFault) -> Bool {
+        guard let record = fault.recovery else { return true }
+        let identity: Hash32 = record.identity(of: genesis.identity).genesis
+        if eras.decisions.contains(where: { $0.recovery == record || $0.recovery.previous == identity }) { return true }
+        // Rollbacks erase the records of the eras that they undo. Only the chain's own validators can vouch for those.
+        return eras.latest.map { record.era <= $0.era } == true && !fault.guilty.isEmpty
+            && fault.guilty.allSatisfy { councils.hasSeated($0, in: 0...Height.max) }
     }
 
     /// Whether this message means something here, whatever era its sender is in.

@@ -31,6 +31,8 @@ public struct FaultDesk: Sendable {
     private var verifying: [Hash32] = []
     private var refused: [Hash32] = []
     private var repeated: [Hash32] = []
+    /// Valid proofs of eras that the chain has not had. The next rollback may begin one of those eras.
+    private var ofUnknownEras: [Hash32] = []
 
     /// Reports that did not verify, since start.
     public private(set) var refusedCount: UInt64 = 0
@@ -41,14 +43,14 @@ public struct FaultDesk: Sendable {
     }
 
     /// After a rollback, when some results may never come. Peers offer those proofs again.
-    public mutating func stopWaiting() { verifying = [] }
+    public mutating func stopWaiting() { (verifying, ofUnknownEras) = ([], []) }
 
     public var verifyingCount: Int { verifying.count }
 
     public func isVerifying(_ id: Hash32) -> Bool { verifying.contains(id) }
 
     public func hasJudged(_ id: Hash32) -> Bool {
-        identifiers.contains(id) || repeated.contains(id) || refused.contains(id)
+        identifiers.contains(id) || repeated.contains(id) || refused.contains(id) || ofUnknownEras.contains(id)
     }
 
     public enum Admission: Sendable, Hashable {
@@ -64,6 +66,7 @@ public struct FaultDesk: Sendable {
     /// - Parameter isOwn: Whether this node has made it itself.
     public mutating func admit(_ id: Hash32, isOwn: Bool = false) -> Admission {
         if identifiers.contains(id) || verifying.contains(id) || repeated.contains(id) { return .known }
+        if ofUnknownEras.contains(id) { return .known }
         if refused.contains(id) {
             refusedCount += 1
             return .refusedBefore
@@ -98,6 +101,13 @@ public struct FaultDesk: Sendable {
     private mutating func noteRepetition(_ id: Hash32) {
         repeated.append(id)
         if repeated.count > Self.repeatedMax { repeated.removeFirst() }
+    }
+
+    /// Ignores a valid proof of an era that the chain has not had, until the next rollback.
+    public mutating func setAside(_ id: Hash32) {
+        verifying.removeAll { $0 == id }
+        ofUnknownEras.append(id)
+        if ofUnknownEras.count > Self.repeatedMax { ofUnknownEras.removeFirst() }
     }
 
     /// Notes a proof that failed.

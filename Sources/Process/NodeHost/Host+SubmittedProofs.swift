@@ -33,6 +33,11 @@ extension Host {
         switch outcome {
         case .refused(let reason): throw .invalidArgument(0, reason)
         case .proven(let fault):
+            guard node.hasHadEra(of: fault) else {
+                throw .server(
+                    "the proof has a recovery record of era \(fault.era) that this node's chain has not had; if that "
+                        + "recovery is under way, try again")
+            }
             handle(.verified(proof, from: .rpcClient, outcome))
             return board.fault(proof.id)
                 ?? FaultRecord(

@@ -33,6 +33,9 @@ struct VerifyFaultCommand: ResultCommand {
     @Option(help: "The hash of block 0 of that chain, if the file includes its genesis.")
     var genesisHash: String?
 
+    @Flag(help: "Exit with 1 if only the proof's own unsigned recovery record says that the guilty are validators.")
+    var requireTrustedCouncil: Bool = false
+
     @OptionGroup var client: ClientOption
     @OptionGroup var format: FormatOptions
 
@@ -58,16 +61,19 @@ struct VerifyFaultCommand: ResultCommand {
             let fault = try verify(bundle, genesis: known, spec: { _ in chain }, scheme: P256())
             report(fault, bundle.proof, input, took: clock.now - start)
             say("genesis:  \(source)")
+            let isVouched: Bool = fault.isVouchedFor(by: genesis)
+            reportCouncil(of: fault, isVouched: isVouched)
             let trusted: Int = bundle.proof.originValueCount
             if let origin = genesis.origin { say("trusts:   \(Self.trust(in: origin, values: trusted))") }
             return try verdict(
-                true,
+                isVouched || !requireTrustedCouncil,
                 [
                     "kind": .string(fault.kind.name), "rule": .string("\(fault.rule)"),
                     "height": .integer(fault.height),
                     "block": .string("\(fault.block)"), "sealed": .bool(fault.isSealed), "guilty": .texts(fault.guilty),
                     "genesisHash": .string(genesis.hash.hex),
                     "genesisTrusted": .bool(known != nil || expectedHash != nil),
+                    "councilSource": .string(fault.councilSource.rawValue), "guiltyInTrustedCouncil": .bool(isVouched),
                     "origin": genesis.origin.map {
                         [
                             "chainId": .integer($0.chainID), "number": .integer($0.pin.number),
@@ -80,6 +86,21 @@ struct VerifyFaultCommand: ResultCommand {
             say("refused: \(rejection)")
             return try verdict(false, ["reason": .string("\(rejection)")])
         }
+    }
+
+    private func reportCouncil(of fault: ProvenFault, isVouched: Bool) {
+        let record: String = "the proof's own recovery record of era \(fault.era), which is not signed"
+        let source: String =
+            switch fault.councilSource {
+            case .genesis: "the genesis"
+            case .history: "sealed changes since the genesis"
+            case .recoveryRecord: record + (isVouched ? "; the guilty are validators of the genesis" : "")
+            }
+        say("council:  from \(source)")
+        guard !isVouched else { return }
+        say("*** THE GENESIS DOES NOT SHOW THAT THE GUILTY ARE VALIDATORS, AND ANYBODY CAN WRITE SUCH A RECORD. ***")
+        say("*** A node of the chain knows its eras: see whether `faults` lists this proof. ***")
+        if requireTrustedCouncil { say("refused: --require-trusted-council is set") }
     }
 
     private static func trust(in origin: Origin, values: Int) -> String {

@@ -5,6 +5,8 @@ import shutil
 import unittest
 
 import rlp
+from Crypto.PublicKey import ECC
+from eth_utils import keccak
 
 from support.client import mined, wait_until
 from support.network import Network
@@ -35,6 +37,48 @@ def unseen_fault(network, blocks_before=0):
     (network.directory / "before").rename(network.folder)
     network.run("up")
     return fault
+
+
+def invented_fault(node, stamp):
+    """A stranger's two commits, in an era whose recovery record makes that stranger the council. Its private key is 1."""
+    order, point = 0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551, ECC.construct(curve="P-256", d=1).pointQ
+    public, r = int(point.x).to_bytes(32) + int(point.y).to_bytes(32), int(point.x)
+    chain, genesis = int(node("eth_chainId"), 16), bytes.fromhex(node("eth_getBlockByNumber", "0x0", False)["hash"][2:])
+    record = [1, 0, genesis, [[public, bytes(20)]], stamp, 0, genesis]
+    identity = keccak(rlp.encode([b"firetower/continuation/1", chain, genesis, record]))
+
+    def signed(block):
+        vote = [2, 1, 0, block, []]
+        s = (int.from_bytes(keccak(rlp.encode([b"firetower/vote/2", chain, identity, *vote]))) + r) % order
+        return [vote, keccak(public)[12:], r.to_bytes(32) + min(s, order - s).to_bytes(32)]
+
+    return "0x" + bytes(rlp.encode([2, 0, signed(b"a" * 32), signed(b"b" * 32), record])).hex()
+
+
+class InventedEras(unittest.TestCase):
+    def test_verify_fault_says_that_the_council_is_the_proofs_own(self):
+        network = self.enterContext(Network(validators=1, rangers=0))
+        (network.directory / "proof").write_text(invented_fault(network.clients[0], 1), "utf-8")
+        words = ("verify-fault", "proof", "--genesis", network.folder / "genesis.json")
+        for options, code in [((), 0), (("--require-trusted-council",), 1)]:
+            verdict = network.json(*words, *options, code=code)
+            self.assertEqual((verdict["councilSource"], verdict["guiltyInTrustedCouncil"]), ("recoveryRecord", False))
+
+    def test_a_thousand_proofs_change_nothing_before_or_after_a_recovery(self):
+        network = self.enterContext(Network(validators=1, rangers=1))
+        listed = []
+        for _ in range(2):
+            for node in network.clients:
+                codes = {node.error_code("ranger_submitFault", invented_fault(node, stamp)) for stamp in range(250)}
+                self.assertEqual((codes, node("ranger_status")["rejectedReports"]), ({NOT_YET}, "0x0"))
+            self.assertEqual([one["id"] for one in network.faults()], listed)
+            self.assertEqual(network.health(), ("healthy", set()))
+            network.run("inject", "hidden-mint", "--wait", "60s")
+            network.run("recover", "--keep-validators")
+            wait_until("the same proofs on both nodes", lambda: len({
+                frozenset(one["id"] for one in node("ranger_getFaults")) for node in network.clients}) == 1)
+            self.assertGreater(len(network.faults()), len(listed))
+            listed = [one["id"] for one in network.faults()]
 
 
 class Submission(unittest.TestCase):

@@ -49,6 +49,8 @@ import Validation
             #expect(fault.kind.name == vector["kind"]?.string && fault.rule == vector["rule"]?.string)
             #expect(fault.height == vector["height"]?.unsigned)
             #expect(JSONValue.texts(fault.guilty.map(\.hex)) == vector["guilty"])
+            #expect(fault.councilSource.rawValue == vector["councilSource"]?.string)
+            #expect(.bool(fault.isVouchedFor(by: genesis)) == vector["guiltyInTrustedCouncil"])
         }
     }
 

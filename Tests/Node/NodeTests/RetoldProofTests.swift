@@ -116,6 +116,29 @@ import Testing
         #expect(dropped == [[], [], [], [], [], [5]])
     }
 
+    @Test func `a proof of an unknown era is set aside until the next rollback`() throws {
+        let council = try Council([CouncilMember(publicKey: keys[4].publicKey, rewardAddress: .zero)])
+        let record = Eras(genesis.identity).next(from: 0, genesis.hash, council, decidedAt: 1, keepsTransactions: false)
+        let votes = [UInt8(1), 2].map {
+            SignedVote(
+                .commit(height: 1, round: 0, block: keccak256([$0])), by: keys[4],
+                chain: record.identity(of: genesis.identity))
+        }
+        let proof = try #require(proveContradiction(votes[0], votes[1])).inEra(of: record)
+        let fault = try verify(proof, on: genesis.spec, scheme: P256())
+        var node = node()
+        _ = told(&node, to: 1)
+        #expect(node.handle(.verified(proof, from: 1, .proven(fault)), at: .zero).isEmpty)
+        #expect(node.ranger.desk.retention.entries.isEmpty && node.ranger.desk.hasJudged(proof.id))
+
+        _ = node.handle(.decided(Decision(record, seals: []), restoring: []), at: .zero)
+        let start = NodeMemory(tail: ChainHead(genesis.block(), certificate: nil))
+        _ = node.handle(.rolledBack(start.tail, node.councils.inEra(of: record)), at: .zero)
+        #expect(!node.ranger.desk.hasJudged(proof.id))
+        _ = node.handle(.verified(proof, from: 1, .proven(fault)), at: .zero)
+        #expect(node.ranger.desk.retention.entries.map(\.id) == [proof.id])
+    }
+
     @Test func `derived blocks do not age a vote`() {
         var archive = VoteArchive()
         archive.skip(after: 10, before: 1_000_000)
