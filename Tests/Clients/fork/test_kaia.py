@@ -157,6 +157,16 @@ class KaiaOrigin(WithCache):
         rpc = self.start("--offline", "--fork-cache", file, "--fork-transaction-hash", self.later.hash)
         self.assertEqual((block(rpc)["transactions"], rpc("eth_getBalance", FRIEND)), ([self.later.hash], "0x2"))
 
+    def test_a_transaction_with_all_the_gas_of_a_block_is_replayed_behind_another(self):
+        limit = 500_000_000
+        origin = self.start("--chain-id", str(CHAIN), "--no-mining", "--gas-limit", str(2 * limit))
+        hashes = [origin("eth_sendTransaction", {"from": DEV0, "to": FRIEND, "value": "0x1", "gas": hex(limit)}) for _ in range(2)]
+        origin("evm_mine")
+        sealed = origin("eth_getBlockByNumber", "latest", True)
+        self.kaia.node, self.kaia.replaced["getBlockByHash"] = origin, {"result": sealed | {"gasLimit": hex(limit)}}
+        rpc = self.start("--fork-url", self.proxy.url, "--fork-transaction-hash", hashes[1])
+        self.assertEqual(block(rpc)["transactions"], hashes)
+
     def test_a_replay_refuses_the_encoding_of_another_transaction(self):
         self.kaia.replaced["getRawTransactionByHash"] = {"result": encode_hex(self.earlier.raw)}
         done = run("anvil", *ONE_NODE, "-f", self.proxy.url, "--fork-transaction-hash", self.later.hash, check=False)

@@ -111,13 +111,21 @@ struct TransactionPin {
                 "\(name) is replayed as \(copy.hash), "
                     + (transaction.kind != content.kind ? "without its blobs" : "with the fork's chain id"))
         }
-        prefix.changes = headerChanges(for: manifest, isKaia: origin.isKaia)
+        prefix.changes = headerChanges(for: manifest, replaying: prefix.transactions, isKaia: origin.isKaia)
         (prefix.succeeded, prefix.gasUsed) = (receipt["status"]?.word != 0, receipt["gasUsed"]?.word?.asUInt64 ?? 0)
         return (prefix, warnings)
     }
 
-    private func headerChanges(for manifest: TestnetManifest, isKaia: Bool) -> [Override.Change] {
-        let gasLimit: Gas? = manifest.isChosen(\.gasLimit) ? nil : block["gasLimit"]?.word?.asUInt64
+    private func headerChanges(for manifest: TestnetManifest, replaying transactions: [Transaction], isKaia: Bool)
+        -> [Override.Change]
+    {
+        var gasLimit: Gas? = manifest.isChosen(\.gasLimit) ? nil : block["gasLimit"]?.word?.asUInt64
+        if isKaia, let limit = gasLimit, transactions.count > 1 {
+            // Kaia reports a block gas limit but has none, so any transaction may ask for all of it.
+            let used: Gas = block["gasUsed"]?.word?.asUInt64 ?? limit
+            let (needed, overflow) = used.addingReportingOverflow(transactions.map(\.gasLimit).max() ?? 0)
+            if !overflow { gasLimit = max(limit, needed) }
+        }
         // Before the merge, the opcode of PREVRANDAO returned this.
         let changes: [Override.Change?] = [
             block["timestamp"]?.word?.asUInt64.flatMap {
