@@ -1,49 +1,5 @@
 public import Primitives
 
-/// How much JSON one document may hold.
-public struct JSONLimits: Sendable {
-    /// Arrays and objects inside each other.
-    public var depthMax = 64
-    /// Values in the whole document, so that a body of `[0,0,0,…` costs bounded memory.
-    public var valuesMax = 1_000_000
-    /// Bytes of one number.
-    public var numberBytesMax = 128
-    /// The estimated memory of the parsed values, without their text. Five bytes of input can take 200.
-    package var treeBytesMax: Int = .max
-    /// Whether the text counts towards `treeBytesMax` too, because the size of the request does not bound it.
-    fileprivate var countsText: Bool = false
-    /// Combining marks in the whole document that follow `usualMarks` others. Swift sorts the marks of a character
-    /// whenever it compares or hashes a string, which takes quadratic time.
-    package var stackedMarksMax: Int = .max
-    static let usualMarks: Int = 4
-
-    public init() {}
-
-    /// For a local file, which may have any number of values.
-    package static var file: JSONLimits {
-        var limits = JSONLimits()
-        limits.valuesMax = .max
-        return limits
-    }
-
-    /// For what a client has sent.
-    package static var request: JSONLimits {
-        var limits: JSONLimits = .init()
-        (limits.treeBytesMax, limits.stackedMarksMax) = (64 << 20, 64)
-        return limits
-    }
-
-    /// For a file of `byteCount` bytes, which may be compressed, inside a request.
-    ///
-    /// The limit grows only for requests above the default 5 MiB, which the node's user must have allowed.
-    package static func attachment(byteCount: Int) -> JSONLimits {
-        var limits: JSONLimits = .request
-        (limits.valuesMax, limits.treeBytesMax) = (.max, max(512 << 20, 200 * byteCount))
-        limits.countsText = true
-        return limits
-    }
-}
-
 /// A strict reader of RFC 8259, total over all inputs: every byte string gives a value or an error.
 ///
 /// Ours instead of Foundation's: a call is read in about a microsecond instead of five, without the
@@ -113,6 +69,7 @@ public struct JSONParser {
         valuesLeft -= 1
         treeBytes += Cost.value
         guard treeBytes <= limits.treeBytesMax else { throw .treeTooLarge(limit: limits.treeBytesMax) }
+        if depth >= limits.depthMax, limits.skipsDeeperValues, isAt("{") || isAt("[") { return try skipNested() }
         switch input[position] {
         case UInt8(ascii: "{"): return try .object(object(depth: depth + 1))
         case UInt8(ascii: "["): return try .array(array(depth: depth + 1))
@@ -130,6 +87,21 @@ public struct JSONParser {
             return try .number(isLenient ? lenientNumber() : number())
         default: throw unexpected(Self.anyValue)
         }
+    }
+
+    /// Finds the end of an array or object without recursion. Only its brackets and strings are checked.
+    private mutating func skipNested() throws(JSONError) -> JSONValue {
+        var open: Int = 0
+        repeat {
+            guard position < input.count else { throw .unexpectedEnd }
+            if isAt("\"") {
+                _ = try string()
+                continue
+            }
+            if isAt("{") || isAt("[") { open += 1 } else if isAt("}") || isAt("]") { open -= 1 }
+            position += 1
+        } while open > 0
+        return .null
     }
 
     private mutating func object(depth: Int) throws(JSONError) -> JSONObject {

@@ -21,6 +21,8 @@ public struct RPCClientOptions: Sendable {
     /// Whether a call is made again whose connection the server had closed in the meantime. For clients that only read:
     /// nobody can tell for sure that the call was not heard.
     public var repeatsLost = false
+    /// Whether values that are nested too deeply are read as null, instead of failing the whole response.
+    package var skipsDeepValues: Bool = false
     /// A PEM file of the certificates that https may go by, in place of the system's.
     public var authorities: String?
     /// The most calls that `sendInBatches` puts into a batch. Most free plans accept the default.
@@ -250,6 +252,7 @@ public final class RPCClient: Sendable {
         var limits = JSONLimits()
         // A block of many small transactions has some eight bytes for each value.
         limits.valuesMax = max(limits.valuesMax, options.answerBytesMax / 8)
+        limits.skipsDeeperValues = options.skipsDeepValues
         do throws(JSONError) {
             return try JSONParser.parse(bytes, limits: limits)
         } catch {

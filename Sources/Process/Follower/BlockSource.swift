@@ -30,13 +30,7 @@ final class BlockSource: Sendable {
 
     var batch: Int { manner.withLock(\.batch) }
 
-    func head() async throws(RemoteFailure) -> Height {
-        let answer = try await node.ask(RemoteCall("\(node.namespace)_blockNumber"))
-        guard let height = answer.string.flatMap({ try? UInt256(hex: $0) })?.asUInt64 else {
-            throw RemoteFailure(.malformed, "expected a block number, found \(answer.kind)")
-        }
-        return height
-    }
+    func head() async throws(RemoteFailure) -> Height { try await node.head() }
 
     /// Which block the one at `height` follows, and when it came; nil where there is none yet.
     func link(ofBlockAt height: Height) async throws(RemoteFailure) -> (parent: Hash32, timestamp: UInt64?)? {

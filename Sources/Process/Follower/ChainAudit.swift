@@ -40,6 +40,8 @@ protocol ChainAudit {
     /// What the audit has had to take on trust since its start, in sentences.
     var trusted: [String] { get }
 
+    var unverified: UnverifiedBlocks? { get }
+
     var store: ForeignStore { get }
     /// What is needed to go on from the last block.
     var note: Bytes { get }
@@ -49,6 +51,7 @@ protocol ChainAudit {
 
 extension ChainAudit {
     var trusted: [String] { [] }
+    var unverified: UnverifiedBlocks? { nil }
 
     /// Leaves the state as it is after the last right block.
     mutating func stop() throws(StorageError) {

@@ -34,6 +34,8 @@ public enum FollowEvent: Sendable {
     case found(Discrepancy)
     /// A node keeps us waiting; what it said, once for each reason.
     case waiting(node: String, reason: String)
+    /// The audit continues past a block without all checks. It is sent once in a run.
+    case unverified(UnverifiedBlocks)
 }
 
 /// How far a chain is checked.
@@ -70,6 +72,8 @@ public struct FollowEnd: Sendable {
     /// Nodes of which not one block could be compared, with the reason.
     public let silent: [String]
     public let findings: [Discrepancy]
+    /// The blocks that it has passed without all checks.
+    public let unverified: UnverifiedBlocks?
     /// Set if it ended at a block that could not be verified.
     public let doubt: Doubt?
 }

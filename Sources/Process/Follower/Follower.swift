@@ -94,6 +94,7 @@ public actor Follower {
         var silence = options.clock.now
         // Nodes in turn that brought nothing.
         var tried = 0
+        var hasToldUnverified: Bool = false
         if case .kaia(let kaia) = network { for finding in kaia.findings { report(finding) } }
         if isComplete {
             do throws(Setback) { try await compareHistories() } catch { try await settle(error) }
@@ -128,6 +129,10 @@ public actor Follower {
                 isCaughtUp = audit.next == interrupted
             }
             try flush()
+            if !hasToldUnverified, let blocks = audit.unverified {
+                hasToldUnverified = true
+                tell(.unverified(blocks))
+            }
             if audit.next != before {
                 (silence, tried) = (options.clock.now, 0)
                 // If it fails again, that is news.
@@ -145,11 +150,16 @@ public actor Follower {
         return FollowEnd(
             height: audit.next - 1, isComplete: isComplete, executed: store.height, firstState: audit.firstState,
             accounts: try store.accountCount(), tally: audit.tally, trusted: audit.trusted,
-            untold: untoldAnswers, silent: silentNodes, findings: findings, doubt: doubt)
+            untold: untoldAnswers, silent: silentNodes, findings: findings, unverified: audit.unverified, doubt: doubt)
     }
 
     private var doubtsAboutNext: [Doubt] {
         sources.compactMap { unverifiable[ObjectIdentifier($0)] }.filter { $0.height == audit.next }
+    }
+
+    /// Whether every node but `source` has failed to make the next block verifiable.
+    func haveOthersFailed(than source: BlockSource) -> Bool {
+        sources.allSatisfy { $0 === source || unverifiable[ObjectIdentifier($0)]?.height == audit.next }
     }
 
     private var silentNodes: [String] {

@@ -23,6 +23,8 @@ package struct RemoteNode: Sendable {
         (options.connection.timeout, options.connection.connectionsMax) = (timeout, requestsMax)
         (options.connection.repeatsLost, options.connection.asksForGethDialect) = (true, false)
         (options.connection.batchMax, options.clock) = (BlockSource.batchMax, clock)
+        // Kaia's `inputJSON` is nested as deeply as a sender likes. No field that an audit reads is.
+        options.connection.skipsDeepValues = true
         client = UpstreamClient([upstream], options)
         retries = RetryPolicy(within: min(timeout, Self.throttlingTimeout), backoff: Self.backoff)
         retries.causes = [.throttled]
@@ -38,7 +40,7 @@ package struct RemoteNode: Sendable {
     func retrying(within timeout: Duration) -> RemoteNode {
         var node: RemoteNode = self
         node.retries = RetryPolicy(within: timeout, backoff: Self.backoff)
-        node.retries.causes = [.throttled, .temporary]
+        node.retries.causes = [.throttled, .temporary, .malformed]
         return node
     }
 
@@ -62,6 +64,14 @@ package struct RemoteNode: Sendable {
             guard error.kind == .unknownMethod || error.kind == .absent else { throw error }
             return try await hash(at: 0)
         }
+    }
+
+    func head() async throws(RemoteFailure) -> Height {
+        let answer: JSONValue = try await ask(RemoteCall("\(namespace)_blockNumber"))
+        guard let height = answer.string.flatMap({ try? UInt256(hex: $0) })?.asUInt64 else {
+            throw RemoteFailure(.silent, "expected a block number, found \(answer.kind)")
+        }
+        return height
     }
 
     func blockCall(_ height: Height, full: Bool) -> RemoteCall {
@@ -122,7 +132,8 @@ extension RemoteFailure {
     fileprivate init(_ error: ProviderError) {
         let kind: Kind =
             switch (error.cause, error.refusal?.code) {
-            case (.malformed, _): .malformed
+            // A gateway's message says nothing about a block.
+            case (.malformed, _): .silent
             case (.unsupported, let code?) where !Self.invalidRequestCodes.contains(code): .unknownMethod
             case (_, nil), (_, Self.oversizeCode), (.throttled, _), (.temporary, _), (.unauthorized, _): .silent
             default: error.isLimit || error.status ?? 0 >= 500 ? .silent : .absent

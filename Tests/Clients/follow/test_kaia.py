@@ -102,6 +102,66 @@ class GeneratedTests(AuditCase):
             node.answers["klay_getCommittee"] = ADDRESSES[:committee]
             self.assertEqual(expected, self.follow(node))
 
+    def test_a_pruned_committee_leaves_its_blocks_unverified_and_later_ones_checked(self):
+        pruned = Node.new(policy=2, istanbulCompatibleBlock=0)
+        for _ in range(2):
+            pruned.add([0], listed=range(2))
+        pruned.add()
+        archive = copy.deepcopy(pruned)
+        archive.answers["klay_getCommittee"] = ADDRESSES[:2]
+        self.expect_in_both_orders(AGREES, archive, pruned)
+        self.assertEqual(DOUBT, self.follow(pruned))
+        self.assertIn("2 blocks from 1 to 2", self.report)
+        pruned.add()
+        self.assertEqual(DOUBT, self.follow(pruned, resumes=True))
+        self.assertEqual(2, self.run_program("status", "--check", "--dir", self.audit).returncode)
+        pruned.add(blockScore="0x2")
+        self.assertEqual((1, [(5, "rules", "blockScore", [0, 1, 2])]), self.follow(pruned, resumes=True))
+
+    def test_a_base_fee_that_only_the_state_explains_hides_no_later_finding(self):
+        node = Node.new(magmaCompatibleBlock=1, koreCompatibleBlock=1, governance={"kip71": FEES, "govParamContract": ADDRESSES[6]})
+        node.add(baseFeePerGas=hex(500))
+        node.add(baseFeePerGas=hex(500), timestamp="0x1")
+        self.assertEqual((1, [(2, "rules", "timestamp", [0, 1, 2])]), self.follow(node))
+
+    def test_deeply_nested_data_of_a_sender_changes_no_verdict(self):
+        node = Node.new()
+        transaction = node.add(gas=21000)["transactions"][0]
+        transaction["inputJSON"] = json.loads("[" * 300 + '"]"' + "]" * 300)
+        node.add()
+        self.assertEqual(AGREES, self.follow(node))
+        transaction["value"] = "0x6"
+        self.assertEqual((1, [(1, "answer", "transactionsRoot", [])]), self.follow(node))
+
+    def test_a_response_without_a_result_is_retried(self):
+        node = Node.new()
+        node.add(gas=21000)
+        honest, seen = node.answer, set()
+
+        def answer(call):
+            is_new = call["method"] not in seen
+            seen.add(call["method"])
+            return {"message": "try later"} if is_new else honest(call)
+
+        node.answer = answer
+        self.assertEqual(AGREES, self.follow(node))
+
+    def test_an_audit_from_the_latest_block_resumes_where_it_started(self):
+        node = Node.new()
+        node.answers["klay_getCouncil"] = ADDRESSES[:4]
+        node.add(blockScore="0x2")
+        node.add()
+        self.assertEqual(DOUBT, self.follow(node, until=3, options=["--from", "latest", "--timeout", "1s"]))
+        node.add()
+        node.add()
+        self.assertEqual(AGREES, self.follow(node, options=["--from", "latest"], resumes=True))
+        self.assertIn("blocks 3 to 4", self.report)
+
+    def test_a_set_code_transaction_does_not_excuse_an_altered_block(self):
+        node = Node.new()
+        node.add(transactions=[{"typeInt": 0x7804}])
+        self.assertEqual((1, [(1, "answer", "transactionsRoot", [])]), self.follow(node))
+
     def test_an_announced_committee_size_applies_one_epoch_later(self):
         for config, first, expected in [({}, 9, AGREES), ({}, 8, DOUBT), ({"koreCompatibleBlock": 0}, 8, AGREES)]:
             node = Node.new(**config)

@@ -76,6 +76,10 @@ import Testing
         let deepest = String(repeating: "[", count: limit) + String(repeating: "]", count: limit)
         #expect(throws: Never.self) { try parse(deepest) }
         #expect(throws: JSONError.tooDeep(limit: limit)) { try parse("[" + deepest + "]") }
+        var skipping = JSONLimits()
+        (skipping.depthMax, skipping.skipsDeeperValues) = (1, true)
+        #expect(try JSONParser.parse(Array(#"[1,{"a]":["\"}",[]]},2]"#.utf8), limits: skipping) == [1, .null, 2])
+        #expect(throws: JSONError.unexpectedEnd) { try JSONParser.parse(Array("[[[]".utf8), limits: skipping) }
         #expect(throws: JSONError.tooDeep(limit: limit)) { try parse(String(repeating: "[", count: 100_000)) }
         #expect(throws: JSONError.tooDeep(limit: limit)) {
             try parse(String(repeating: "{\"a\":", count: 100_000))

@@ -23,7 +23,9 @@ extension Processes {
             return result
         }
 
-        @Test(arguments: ["slashing", "child-forgery", "false-claim", "channel-faults", "plasma-faults"])
+        @Test(arguments: [
+            "slashing", "child-forgery", "false-claim", "channel-faults", "plasma-faults", "censored-challenge",
+        ])
         func `a shipped example is green`(name: String) async throws {
             let run = try await run(name)
             #expect(try run.status == 0 && run.json()["reasons"]?.array == [], "\(run.testDescription)")

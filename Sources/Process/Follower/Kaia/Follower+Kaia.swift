@@ -15,7 +15,11 @@ extension Follower {
             if watch.sealers(of: block.header) == nil { try await requireNoRival(of: block.header, watch, source) }
             audit.trust(advised)
         }
+        // A node that has pruned the block's state cannot help, but another one may.
+        let isLastNode: Bool = block.caveat == nil && audit.doubtAboutEncoding == nil && haveOthersFailed(than: source)
+        if isLastNode, advised == nil { try await assumeCommittee(of: block.header, audit, source) }
         for flaw in audit.watch.flaws(of: block) {
+            if isLastNode, audit.watch.dependsOnState(flaw, of: block.header) { continue }
             if let cause = flaw.doubt { throw .node(source, RemoteFailure(.unverifiable, "\(flaw.reason); \(cause)")) }
             if try report(flaw, of: block, audit.watch, audit, node) { try stop(at: prepared) }
             guard flaw.kind == .seals else { continue }
@@ -26,6 +30,20 @@ extension Follower {
         }
         try await concede(prepared, source)
         try await compareKaiaNodes(audit)
+    }
+
+    /// Lets a header's own list stand in for a committee that the node does not return. A node could claim as much.
+    private func assumeCommittee(of header: KaiaHeader, _ audit: KaiaAudit, _ source: BlockSource) async throws(Setback)
+    {
+        var assumed: KaiaWatch = audit.watch
+        assumed.assumeCommittee(of: header)
+        guard audit.watch.sealFlaw(of: header) != nil, assumed.sealFlaw(of: header) == nil else { return }
+        let committee: [Address]? = try await asking(source) { source throws(RemoteFailure) in
+            try await source.node.kaiaCommittee(at: header.number)
+        }
+        guard committee == nil else { return }
+        try await requireNoRival(of: header, audit.watch, source)
+        audit.assumeCommittee(of: header)
     }
 
     /// - Returns: Whether validators are to blame.

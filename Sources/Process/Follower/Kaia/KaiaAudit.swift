@@ -15,6 +15,7 @@ final class KaiaAudit: ChainAudit {
     private(set) var tally: AuditTally = .init()
     /// The first block that passed only with a node's answers, or 0.
     private var firstTrusting: Height = 0
+    private(set) var unverified: UnverifiedBlocks?
     var isStopped: Bool = false
     /// The invalid block at which storing has stopped.
     private(set) var rejected: Record?
@@ -29,11 +30,12 @@ final class KaiaAudit: ChainAudit {
             var decoder: RLPDecoder = .init(note)
             try watch.restore(from: &decoder)
             (tally, firstTrusting) = (try AuditTally(from: &decoder), try decoder.uint64())
+            if !decoder.isAtEnd { unverified = try UnverifiedBlocks(from: &decoder) }
             try decoder.finish()
         }
     }
 
-    var note: Bytes { watch.rlp + tally.rlp + firstTrusting.rlp }
+    var note: Bytes { watch.rlp + tally.rlp + firstTrusting.rlp + (unverified?.rlp ?? []) }
     var next: Height { watch.next }
     var firstState: Height? { nil }
     var depth: Height { 0 }
@@ -51,8 +53,13 @@ final class KaiaAudit: ChainAudit {
             items.append(
                 "a node's council, committee size or parameters, without which block \(firstTrusting) would not pass")
         }
+        if unverified != nil {
+            items.append("the committee's size or the base fee of each unverified block, as its own header states it")
+        }
         return items
     }
+
+    func assumeCommittee(of header: KaiaHeader) { watch.assumeCommittee(of: header) }
 
     func trust(_ advised: KaiaWatch) {
         watch = advised
@@ -80,6 +87,10 @@ final class KaiaAudit: ChainAudit {
         }
         tally.count(transactions: (try? block.content?.get())?.transactionCount ?? 0, private: 0, seals)
         if isStopped, rejected == nil { rejected = (header, watch.council.members, watch.quorum(for: header)) }
+        if let reason = watch.assumption(for: header) {
+            unverified = unverified ?? UnverifiedBlocks(at: next, reason)
+            unverified?.add(next)
+        }
         uncompared.append((header, watch))
         watch.advance(to: header)
         return BlockConsequences(receipts: [], changes: StateChanges())

@@ -51,7 +51,7 @@ struct KaiaBlock: Sendable {
             throw flaw(.transactionsRoot, "it has no list of transactions")
         }
         var (encodings, hashes): ([Bytes], Set<Hash32>) = ([], [])
-        let unconfirmed: String = "this version may not know the encoding of a transaction type in the block"
+        let unknownType: String = "this version does not know a transaction type in the block"
         for (index, transaction) in transactions.enumerated() {
             do throws(JSONMismatch) {
                 let reader: JSONReader = try .init(transaction)
@@ -66,14 +66,13 @@ struct KaiaBlock: Sendable {
                 encodings.append(envelope.encoding)
             } catch {
                 throw flaw(.transactionsRoot, "transaction \(index + 1): \(error)", about: transaction)
-                    .doubted(KaiaEnvelope.isConfirmed(transaction) ? nil : unconfirmed)
+                    .doubted(KaiaEnvelope.hasUnknownType(transaction) ? unknownType : nil)
             }
         }
         var content: Content = .init(transactionCount: encodings.count)
         content.rootKinds.removeAll { $0.root(of: encodings).bytes != header[.transactionsRoot] }
         guard !content.rootKinds.isEmpty else {
             throw flaw(.transactionsRoot, "the transactions do not match the header's root")
-                .doubted(transactions.allSatisfy(KaiaEnvelope.isConfirmed) ? nil : unconfirmed)
         }
         return content
     }

@@ -43,12 +43,13 @@ struct KaiaEnvelope {
         }
     }
 
-    /// Whether the encoding of this type was confirmed on real blocks, so that a mismatch is the node's fault.
-    static func isConfirmed(_ json: JSONValue) -> Bool {
-        guard let type = try? type(in: JSONReader(json)) else { return true }
-        return confirmedName(of: type) != nil
+    /// Whether it may be of a type that a later hardfork has added, so that a mismatch is not the node's fault.
+    static func hasUnknownType(_ json: JSONValue) -> Bool {
+        guard let type = try? type(in: JSONReader(json)) else { return false }
+        return ethereumFields[type] == nil && confirmedName(of: type) == nil
     }
 
+    /// Nil for the blob and set-code types, whose names were never seen in a node's response.
     private static func confirmedName(of type: UInt64) -> String? {
         [0: "TxTypeLegacyTransaction", 0x7801: "TxTypeEthereumAccessList", 0x7802: "TxTypeEthereumDynamicFee"][type]
             ?? UInt8(exactly: type).flatMap(KlaytnType.init(rawValue:))?.description

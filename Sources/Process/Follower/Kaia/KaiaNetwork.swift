@@ -3,7 +3,7 @@ package import Primitives
 
 /// What an audit needs from the genesis file of a Klaytn or Kaia network.
 package struct KaiaGenesis: Sendable {
-    let chainID: UInt64
+    package let chainID: UInt64
     let parameters: KaiaParameters
     /// Activation heights, by the name before "CompatibleBlock" in lower case.
     private let forks: [String: Height]

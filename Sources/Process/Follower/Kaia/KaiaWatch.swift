@@ -20,6 +20,8 @@ struct KaiaWatch: Sendable {
     /// A node's answers, which count only where the headers leave room for doubt.
     private var reported: KaiaParameters?
     private var reportedCommittee: (size: Int, listed: [Address])?
+    /// Whether that size is only the length of the headers' own list, because no node has answered.
+    private var isCommitteeAssumed: Bool = false
 
     /// - Parameter announcements: Earlier epoch blocks whose changes `parameters` may not include yet.
     init(
@@ -60,6 +62,29 @@ struct KaiaWatch: Sendable {
     mutating func trust(council: [Address]?, committee: Int?, parameters: KaiaParameters?, for header: KaiaHeader) {
         if let council { self.council.resolve(by: council) }
         (reported, reportedCommittee) = (parameters, committee.map { ($0, header.listed) })
+        isCommitteeAssumed = false
+    }
+
+    /// Takes the validators that `header` lists for its committee, until the headers list others.
+    mutating func assumeCommittee(of header: KaiaHeader) {
+        (reportedCommittee, isCommitteeAssumed) = ((header.listed.count, header.listed), true)
+    }
+
+    /// Why the next block passes only by an assumption about the state, which no node has served. Nil if it needs none.
+    func assumption(for header: KaiaHeader) -> String? {
+        if let flaw = ruleFlaw(of: header), dependsOnState(flaw, of: header) {
+            return "\(flaw.reason), and no node returned parameters that explain it"
+        }
+        var strict: KaiaWatch = self
+        strict.reportedCommittee = nil
+        guard isCommitteeAssumed, strict.sealers(of: header) == nil else { return nil }
+        return "its seals are a quorum only of the validators that it lists, and no node returned its committee"
+    }
+
+    /// Whether it is a base fee that a parameter in the state may explain. Nothing but the next base fee depends on it.
+    func dependsOnState(_ flaw: BlockFlaw, of header: KaiaHeader) -> Bool {
+        flaw.rule == KaiaHeader.Field.baseFeePerGas.rawValue && header.has(.baseFeePerGas)
+            && genesis.isActive("magma", at: next) && parameterDoubt != nil
     }
 
     // MARK: Doubts

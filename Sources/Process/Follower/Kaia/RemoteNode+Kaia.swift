@@ -1,5 +1,5 @@
 import JSON
-import Primitives
+package import Primitives
 
 // Kaia's `eth_` methods omit the seals and show its transaction types as legacy ones.
 extension RemoteNode {
@@ -19,6 +19,17 @@ extension RemoteNode {
     package func kaiaChainID() async -> UInt64? {
         // Seals do not include the chain id, so a node that does not answer can be audited all the same.
         (try? await ask(RemoteCall("\(namespace)_chainID")))?.string.flatMap(UInt64.init(hexText:))
+    }
+
+    /// The highest block of the first of the nodes that responds. A node is waited for only if none does so at once.
+    package static func kaiaHead(of nodes: [RemoteNode], patience: Duration) async throws(RemoteFailure) -> Height {
+        var failure: RemoteFailure = .init(.silent, "there is no node")
+        for node in nodes + nodes.map({ $0.retrying(within: patience) }) {
+            do throws(RemoteFailure) { return try await node.head() } catch {
+                failure = RemoteFailure(error.kind, "\(node.name) returned no block number: \(error)")
+            }
+        }
+        throw failure
     }
 
     func kaiaHeader(at height: Height) async throws(RemoteFailure) -> KaiaHeader {

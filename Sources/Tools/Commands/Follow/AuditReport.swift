@@ -21,7 +21,7 @@ struct AuditReport {
 
     /// Whether everything that was asked for was checked.
     private var isWhole: Bool {
-        guard end.doubt == nil, start == 0 || last ?? .max > start else { return false }
+        guard end.doubt == nil, end.unverified == nil, start == 0 || last ?? .max > start else { return false }
         let lacksState: Bool = isExecuted && end.firstState == nil
         return last == nil || (end.isComplete && !lacksState && end.silent.isEmpty && !isMissingAnswers)
     }
@@ -29,7 +29,8 @@ struct AuditReport {
     /// Why the audit is not whole; nil if it is.
     var unverified: String? {
         guard !isWhole else { return nil }
-        return end.doubt?.description ?? "the last audit did not verify everything that was asked for; see its report"
+        return end.doubt?.description ?? end.unverified?.description
+            ?? "the last audit did not verify everything that was asked for; see its report"
     }
 
     private var isMissingAnswers: Bool { compares == .all && !end.untold.isEmpty }
@@ -76,6 +77,7 @@ struct AuditReport {
                 lines.append("\(earlierCount.grouped) from earlier runs; use another --dir to start over")
             }
         }
+        if let blocks = end.unverified { lines.append(blocks.description) }
         if let doubt = end.doubt { return lines + [doubt.description] }
         guard findings.isEmpty else { return lines }
         guard end.height > start else { return lines + ["nothing was checked"] }

@@ -18,8 +18,10 @@ struct AuditSubject {
     }
 
     /// Asks the nodes about themselves, and switches them to Kaia's methods if the network needs those.
+    ///
+    /// - Parameter folder: The value of `--dir`. `--from latest` resumes an audit that is stored there.
     init(
-        genesis file: String, as requested: ClientProfile?, after start: TrustedBlock?,
+        genesis file: String, as requested: ClientProfile?, after start: TrustedBlock?, in folder: String?,
         asking nodes: inout [RemoteNode],
         patience: Duration
     ) async throws {
@@ -40,8 +42,17 @@ struct AuditSubject {
             // `KaiaNetwork` compares the starting block, which need not be block 0.
             identities[index].genesisHash = nil
         }
+        let genesis: KaiaGenesis = try document.kaiaGenesis()
+        var height: Height = start?.height ?? 0
+        if let start, start.height == nil {
+            if let stored = try FollowedFolder(folder, ofChain: genesis.chainID).record().start {
+                height = stored
+            } else {
+                height = try await RemoteNode.kaiaHead(of: nodes, patience: patience)
+            }
+        }
         let kaia: KaiaNetwork = try await .init(
-            document.kaiaGenesis(), after: start?.height ?? 0, hash: start?.hash, from: nodes, patience: patience)
+            genesis, after: height, hash: start?.hash, from: nodes, patience: patience)
         self.init(network: .kaia(kaia), profile: "Klaytn or Kaia (\(evidence))")
         try network.confirm(with: identities)
     }

@@ -47,6 +47,7 @@ final class FollowBoard: Sendable {
             switch event {
             case .reached(let progress): (state.progress, state.hindrance) = (progress, nil)
             case .found(let finding): state.findings.append(finding)
+            case .unverified: break
             case .waiting(let node, let reason): state.hindrance = "\(node): \(reason)"
             }
         }

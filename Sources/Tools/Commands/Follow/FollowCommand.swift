@@ -40,7 +40,8 @@ struct FollowCommand: AsyncParsableCommand {
     @Option(
         name: .customLong("from"),
         help: ArgumentHelp(
-            "Klaytn and Kaia only: trust this block, and audit those after it. HEIGHT:HASH also pins its hash.",
+            "Klaytn and Kaia only: trust this block, and audit those after it. HEIGHT:HASH also pins its hash, and "
+                + "latest is a node's highest block.",
             valueName: "height"))
     var start: TrustedBlock?
 
@@ -96,7 +97,9 @@ struct FollowCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard !urls.isEmpty else { throw ValidationError("give the URL of at least one node") }
-        if let start, let last, last <= start.height { throw ValidationError("--until must be above --from") }
+        if let height = start?.height, let last, last <= height {
+            throw ValidationError("--until must be above --from")
+        }
         guard (1...64).contains(requestsMax) else { throw ValidationError("--requests must be from 1 to 64") }
         guard rpc == "none" || (try? Endpoint(parsing: rpc)) != nil else {
             throw ValidationError("--listen: expected host:port or none, found \(rpc)")
@@ -167,7 +170,7 @@ struct FollowCommand: AsyncParsableCommand {
         (options.patience, options.batchesMax) = (patience.duration, 2 * requestsMax)
         var nodes: [RemoteNode] = nodes
         let subject: AuditSubject = try await .init(
-            genesis: genesis, as: client.profile, after: start, asking: &nodes, patience: patience.duration)
+            genesis: genesis, as: client.profile, after: start, in: folder, asking: &nodes, patience: patience.duration)
         if let profile = subject.profile { log.info("client profile: \(profile)") }
         for item in subject.unchecked { log.info("not checked: \(item)") }
         for caveat in subject.caveats { log.warning("\(caveat); a mismatch that this may explain will accuse nobody") }

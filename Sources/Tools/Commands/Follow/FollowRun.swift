@@ -48,13 +48,13 @@ actor FollowRun {
         _ subject: AuditSubject, startingFrom state: String?, from nodes: [RemoteNode], in folder: String?,
         _ options: FollowOptions, _ log: Logger
     ) throws {
-        self.folder = folder ?? "follow-\(subject.network.chainID)"
+        self.folder = FollowedFolder(folder, ofChain: subject.network.chainID).path
         guard !FollowedFolder(self.folder).isTaken else {
             throw TestnetError.operation(
                 "cannot store the chain in \(self.folder)", reason: "it contains a network; choose another --dir")
         }
         self.log = log
-        let path = "\(self.folder)/chain.sqlite"
+        let path = FollowedFolder(self.folder).chainPath
         var subject = subject
         if let state, FileManager.default.fileExists(atPath: path) {
             log.info("resuming from \(path); \(state) is only read at the first start")
@@ -63,7 +63,7 @@ actor FollowRun {
         }
         self.subject = subject
         findings = try LineFile(FollowedFolder.findingsName, in: self.folder)
-        try FollowedFolder(self.folder).write(url: nil)
+        try FollowedFolder(self.folder).update { ($0.url, $0.unverified) = (nil, nil) }
         let earlier = try findings.lines()
         earlierCount = earlier.count
         let name = findings.path
@@ -89,6 +89,9 @@ actor FollowRun {
                 "cannot resume the audit in \(self.folder)",
                 reason: "it started from another block; repeat its --from and --genesis, or choose another --dir")
         }
+        if case .kaia = subject.network, case let start = subject.network.start {
+            try FollowedFolder(self.folder).update { $0.start = start }
+        }
     }
 
     func notify(webhook: String?, command: String?) throws {
@@ -111,7 +114,7 @@ actor FollowRun {
             configuration, chain: chain, node: node, events: board.events)
         self.server = server
         let url = "http://\(Endpoint(host: endpoint.host, port: server.port))"
-        try FollowedFolder(folder).write(url: url)
+        try FollowedFolder(folder).update { $0.url = url }
         log.info("serving JSON-RPC at \(url)")
     }
 
@@ -176,7 +179,7 @@ actor FollowRun {
         let report = AuditReport(
             subject: subject, end: end, last: options.last, compares: options.compares, findings: sentences,
             earlierCount: earlierCount)
-        try FollowedFolder(folder).write(url: nil, unverified: report.unverified)
+        try FollowedFolder(folder).update { ($0.url, $0.unverified) = (nil, report.unverified) }
         return report
     }
 
@@ -191,12 +194,20 @@ actor FollowRun {
             case .reached(let progress):
                 tell(progress)
                 await withdrawFindings(upTo: progress.written)
+            case .unverified(let blocks): tell(blocks)
             case .waiting(let node, let reason): log.warning("waiting for \(node): \(reason)")
             case .found(let finding):
                 guard let line = tell(finding) else { continue }
                 untold += 1
                 notify.yield(line)
             }
+        }
+    }
+
+    private func tell(_ blocks: UnverifiedBlocks) {
+        log.warning("\(blocks) The audit continues, and will not exit with 0.")
+        do { try FollowedFolder(folder).update { $0.unverified = blocks.description } } catch {
+            log.error("cannot record the unverified blocks for `status`: \(error.readableDescription)")
         }
     }
 

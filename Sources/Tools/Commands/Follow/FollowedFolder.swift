@@ -8,10 +8,14 @@ import Primitives
 
 /// The folder of a network that is followed from outside: what whoever looks at it later needs to know.
 struct FollowedFolder {
-    private let path: String
+    let path: String
 
     init(_ path: String) { self.path = path }
 
+    /// - Parameter path: Nil for the chain's default.
+    init(_ path: String?, ofChain chainID: UInt64) { self.path = path ?? "follow-\(chainID)" }
+
+    var chainPath: String { "\(path)/chain.sqlite" }
     static let findingsName = "findings.jsonl"
     private var settingsPath: String { "\(path)/follow.json" }
 
@@ -30,15 +34,27 @@ struct FollowedFolder {
         var url: String?
         /// Why the last audit is incomplete.
         var unverified: String?
+        /// The trusted block after which an audit of Klaytn or Kaia has started.
+        var start: Height?
 
         static let format: JSONFormat<Self> = .object("FollowRecord", blank: .init()) { fields in
             fields.nullable("rpcUrl", \.url, .string)
             fields.nullable("unverified", \.unverified, .string)
+            fields.optional("from", \.start, .integer)
         }
     }
 
-    func write(url: String?, unverified: String? = nil) throws(ConfigurationError) {
-        try SettingsFile.write(Record(url: url, unverified: unverified).json.json(pretty: true), to: settingsPath)
+    /// A blank one if no audit has run here.
+    func record() throws -> Record {
+        guard isThere else { return Record() }
+        let settings: JSONValue = try .init(parsing: try SettingsFile.read(settingsPath), file: settingsPath)
+        do { return try Record(json: settings) } catch { throw ConfigurationError(error, file: settingsPath) }
+    }
+
+    func update(_ change: (inout Record) -> Void) throws {
+        var record: Record = try record()
+        change(&record)
+        try SettingsFile.write(record.json.json(pretty: true), to: settingsPath)
     }
 
     // MARK: Status
@@ -82,9 +98,7 @@ struct FollowedFolder {
     }
 
     func status() async throws -> Status {
-        let settings = try JSONValue(parsing: try SettingsFile.read(settingsPath), file: settingsPath)
-        let record: Record
-        do { record = try Record(json: settings) } catch { throw ConfigurationError(error, file: settingsPath) }
+        let record: Record = try record()
         let findings = try LineFile(Self.findingsName, in: path).lines().map {
             try Discrepancy(line: $0, of: Self.findingsName)
         }
