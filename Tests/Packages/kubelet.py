@@ -143,8 +143,8 @@ class ClusterCase(CommandCase):
 
 class Guide(ClusterCase):
     def test_every_command_works_as_written_and_the_last_ones_leave_nothing(self) -> None:
-        page, script = REPOSITORY / "docs/guides/kubernetes.md", REPOSITORY / "Tests/Scripts/transcripts.py"
-        text = page.read_text()
+        page, script = REPOSITORY / "docs/guides/containers.md", REPOSITORY / "Tests/Scripts/transcripts.py"
+        text = page.read_text().partition("\n## Kubernetes\n")[2]
         self.assertEqual(text.count("```sh"), 1 + text.count("<!-- cluster -->"), "a block of the guide is not run")
         command = [sys.executable, script, "--show", "--cluster", "--isolated-in", tempfile.mkdtemp(), page]
         with subprocess.Popen(command, start_new_session=True) as guide:

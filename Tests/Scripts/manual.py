@@ -21,6 +21,8 @@ import transcripts
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 README = REPOSITORY / "README.md"
 PAGES = [README, *sorted((REPOSITORY / "docs").rglob("*.md"))]
+# Notes for people who change the code beside them.
+NOTES = sorted((REPOSITORY / "Sources").rglob("README.md"))
 # $FIRETOWER_NODE names another build of the program.
 PROGRAM = pathlib.Path(os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/scripts/debug/node"))
 INDEX = REPOSITORY / "docs/README.md"
@@ -37,6 +39,19 @@ CALLS = ("firetower", "scripts/testnet", "node", ".build/scripts/release/node", 
 PAGES_FOR_BUILDERS = ("README.md", "changing-consensus.md", "contributing.md", "measurements.md")
 # A page and rows of its tables: "consensus.md 7 and 12", "faults.md B18 to B22".
 CITATION = re.compile(r"(?<![/\w-])(?:docs/(?:\w+/)?)?([\w-]+)\.md((?:(?:,| to| and|–)? ?[A-Z]?\d+)*)")
+# A page that a comment or a message of the program names by its path.
+CITED_PATH = re.compile(r"(?<![/\w-])(?:docs|Sources)/[\w/-]+\.md")
+# Comments cite these pages by their former names.
+MOVED = {
+    "channel-protocol": "Sources/Features/Channel/README.md",
+    "coordination": "Sources/Node/Coordination/README.md",
+    "court": "Sources/Features/Court/README.md",
+    "plasma-protocol": "Sources/Features/Plasma/README.md",
+    "programs": "docs/features/tasks.md",
+    "reward-tokens": "docs/features/bridge.md",
+    "shard-protocol": "Sources/Features/Shard/README.md",
+    "staged-proofs": "Sources/Contracts/FaultProofs/README.md",
+}
 FOLDERS = ("Sources", "Tests", "scripts", "configs", "docs", "docker", "packaging")
 
 
@@ -163,21 +178,21 @@ class ManualTests(unittest.TestCase):
 
     def test_links_lead_to_pages_and_headings(self):
         faults = []
-        for page in PAGES:
+        for page in PAGES + NOTES:
             for target in re.findall(r"\]\(([^)\s]+)\)", prose(page)):
                 if re.match(r"[a-z]+:", target):
                     continue
                 name, _, anchor = target.partition("#")
                 file = page.parent / name if name else page
                 if not file.exists():
-                    faults.append(f"{page.name}: {target}: no such file")
+                    faults.append(f"{page.relative_to(REPOSITORY)}: {target}: no such file")
                 elif anchor and anchor not in anchors(file):
-                    faults.append(f"{page.name}: {target}: no such heading")
+                    faults.append(f"{page.relative_to(REPOSITORY)}: {target}: no such heading")
         self.expect_none(faults)
 
     def test_every_page_is_two_links_from_the_readme(self):
         self.assertIn("](docs/README.md", read(README))
-        listed = {INDEX.parent / name for name in re.findall(r"\]\(([\w/-]+\.md)\)", read(INDEX))}
+        listed = {INDEX.parent / name for name in re.findall(r"\]\((\w[\w/-]+\.md)\)", read(INDEX))}
         self.assertEqual(set(PAGES) - {README, INDEX}, listed)
 
     def test_pages_have_distinct_names(self):
@@ -186,7 +201,7 @@ class ManualTests(unittest.TestCase):
         self.assertCountEqual(set(names), names)
 
     def test_named_files_exist(self):
-        words = [(page.name, word) for page in PAGES for code in codes(page) for word in code.split()]
+        words = [(page.relative_to(REPOSITORY), word) for page in PAGES + NOTES for code in codes(page) for word in code.split()]
         paths = [(name, word) for name, word in words if word.startswith(tuple(f"{folder}/" for folder in FOLDERS))]
         self.assertGreater(len(paths), 20)
         self.expect_none(
@@ -194,7 +209,7 @@ class ManualTests(unittest.TestCase):
 
     def test_commands_and_options_exist(self):
         faults, count = [], 0
-        for page in PAGES:
+        for page in PAGES + NOTES:
             for words in commands(page):
                 count += 1
                 if words[0] in CALLS:
@@ -268,14 +283,18 @@ class ManualTests(unittest.TestCase):
     def test_what_comments_cite_is_there(self):
         """`consensus.md 13` is row 13 of a table in docs/internals/consensus.md; a row may stand for several."""
         faults, count = [], 0
+        pages = {name: REPOSITORY / path for name, path in MOVED.items()} | {page.stem: page for page in PAGES}
         for folder in ["Sources", "Tests", "scripts"]:
             for file in sorted((REPOSITORY / folder).rglob("*")):
                 if file.suffix not in (".swift", ".sh", ".py", ".md") or file == pathlib.Path(__file__):
                     continue
+                if folder == "Sources":
+                    missing = [path for path in CITED_PATH.findall(read(file)) if not (REPOSITORY / path).exists()]
+                    faults += [f"{file.relative_to(REPOSITORY)}: {path}" for path in missing]
                 for name, rows in CITATION.findall(read(file)):
                     count += 1
-                    page = next((page for page in PAGES if page.stem == name), None)
-                    if not page:
+                    page = pages.get(name)
+                    if not page or not page.exists():
                         faults.append(f"{file.relative_to(REPOSITORY)}: {name}.md")
                         continue
                     for row in re.findall(r"[A-Z]?\d+", rows):

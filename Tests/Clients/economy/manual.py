@@ -35,7 +35,6 @@ TRANSCRIBED = ("partners.md", "blobs.md")
 FOREIGN = {
     "contributing.md": {"council_lag"},
     "follow.md": {"debug_dumpBlock"},
-    "coordination.md": {"gateway_position"},
     "gateway.md": {"gateway_feeSpike", "gateway_log", "gateway_reorg", "gateway_setFaults"},
     "fork.md": {"anvil_setRpcUrl"},
     "providers.md": {"anvil_setRpcUrl"},
