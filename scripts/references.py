@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the references of commands, JSON-RPC and settings from the program's own declarations.
+"""Writes the references of commands, JSON-RPC, settings, metrics and faults from the program's own declarations.
 
 Markers in each page say which parts are written. The methods come from a temporary network on free ports.
 """
@@ -11,6 +11,7 @@ import json
 import os
 import pathlib
 import re
+import secrets
 import subprocess
 import sys
 import tempfile
@@ -18,7 +19,7 @@ import textwrap
 import urllib.request
 from collections import defaultdict
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, NamedTuple
 
 Declaration = dict[str, Any]
 
@@ -42,6 +43,18 @@ SECTIONS = {
     "Klaytn": ("klay", "kaia", "governance", "istanbul", "subbridge"),
 }
 OTHER_SECTION = "Features"
+UNAUTHORIZED = 4100
+
+
+class NodeFacts(NamedTuple):
+    """What a running node says about itself."""
+
+    methods: list[Declaration]
+    # The methods that it refuses without the token.
+    protected: set[str]
+    metrics: str
+    # The catalog's id of each built-in fault, by name.
+    fault_ids: dict[str, str]
 
 
 def run(program: pathlib.Path, *words: str) -> str:
@@ -134,21 +147,35 @@ def command_reference(program: pathlib.Path) -> Iterator[str]:
         yield from command_blocks(commands[name])
 
 
+def fetch(url: str, body: bytes | None = None) -> str:
+    request = urllib.request.Request(url, body, {"Content-Type": "application/json"})
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=TIMEOUT_SECONDS) as response:
+        return str(response.read().decode())
+
+
+def call(url: str, method: str, parameters: object = ()) -> Declaration:
+    request = {"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}
+    return dict(json.loads(fetch(url, json.dumps(request).encode())))
+
+
+def needs_token(url: str, method: str) -> bool:
+    # No method takes named parameters, so an open one fails without any effect.
+    return bool(call(url, method, {}).get("error", {}).get("code") == UNAUTHORIZED)
+
+
 @functools.cache
-def discover(program: pathlib.Path) -> tuple[list[Declaration], str]:
-    """The methods of a node's OpenRPC document, and its metrics."""
+def discover(program: pathlib.Path) -> NodeFacts:
     with tempfile.TemporaryDirectory(prefix="firetower-references-") as temporary:
-        directory = pathlib.Path(temporary, "network")
+        directory, manifest = pathlib.Path(temporary, "network"), pathlib.Path(temporary, "manifest.json")
+        manifest.write_text(json.dumps({"rpcToken": secrets.token_hex(16)}), encoding="utf-8")
         try:
-            run(program, "up", "--dir", str(directory), *NETWORK)
+            run(program, "up", "--dir", str(directory), "--manifest", str(manifest), *NETWORK)
             url = json.loads((directory / "network.json").read_bytes())["nodes"][0]["rpcUrl"]
-            body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "rpc.discover"}).encode()
-            request = urllib.request.Request(url, body, {"Content-Type": "application/json"})
-            direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-            with direct.open(request, timeout=TIMEOUT_SECONDS) as response:
-                methods = list(json.load(response)["result"]["methods"])
-            with direct.open(f"{url}/metrics", timeout=TIMEOUT_SECONDS) as response:
-                return methods, response.read().decode()
+            methods = call(url, "rpc.discover")["result"]["methods"]
+            return NodeFacts(
+                methods=methods, metrics=fetch(f"{url}/metrics"),
+                protected={method["name"] for method in methods if needs_token(url, method["name"])},
+                fault_ids={fault["fault"]: fault["id"] for fault in call(url, "testnet_listFaults")["result"]})
         finally:
             if (directory / "network.json").exists():
                 run(program, "reset", "--force", "--dir", str(directory))
@@ -188,10 +215,10 @@ def documents(value: object) -> Iterator[Declaration]:
 
 def document_reference(program: pathlib.Path) -> Iterator[str]:
     by_title: dict[str, Declaration] = {}
-    for document in documents(discover(program)[0]):
+    for document in documents(discover(program).methods):
         if by_title.setdefault(document["title"], document)["properties"] != document["properties"]:
             sys.exit(f"two different documents have the title {document['title']}")
-    users = {method["name"]: {document["title"] for document in documents(method)} for method in discover(program)[0]}
+    users = {method["name"]: {document["title"] for document in documents(method)} for method in discover(program).methods}
     for title, document in sorted(by_title.items()):
         yield f"## {title}"
         yield "Used by " + ", ".join(f"`{name}`" for name in sorted(users) if title in users[name]) + "."
@@ -213,7 +240,7 @@ def parameter_text(parameter: Declaration) -> str:
 
 
 def method_reference(program: pathlib.Path) -> Iterator[str]:
-    methods = {method["name"]: method for method in discover(program)[0]}
+    methods = {method["name"]: method for method in discover(program).methods}
     # Methods that differ only in their names share a row.
     sections: dict[str, dict[tuple[str, ...], list[str]]] = {one: defaultdict(list) for one in [*SECTIONS, OTHER_SECTION]}
     for name, method in sorted(methods.items()):
@@ -222,10 +249,12 @@ def method_reference(program: pathlib.Path) -> Iterator[str]:
             continue
         heading = next((heading for heading, prefixes in SECTIONS.items() if prefix in prefixes), OTHER_SECTION)
         parameters = ", ".join(parameter_text(one) for one in method["params"])
-        sections[heading][parameters, result_text(method["result"]), method["summary"]].append(f"`{name}`")
+        token = "yes" if name in discover(program).protected else ""
+        sections[heading][parameters, result_text(method["result"]), token, method["summary"]].append(f"`{name}`")
     for heading, rows in sections.items():
         yield f"### {heading}"
-        yield table(["Method", "Parameters", "Result", "Description"], [[", ".join(names), *key] for key, names in rows.items()])
+        yield table(
+            ["Method", "Parameters", "Result", "Token", "Description"], [[", ".join(names), *key] for key, names in rows.items()])
 
 
 def setting_tables(program: pathlib.Path) -> Iterator[str]:
@@ -242,8 +271,19 @@ def setting_tables(program: pathlib.Path) -> Iterator[str]:
 
 
 def metric_table(program: pathlib.Path) -> Iterator[str]:
-    metrics = re.findall(r"^# HELP (\w+) (.*)\n# TYPE \1 (\w+)$", discover(program)[1], re.MULTILINE)
+    metrics = re.findall(r"^# HELP (\w+) (.*)\n# TYPE \1 (\w+)$", discover(program).metrics, re.MULTILINE)
     yield table(["Metric", "Type", "Meaning"], [[f"`{name}`", kind, inline(text)] for name, text, kind in sorted(metrics)])
+
+
+def fault_table(program: pathlib.Path) -> Iterator[str]:
+    ids = discover(program).fault_ids
+    # The JSON form of this list lacks the proofs and the fault files.
+    rows = [re.split(r" {2,}", line) for line in run(program, "inject", "--list").split("\n\n")[0].splitlines()[1:]]
+    text = table(["Id", "Name", "Levels", "Proof", "What happens"], [
+        [ids.get(name, ""), f"`{name}`", levels, "" if proof == "-" else proof, summary] for name, levels, proof, summary in rows
+    ])
+    # `table` would escape the asterisks.
+    yield re.sub(r"^\| ([A-Z]\d+) ", r"| **\1** ", text, flags=re.MULTILINE)
 
 
 def rewritten(name: str, old: str, blocks: list[str]) -> str:
@@ -269,7 +309,7 @@ def main() -> None:
     differences: list[str] = []
     pages = {
         "commands.md": command_reference, "json-rpc.md": method_reference, DOCUMENTS_PAGE: document_reference,
-        "configuration.md": setting_tables, "health.md": metric_table,
+        "configuration.md": setting_tables, "health.md": metric_table, "faults.md": fault_table,
     }
     for name, generate in pages.items():
         page = REPOSITORY / "docs/reference" / name
