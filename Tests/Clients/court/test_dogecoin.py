@@ -113,8 +113,8 @@ def has_rust():
 
 def compile_sample(name):
     """By the very commands of the manual."""
-    page = (REPOSITORY / "docs/features/programs.md").read_text(encoding="utf-8")
-    [commands] = [block for block in re.findall(r"```sh\n(.*?)```", page, re.DOTALL) if f"-o {name}.wasm" in block]
+    page = (REPOSITORY / "docs/features/tasks.md").read_text(encoding="utf-8")
+    [commands] = [block for block in re.findall(r"```sh\n(.*?)```", page, re.DOTALL) if block.endswith(f"-o {name}.wasm\n")]
     with tempfile.TemporaryDirectory() as folder:
         shutil.copytree(REPOSITORY / "samples/court", folder, dirs_exist_ok=True)
         subprocess.run(["sh", "-ec", commands], cwd=folder, check=True)
