@@ -41,17 +41,6 @@ PAGES_FOR_BUILDERS = ("README.md", "changing-consensus.md", "contributing.md", "
 CITATION = re.compile(r"(?<![/\w-])(?:docs/(?:\w+/)?)?([\w-]+)\.md((?:(?:,| to| and|–)? ?[A-Z]?\d+)*)")
 # A page that a comment or a message of the program names by its path.
 CITED_PATH = re.compile(r"(?<![/\w-])(?:docs|Sources)/[\w/-]+\.md")
-# Comments cite these pages by their former names.
-MOVED = {
-    "channel-protocol": "Sources/Features/Channel/README.md",
-    "coordination": "Sources/Node/Coordination/README.md",
-    "court": "Sources/Features/Court/README.md",
-    "plasma-protocol": "Sources/Features/Plasma/README.md",
-    "programs": "docs/features/tasks.md",
-    "reward-tokens": "docs/features/bridge.md",
-    "shard-protocol": "Sources/Features/Shard/README.md",
-    "staged-proofs": "Sources/Contracts/FaultProofs/README.md",
-}
 FOLDERS = ("Sources", "Tests", "scripts", "configs", "docs", "docker", "packaging")
 
 
@@ -283,7 +272,7 @@ class ManualTests(unittest.TestCase):
     def test_what_comments_cite_is_there(self):
         """`consensus.md 13` is row 13 of a table in docs/internals/consensus.md; a row may stand for several."""
         faults, count = [], 0
-        pages = {name: REPOSITORY / path for name, path in MOVED.items()} | {page.stem: page for page in PAGES}
+        pages = {page.stem: page for page in PAGES}
         for folder in ["Sources", "Tests", "scripts"]:
             for file in sorted((REPOSITORY / folder).rglob("*")):
                 if file.suffix not in (".swift", ".sh", ".py", ".md") or file == pathlib.Path(__file__):
@@ -294,7 +283,7 @@ class ManualTests(unittest.TestCase):
                 for name, rows in CITATION.findall(read(file)):
                     count += 1
                     page = pages.get(name)
-                    if not page or not page.exists():
+                    if not page:
                         faults.append(f"{file.relative_to(REPOSITORY)}: {name}.md")
                         continue
                     for row in re.findall(r"[A-Z]?\d+", rows):
