@@ -13,16 +13,24 @@ extension Registers {
     @inline(never)
     mutating func runInnerLoop() {
         var r = self
-        while r.step(alone: false) {}
+        while r.step(alone: false, hasShifts: true, hasPush0: true) {}
         follow(r)
     }
 
-    /// Runs one opcode, for tracers and early forks; false where it cannot.
+    /// The same before Shanghai, which added PUSH0. Constantinople added SHL and SHR.
     @inline(never)
-    mutating func stepInnerLoop() -> Bool { step(alone: true) }
+    mutating func runEarlyInnerLoop(hasShifts: Bool) {
+        var r: Registers = self
+        while r.step(alone: false, hasShifts: hasShifts, hasPush0: false) {}
+        follow(r)
+    }
+
+    /// Runs one opcode that the fork has, for tracers; false where it cannot.
+    @inline(never)
+    mutating func stepInnerLoop() -> Bool { step(alone: true, hasShifts: true, hasPush0: true) }
 
     @inline(__always)
-    private mutating func step(alone: Bool) -> Bool {
+    private mutating func step(alone: Bool, hasShifts: Bool, hasPush0: Bool) -> Bool {
         let opcode = unsafe next.pointee
         return switch Instruction(opcode) {
         case .add: combine(gas: 3) { $0 &+ $1 }
@@ -38,8 +46,8 @@ extension Registers {
         case .or: combine(gas: 3) { $0 | $1 }
         case .xor: combine(gas: 3) { $0 ^ $1 }
         case .not: run(gas: 3, pops: 1, pushes: 1) { $0.top = ~$0.top }
-        case .shl: combine(gas: 3) { $1 << $0.asShift }
-        case .shr: combine(gas: 3) { $1 >> $0.asShift }
+        case .shl: hasShifts && combine(gas: 3) { $1 << $0.asShift }
+        case .shr: hasShifts && combine(gas: 3) { $1 >> $0.asShift }
         case .pop: run(gas: 2, pops: 1, pushes: 0) { $0.drop(1) }
         case .mload: has(1) && holds(top, 32) && run(gas: 3, pops: 1, pushes: 1) { $0.loadWord() }
         case .mstore: has(2) && holds(top, 32) && run(gas: 3, pops: 2, pushes: 0) { $0.storeWord() }
@@ -49,7 +57,7 @@ extension Registers {
                 && (word(1).isZero
                     ? run(gas: 10, pops: 2, pushes: 0) { $0.drop(2) } : jump(to: top, gas: 10, pops: 2, alone: alone))
         case .jumpdest: run(gas: 1, pops: 0, pushes: 0) { _ in }
-        case .push0: run(gas: 2, pops: 0, pushes: 1) { $0.push(UInt64(0)) }
+        case .push0: hasPush0 && run(gas: 2, pops: 0, pushes: 1) { $0.push(UInt64(0)) }
         case .push1: pushing { $0.pushOperand(upToEight: 1) }
         case .push2: (!alone && jumpToOperand()) || pushing { $0.pushOperand(upToEight: 2) }
         case .push3, .push4, .push5, .push6, .push7, .push8: pushing { $0.pushOperand(upToEight: Int(opcode) &- 0x5f) }

@@ -14,10 +14,10 @@ extension CallStack {
         makeRoom(for: frame)
         let rules = unsafe OpcodeRules.of(environment.block.fork).rules
         var r = unsafe Registers(frame, codes[level], stack: words, memory: memory.base)
-        let runsAhead = Observer.self == NoTracer.self && environment.block.fork >= .shanghai
+        let (isEarly, hasShifts) = (environment.block.fork < .shanghai, environment.block.fork >= .constantinople)
         while true {
-            if runsAhead {
-                r.runInnerLoop()
+            if Observer.self == NoTracer.self {
+                if isEarly { r.runEarlyInnerLoop(hasShifts: hasShifts) } else { r.runInnerLoop() }
                 if r.gas < 0 { return .halted(.outOfGas) }
             }
             let opcode = unsafe r.next.pointee
