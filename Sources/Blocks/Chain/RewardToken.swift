@@ -1,6 +1,6 @@
 public import Primitives
 
-/// The token in which a child chain rewards the proposer of each block (reward-tokens.md).
+/// The token in which a child chain rewards the proposer of each block (bridge.md).
 ///
 /// It is the parameters of the `rewardTokens` amendment. A chain that has the amendment without parameters has no token
 /// of its own, but accepts children that have one.

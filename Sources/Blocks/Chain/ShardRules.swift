@@ -1,6 +1,7 @@
 public import Primitives
 
-/// The parameters of the `shards` feature, which a root chain and its shards have alike (shard-protocol.md).
+/// The parameters of the `shards` feature, which a root chain and its shards have alike
+/// (Sources/Features/Shard/README.md).
 ///
 /// Shards are numbered from 1. Each has a chain id of its own, by which the registry and the mailboxes know it.
 public struct ShardRules: Hashable, Sendable {

@@ -1,7 +1,8 @@
 package import Chain
 package import Primitives
 
-/// The validity rules that keep the proof against any block within reach of a contract (staged-proofs.md).
+/// The validity rules that keep the proof against any block within reach of a contract
+/// (Sources/Contracts/FaultProofs/README.md).
 package enum BlockBounds {
     /// The most gas that a block's transactions may use, whatever its gas limit.
     package static let gasMax: Gas = 1 << 28

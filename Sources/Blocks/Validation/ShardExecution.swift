@@ -15,7 +15,8 @@ package enum ShardHooks {
     package static let accessed: ContractEvent<[Address]> = ContractEvent("Accessed", .plain("accounts"))
 }
 
-/// How a transaction runs on a shard (shard-protocol.md). One that concerns only local accounts pays for two reads
+/// How a transaction runs on a shard (Sources/Features/Shard/README.md). One that concerns only local accounts pays
+/// for two reads
 /// of the directory, and never reaches the shard's contract.
 struct ShardExecution {
     let shard: ShardIdentity

@@ -3,7 +3,8 @@ import Chain
 import Crypto
 package import Primitives
 
-/// The interface and the limits of staging, which Rangers and ChainRegistry share (staged-proofs.md).
+/// The interface and the limits of staging, which Rangers and ChainRegistry share
+/// (Sources/Contracts/FaultProofs/README.md).
 package enum ProofStaging {
     package static let upload = ABIMethod<(Hash32, UInt64, Bytes), Void>.nonpayable(
         "uploadProof", "key", "firstChunk", "data")

@@ -1,7 +1,8 @@
 import Chain
 import Primitives
 
-/// One barrier, snapshot or rollback as its coordinator sees it: events in, actions out (coordination.md).
+/// One barrier, snapshot or rollback as its coordinator sees it: events in, actions out
+/// (Sources/Node/Coordination/README.md).
 ///
 /// Each phase asks some participants to reach a position, and ends when all of them have confirmed or are excused.
 package struct NetworkOperation: Sendable {

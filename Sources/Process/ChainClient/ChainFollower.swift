@@ -31,7 +31,8 @@ package struct StepOutcome: Sendable {
     }
 }
 
-/// Runs the steps of a service when its chains change, and answers barriers for it (coordination.md).
+/// Runs the steps of a service when its chains change, and answers barriers for it
+/// (Sources/Node/Coordination/README.md).
 package final class ChainFollower: Sendable {
     private struct State {
         var gate: StepGate = StepGate()

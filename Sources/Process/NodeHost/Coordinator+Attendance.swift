@@ -8,7 +8,8 @@ import NodeAPI
 import Primitives
 import Synchronization
 
-// Where no process id shows which nodes run, their links and their JSON-RPC ports do (coordination.md).
+// Where no process id shows which nodes run, their links and their JSON-RPC ports do
+// (Sources/Node/Coordination/README.md).
 extension Coordinator {
     /// What one node of the roster has responded.
     struct Sighting: Sendable {

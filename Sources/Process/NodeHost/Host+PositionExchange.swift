@@ -9,7 +9,8 @@ import NodeAPI
 import Primitives
 import Waiting
 
-/// Position requests that travel over the links between nodes (coordination.md). They cost a third of a JSON-RPC call.
+/// Position requests that travel over the links between nodes (Sources/Node/Coordination/README.md). They cost a third
+/// of a JSON-RPC call.
 ///
 /// Only a response that ends the wait is sent, so after silence the coordinator asks by JSON-RPC.
 struct PositionExchange {

@@ -47,7 +47,7 @@ public struct WasmHost: Sendable {
         (self.module, self.offers) = (module, offers)
     }
 
-    /// What programs have that are judged on chain (programs.md).
+    /// What programs have that are judged on chain (tasks.md).
     public static let court = WasmHost(
         module: "court",
         offers: [

@@ -152,7 +152,7 @@ extension KnownSecret: RLPCodable {
     init(from decoder: inout RLPDecoder) throws(RLPError) { (secret, expiration) = try decoder.fields() }
 }
 
-/// What channel nodes send each other over an authenticated link (channel-protocol.md).
+/// What channel nodes send each other over an authenticated link (Sources/Features/Channel/README.md).
 package enum ChannelMessage: Hashable, Sendable {
     case sync(ChannelID, ChannelSync)
     case update(ChannelID, BalanceUpdate)

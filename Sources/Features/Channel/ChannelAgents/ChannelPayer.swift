@@ -2,7 +2,7 @@ import Crypto
 import OffChain
 import Primitives
 
-/// Makes a node's payments (channel-protocol.md).
+/// Makes a node's payments (Sources/Features/Channel/README.md).
 ///
 /// A lock stays a liability until it expires, whatever its receiver says. So the payer asks every hop before it locks
 /// anything, and uses a new secret for each route.

@@ -2,7 +2,7 @@ package import Crypto
 import OffChain
 package import Primitives
 
-/// The bytes that Raiden signs and hashes, for one token network (channel-protocol.md).
+/// The bytes that Raiden signs and hashes, for one token network (Sources/Features/Channel/README.md).
 package struct RaidenFormat: Sendable {
     package let network: Address
     package let chainID: UInt64

@@ -6,7 +6,7 @@ import NativeCalls
 import Primitives
 import Wasm
 
-/// Judges claims about computations that no block could hold (court.md).
+/// Judges claims about computations that no block could hold (Sources/Features/Court/README.md).
 ///
 /// A dispute is a tree of moves, each with a deposit, and each against its parent. Anybody may reply to any of them, and a
 /// bad reply costs only who made it. So one honest party wins for its side, whatever others do in that side's name.

@@ -76,7 +76,7 @@ package enum WalletAPI {
 }
 
 extension ServiceRefusal {
-    static let unknownPlasmaOperation: ServiceRefusal = .unknownOperation("see docs/internals/plasma-protocol.md")
+    static let unknownPlasmaOperation: ServiceRefusal = .unknownOperation("see Sources/Features/Plasma/README.md")
 }
 
 extension WalletRefusal: RefusalConvertible {

@@ -6,7 +6,7 @@ import NativeCalls
 import Primitives
 import Validation
 
-/// A shard's directory, and its messages to and from other shards (shard-protocol.md).
+/// A shard's directory, and its messages to and from other shards (Sources/Features/Shard/README.md).
 ///
 /// KLAY that leaves is burned here and minted there. Every message is paid for by the gas of the transaction that has
 /// caused it, so the chain of messages that follows a transaction ends.

@@ -108,7 +108,7 @@ public final class SettingTable: Sendable {
     public let rewardToken: NetworkSetting<RewardToken?> = .init(
         "rewardToken", .optional(.rewardToken), default: nil,
         """
-        A child chain's [reward token](../features/reward-tokens.md): `"2.5 SHOP"` per block, or `{ "name": "Shop \
+        A child chain's [reward token](../features/bridge.md#reward-tokens): `"2.5 SHOP"` per block, or `{ "name": "Shop \
         Points", "symbol": "SHOP", "perBlock": 2.5 }`
         """,
         option: .init(
@@ -182,7 +182,7 @@ public final class SettingTable: Sendable {
 
     public let court: NetworkSetting<Bool> = .init(
         "court", .bool, default: true,
-        "Enables the [court](../internals/court.md). Under `rules` in a genesis file, the default is `false`",
+        "Enables the [court](../features/tasks.md). Under `rules` in a genesis file, the default is `false`",
         fixed: { ($0.court == $1.rules.hasCourt, $1.rules.hasCourt ? "a court" : "no court") })
 
     public let rangersChallenge: NodeSetting<ChallengePolicy?> = .init(

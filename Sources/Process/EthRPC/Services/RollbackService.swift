@@ -3,7 +3,7 @@ package import NodeAPI
 public import Primitives
 package import RPCServer
 
-/// Snapshots and rollbacks, on a node that may decide them for its whole network (coordination.md).
+/// Snapshots and rollbacks, on a node that may decide them for its whole network (Sources/Node/Coordination/README.md).
 package protocol RollbackService: Sendable {
     /// Returns once this node and a quorum have everything that any node has confirmed.
     func prepareSnapshot() async throws(RPCError)

@@ -2,7 +2,7 @@ package import Coordination
 package import JSON
 import Primitives
 
-/// The methods by which nodes, services and commands wait for each other (coordination.md).
+/// The methods by which nodes, services and commands wait for each other (Sources/Node/Coordination/README.md).
 package enum CoordinationAPI {
     package typealias PositionMethod = MethodDeclaration<PositionRequest?, PositionReport>
 

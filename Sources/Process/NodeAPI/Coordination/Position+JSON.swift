@@ -2,7 +2,7 @@ package import Coordination
 package import JSON
 import Primitives
 
-// The messages of coordination.md as JSON.
+// The messages of Sources/Node/Coordination/README.md as JSON.
 extension Position: JSONDocument {
     static let blank: Position = .init(chainID: 0, era: 0, eraID: .zero, height: 0)
 

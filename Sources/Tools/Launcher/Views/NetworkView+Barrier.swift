@@ -9,7 +9,8 @@ extension NetworkView {
     /// How much longer than its own timeout a coordinator may take to respond.
     private static var responseMargin: Duration { .seconds(5) }
 
-    /// Returns once every reachable node has all that any of them had, and they are connected (coordination.md).
+    /// Returns once every reachable node has all that any of them had, and they are connected
+    /// (Sources/Node/Coordination/README.md).
     ///
     /// - Parameters:
     ///   - node: The coordinator. By default, one on the side of a partition that has the most validators.
