@@ -80,7 +80,7 @@ struct TaskPostCommand: AsyncParsableCommand {
     var deadline: UInt64 = TaskTerms().deadline
     @Option(
         name: [.customLong("checkpoint-interval"), .long],
-        help: ArgumentHelp("The number of steps between the checkpoints of a claim.", valueName: "steps"))
+        help: ArgumentHelp("The number of steps between the state hashes of a claim.", valueName: "steps"))
     var stride: UInt64 = TaskTerms().stride
     @Option(
         defaultAsFlag: DurationArgument.longestWait, parsing: .next,

@@ -12,7 +12,7 @@ struct TaskDisputeCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "dispute", abstract: "Play a bisection game about a sample task on the running network.",
         discussion: """
-            Posts a task without checkpoints. A cheating solver submits a false result, a challenger bisects it down \
+            Posts a task without state hashes. A cheating solver submits a false result, a challenger bisects it down \
             to one step, and an honest solver then takes over. Exits with 0 if the task ends with the correct result, \
             with 1 if it does not, and with 2 if the task could not be posted or monitored.
             """)

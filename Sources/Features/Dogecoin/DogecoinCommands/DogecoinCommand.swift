@@ -48,7 +48,7 @@ struct DogecoinDeployCommand: ResultCommand {
     var confirmations: UInt64 = 3
     @Option(
         help: ArgumentHelp(
-            "The minimum work of a header (default: an eighth of the checkpoint's).", valueName: "hashes"),
+            "The minimum work of a header (default: an eighth of the trusted block's).", valueName: "hashes"),
         transform: { try UInt256(decimal: $0) })
     var minWork: UInt256?
     @Option(

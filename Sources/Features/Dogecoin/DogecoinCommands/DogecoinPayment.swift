@@ -79,7 +79,7 @@ struct DogecoinPayment: Sendable {
         }
         let (height, _, _, _, root) = try await bridge.read(DogecoinABI.blocks, block.hash)
         guard height > 0 else { return "the bridge has not accepted the header of its block" }
-        guard height > 1 else { return "its block is the checkpoint, and only later payments count" }
+        guard height > 1 else { return "it is in the trusted block, and only later payments count" }
         guard root == block.tree.root else { return "the transaction ids do not match the block's Merkle root" }
         let confirmations: UInt64 = try await bridge.read(DogecoinABI.confirmations, block.hash)
         guard confirmations > 0 else { return "its block is not in the chain with the most work" }

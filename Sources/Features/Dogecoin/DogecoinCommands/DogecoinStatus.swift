@@ -9,7 +9,7 @@ import Primitives
 /// What `dogecoin status` shows.
 struct DogecoinStatus: Sendable {
     let tip: Hash32
-    /// The number of headers of the best chain after the checkpoint.
+    /// The number of headers of the best chain after the trusted block.
     let headers: UInt64
     let supply: UInt256
     private let bridge: DogecoinBridge
@@ -45,7 +45,7 @@ struct DogecoinStatus: Sendable {
             "minimum work      \(bridge.workMin.grouped) hashes per header",
             "confirmations     \(bridge.confirmationsMin.grouped)",
             "challenge period  \(bridge.challengePeriod.counted("block"))", "tip               \(tip.bareHex)",
-            "headers           \(headers.grouped) after the checkpoint", "minted            \(supply.inDOGE)",
+            "headers           \(headers.grouped) after the trusted block", "minted            \(supply.inDOGE)",
         ]
         let notes: [String] = refunds.map {
             "task \($0.task.id) has expired: `dogecoin refund` returns \($0.task.reward.formattedKLAY) to \($0.sponsor)"

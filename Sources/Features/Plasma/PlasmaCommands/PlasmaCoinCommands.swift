@@ -103,7 +103,7 @@ struct PlasmaCoinsCommand: AsyncParsableCommand {
 struct PlasmaHistoryCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "history",
-        abstract: "Show the owners of a coin since its checkpoint, as the wallet has verified them.")
+        abstract: "Show the owners of a coin since its proven owner, as the wallet has verified them.")
 
     @Argument(help: "The name of a wallet.")
     var wallet: String

@@ -46,7 +46,7 @@ private func commitments(in logs: [ChainLog], operator account: Address) throws(
 /// The methods of the `plasma_` namespace, besides the list of nodes that every kind of service has.
 enum PlasmaAPI {
     static let history: MethodDeclaration<(String, Bytes), CoinLookup> = .init(
-        NetworkMethod.plasma_history, "Returns a coin of a Plasma wallet, with its owners since the checkpoint.",
+        NetworkMethod.plasma_history, "Returns a coin of a Plasma wallet, with its owners since the proven one.",
         .required("wallet", .textArgument), .required("coin", .dataArgument), result: "object", CoinLookup.format)
 }
 
