@@ -112,7 +112,7 @@ let featureRules: [Target] = [
         uses: [
             "Primitives", "Health", "Crypto", "ABI", "Chain", "FaultProofs", "ChainAccess", "NativeCalls",
             "ChildChainContracts",
-        ]),
+        ], excluding: ["README.md"]),
     // The native contract Court.
     pure(
         "CourtContracts",
@@ -160,7 +160,7 @@ let node: [Target] = [
     // The table of faults, their levels, and the signs that nodes report.
     pure("FaultCatalog", uses: ["Primitives", "FaultProofs"]),
     // Block verdicts, the vote archive, which proofs are kept, and the account of each validator's conduct.
-    pure("Ranger", uses: ["Primitives", "Chain", "FaultProofs"]),
+    pure("Ranger", uses: ["Primitives", "Chain", "FaultProofs"], excluding: ["README.md"]),
     // A whole node as a state machine: messages, sync, transaction pool, roles.
     pure(
         "Node",
@@ -377,7 +377,7 @@ let featureServices: [Target] = [
             "EthereumChain", "Calls", "ChainAccess", "Storage", "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles",
             "EthRPC", "StateFiles", "Providers", "Configuration", "ChainClient", "NodeHost", "DropInService", .nio,
             .logging,
-        ]),
+        ], excluding: ["README.md"]),
 ]
 
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
@@ -406,7 +406,7 @@ let tools: [Target] = [
         uses: [
             "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals",
             "Configuration", "Follower",
-        ]),
+        ], excluding: ["README.md"]),
     // Creates networks and controls their processes; status, faults, membership.
     shell(
         "Launcher",
@@ -787,7 +787,7 @@ let nodeTests: [Target] = [
 ]
 
 let processTests: [Target] = [
-    tests("NetworkTests", uses: ["Primitives", "Crypto", "Network", .nio, .nioPosix, .nioEmbedded]),
+    tests("NetworkTests", uses: ["Primitives", "Crypto", "Chain", "Node", "Network", .nio, .nioPosix, .nioEmbedded]),
     tests(
         "StorageTests",
         uses: [

@@ -35,7 +35,12 @@ package struct Absence: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension [Absence] {
-    package var text: String { map(\.description).joined(separator: ", ") }
+    package var text: String {
+        guard count > NetworkSize.smallMax else { return map(\.description).joined(separator: ", ") }
+        return map(\.reason).distinct.map { reason in
+            "\(filter { $0.reason == reason }.map(\.name).listing) (\(reason))"
+        }.joined(separator: ", ")
+    }
 }
 
 /// What a coordinator knows about each participant. The first is its own node.

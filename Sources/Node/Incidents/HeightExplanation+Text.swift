@@ -89,7 +89,7 @@ extension HeightExplanation {
         case .noQuorum:
             return [
                 "Block \(height) cannot be sealed\(reason).",
-                "Its committee (\(committee.joined(separator: ", "))) is the same in every round.",
+                "Its committee (\(committee.listing)) is the same in every round.",
             ] + absent
         case .voting: return ["Block \(height) is not sealed yet\(reason)."] + absent
         case .waiting: return ["Block \(height) has not been proposed. The latest block is \(views.currentHeight - 1)."]

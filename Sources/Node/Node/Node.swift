@@ -70,7 +70,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         mempool = Mempool(rules: rules, limits: settings.pool)
         overrides = PendingOverrides(head: memory.tail.height)
         ranger = RangerState(seals: RecentSeals(memory.seals))
-        table = PeerTable(bootstrap: settings.bootstrap)
+        table = PeerTable(bootstrap: settings.bootstrap, own: settings.listen)
         sidecars = SidecarState(index: SidecarIndex(memory.sidecars))
         if let followed = memory.followed { ranger.follow(followed, at: .zero) }
         for (earlier, later) in zip(memory.seals, memory.seals.dropFirst().map(\.height) + [next]) {

@@ -43,7 +43,7 @@ public struct Peer: Sendable {
 
 /// The connections of a node, in the order of their numbers, and the places where others listen.
 struct PeerTable: Sendable {
-    static let endpointsMax = 256
+    static let endpointsMax = NetworkSize.peersMax
     /// Connections a node opens by itself beyond those to the council.
     static let outboundTarget = 8
     /// How long a penalised key is not spoken to.
@@ -54,6 +54,8 @@ struct PeerTable: Sendable {
     /// Others are tried so often at least, and forgotten after so many failures.
     static let backoffMax = Duration.seconds(8)
     static let failuresMax = 8
+    /// In a large network, how long a node waits for each peer that may be about to dial it.
+    static let turnPerPeer: Duration = .milliseconds(100)
 
     struct Known: Sendable {
         let endpoint: String
@@ -66,15 +68,36 @@ struct PeerTable: Sendable {
 
     private(set) var peers: [Peer] = []
     private(set) var known: [Known] = []
+    /// The endpoints of `known`.
+    private var endpoints: Set<String>
     private(set) var keyBook = KeyBook()
     private var bans: [(key: Address, until: Duration)] = []
 
-    init(bootstrap: [String]) {
-        known = bootstrap.prefix(Self.endpointsMax).map { Known(endpoint: $0, isBootstrap: true) }
+    /// Two nodes that dial each other at once waste a handshake, and handshakes are most of the cost of a large network's
+    /// start. So a node with many peers first dials only the endpoints that sort before its `own`.
+    init(bootstrap: [String], own: String = "") {
+        let wait: Duration = bootstrap.count >= NetworkSize.smallMax ? Self.turnPerPeer * bootstrap.count : .zero
+        known = bootstrap.prefix(Self.endpointsMax).map {
+            Known(endpoint: $0, isBootstrap: true, retryAt: $0 > own ? wait : .zero)
+        }
+        endpoints = Set(known.map(\.endpoint))
     }
 
-    subscript(number: PeerNumber) -> Peer? {
-        peers.first { $0.number == number }
+    subscript(number: PeerNumber) -> Peer? { index(of: number).map { peers[$0] } }
+
+    /// Where a peer with this number is, or would be.
+    private func place(of number: PeerNumber) -> Int {
+        var (low, high): (Int, Int) = (0, peers.count)
+        while low < high {
+            let middle: Int = (low + high) / 2
+            if peers[middle].number < number { low = middle + 1 } else { high = middle }
+        }
+        return low
+    }
+
+    private func index(of number: PeerNumber) -> Int? {
+        let index: Int = place(of: number)
+        return index < peers.count && peers[index].number == number ? index : nil
     }
 
     var councilNumbers: [PeerNumber] { peers.filter(\.isCouncil).map(\.number) }
@@ -88,17 +111,16 @@ struct PeerTable: Sendable {
     var numbers: [PeerNumber] { peers.map(\.number) }
 
     mutating func add(_ peer: Peer) {
-        peers.append(peer)
-        peers.sort { $0.number < $1.number }
+        peers.insert(peer, at: place(of: peer.number))
     }
 
     mutating func remove(_ number: PeerNumber) -> Peer? {
-        guard let index = peers.firstIndex(where: { $0.number == number }) else { return nil }
+        guard let index = index(of: number) else { return nil }
         return peers.remove(at: index)
     }
 
     mutating func update(_ number: PeerNumber, _ change: (inout Peer) -> Void) {
-        guard let index = peers.firstIndex(where: { $0.number == number }) else { return }
+        guard let index = index(of: number) else { return }
         change(&peers[index])
     }
 
@@ -127,12 +149,13 @@ struct PeerTable: Sendable {
     // MARK: Endpoints
 
     mutating func learn(_ endpoint: String, key: Address? = nil) {
-        if let index = known.firstIndex(where: { $0.endpoint == endpoint }) {
-            if let key { known[index].key = key }
-            known[index].failures = key == nil ? known[index].failures : 0
+        if endpoints.contains(endpoint) {
+            guard let key, let index = known.firstIndex(where: { $0.endpoint == endpoint }) else { return }
+            (known[index].key, known[index].failures) = (key, 0)
             return
         }
         guard known.count < Self.endpointsMax else { return }
+        endpoints.insert(endpoint)
         known.append(Known(endpoint: endpoint, isBootstrap: false, key: key))
     }
 
@@ -154,7 +177,7 @@ struct PeerTable: Sendable {
         else { return }
         known[index].failures += 1
         guard known[index].failures < Self.failuresMax else {
-            known.remove(at: index)
+            endpoints.remove(known.remove(at: index).endpoint)
             return
         }
         let backoff = Duration.milliseconds(250) * Int32(1 << min(known[index].failures, 5))
@@ -165,9 +188,10 @@ struct PeerTable: Sendable {
     mutating func due(own: String, ownKey: Address, council: Council, at now: Duration) -> [String] {
         var endpoints: [String] = []
         let open = peers.filter { !$0.isInbound && !$0.isCouncil }.count
+        let isConnected: (Known) -> Bool = Self.matcher(of: peers)
         for index in known.indices {
             let entry = known[index]
-            guard entry.endpoint != own, entry.key != ownKey, entry.retryAt <= now, !isConnected(entry) else {
+            guard entry.retryAt <= now, !isConnected(entry), entry.endpoint != own, entry.key != ownKey else {
                 continue
             }
             let hasSeat = entry.key.map { council.member($0) != nil } ?? false
@@ -181,17 +205,19 @@ struct PeerTable: Sendable {
 
     /// One of `endpoints` that this node always dials, and has no greeting from.
     func missingLink(among endpoints: [String], council: Council) -> String? {
-        endpoints.first { endpoint in
-            guard let entry = known.first(where: { $0.endpoint == endpoint }),
-                entry.isBootstrap || entry.key.flatMap(council.member) != nil
-            else { return false }
-            return !peers.contains { $0.hello != nil && ($0.hello?.listen == endpoint || $0.address == entry.key) }
-        }
+        guard !endpoints.isEmpty else { return nil }
+        let hasGreeted: (Known) -> Bool = Self.matcher(of: peers.filter { $0.hello != nil })
+        let missing: Set<String> = Set(
+            known.filter { !hasGreeted($0) && ($0.isBootstrap || $0.key.flatMap(council.member) != nil) }.map(
+                \.endpoint))
+        return endpoints.first(where: missing.contains)
     }
 
-    private func isConnected(_ entry: Known) -> Bool {
-        peers.contains { peer in
-            peer.hello?.listen == entry.endpoint || (entry.key != nil && peer.address == entry.key)
+    /// Tells whether one of `peers` is the node of an entry.
+    private static func matcher(of peers: [Peer]) -> (Known) -> Bool {
+        let keys: Set<Address> = Set(peers.lazy.map(\.address))
+        return { entry in
+            entry.key.map(keys.contains) == true || peers.contains { $0.hello?.listen == entry.endpoint }
         }
     }
 

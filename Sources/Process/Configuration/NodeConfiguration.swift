@@ -98,7 +98,7 @@ public struct NodeConfiguration: Hashable, Sendable {
     /// The longest endpoint that nodes tell each other, in bytes.
     public static let announceBytesMax = 64
     /// A node connects to at most so many endpoints at start.
-    public static let peersMax = 256
+    public static let peersMax = NetworkSize.peersMax
     /// So many host names and so many origins are allowed beyond the usual.
     public static let rpcNamesMax = 64
     /// So many deciders are followed.

@@ -37,8 +37,8 @@ public struct TestnetManifest: Hashable, Sendable {
     }
 
     /// The council's hard limit.
-    public static let councilMax = 100
-    public static let rangersMax = 100
+    public static let councilMax = NetworkSize.councilMax
+    public static let rangersMax = NetworkSize.rangersMax
     public static let accountsMax = DevelopmentWallet.accountsMax
     public static let allocMax = 100_000
     public static let chainIDs: ClosedRange<UInt64> = 1...(1 << 53)

@@ -22,7 +22,8 @@ final class Connection: ChannelInboundHandler {
     /// Where we connected to, or where the peer came from.
     let remote: Endpoint
     /// Set for inbound connections.
-    let addressGroup: AddressGroup?
+    /// Nil if it counts against no address.
+    var addressGroup: AddressGroup?
     let startedAt = NIODeadline.now()
 
     private(set) var phase = Phase.connecting

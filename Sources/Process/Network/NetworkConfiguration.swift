@@ -12,6 +12,8 @@ public struct NetworkConfiguration: Sendable {
     public var limits: NetworkLimits
     /// Whether a key sits in the council, and so may use the reserved slots. Asked on the event loop.
     public var isCouncilKey: @Sendable (NodePublicKey) -> Bool
+    /// Whether a key is in the list of the network's own nodes. Asked on the event loop.
+    public var isListedKey: @Sendable (NodePublicKey) -> Bool = { _ in false }
 
     public init(
         key: NodeKey, genesisHash: Hash32, listen: Endpoint, limits: NetworkLimits = NetworkLimits(),
@@ -32,17 +34,18 @@ public struct NetworkLimits: Hashable, Sendable {
     public var outboundBufferBytesMax = 64 << 20
 
     /// Connections that others opened and that are admitted.
-    public var inboundMax = 64
+    public var inboundMax = NetworkSize.nodesMax + NetworkSize.guestsMax
     /// Of `inboundMax`, how many only council keys may use.
-    public var reservedForCouncil = 22
+    public var reservedForCouncil = NetworkSize.councilMax
     /// Endpoints that we have connected or are connecting to.
-    public var outboundMax = 64
-    /// Inbound connections that have not proved who they are; one more pushes the oldest out.
-    public var handshakingMax = 32
-    /// Inbound connections from one IPv4 address or one IPv6 network (64 bits), admitted or not.
+    public var outboundMax = NetworkSize.peersMax
+    /// Inbound connections that have not proved who they are; one more pushes the oldest out. All nodes may dial at once.
+    public var handshakingMax = NetworkSize.nodesMax
+    /// Inbound connections from one IPv4 address or one IPv6 network (64 bits), admitted or not. The network's own nodes
+    /// do not count once they have proved their keys, because they may share a machine.
     public var perAddressMax = 16
     /// The same for 127.0.0.0/8 and ::1, where a whole testnet lives.
-    public var perLoopbackMax = 96
+    public var perLoopbackMax = 2 * NetworkSize.nodesMax + NetworkSize.guestsMax
 
     /// How many connections one address may begin within `addressWindow`, whatever becomes of them: a handshake costs
     /// this node about 1 ms of work.
@@ -73,4 +76,9 @@ public struct NetworkLimits: Hashable, Sendable {
     public var quietAfter: Duration = .seconds(10)
 
     public init() {}
+
+    /// Whether one more inbound peer fits beside `taken` ones, of which `open` have no reserved slot.
+    func admits(council isCouncil: Bool, beside taken: Int, open: Int) -> Bool {
+        taken < inboundMax && (isCouncil || open < inboundMax - reservedForCouncil)
+    }
 }

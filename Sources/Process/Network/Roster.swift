@@ -62,9 +62,21 @@ struct Roster {
     /// Whether a slot is free for an inbound peer that replaces `replaced`.
     func hasInboundSlot(forCouncil isCouncil: Bool, replacing replaced: [Connection]) -> Bool {
         let freed = replaced.filter { $0.isInbound && $0.phase == .live }
-        guard liveInboundCount - freed.count < limits.inboundMax else { return false }
-        let freedOpenSlots = freed.count { $0.usesOpenSlot }
-        return isCouncil || openSlotsTaken - freedOpenSlots < limits.inboundMax - limits.reservedForCouncil
+        return limits.admits(
+            council: isCouncil, beside: liveInboundCount - freed.count,
+            open: openSlotsTaken - freed.count { $0.usesOpenSlot })
+    }
+
+    /// Stops counting an admitted connection, and its beginning, against its address.
+    mutating func exempt(_ connection: Connection) {
+        guard let group = connection.addressGroup else { return }
+        releaseAddress(of: connection)
+        begunInWindow[group] = begunInWindow[group].map { max(0, $0 - 1) }
+    }
+
+    private mutating func releaseAddress(of connection: Connection) {
+        guard let group = connection.addressGroup.take(), let count = inboundByAddress[group] else { return }
+        inboundByAddress[group] = count > 1 ? count - 1 : nil
     }
 
     mutating func add(_ connection: Connection) {
@@ -96,9 +108,7 @@ struct Roster {
             outbound[connection.remote] = others.isEmpty ? nil : others
             return
         }
-        if let group = connection.addressGroup, let count = inboundByAddress[group] {
-            inboundByAddress[group] = count > 1 ? count - 1 : nil
-        }
+        releaseAddress(of: connection)
         if wasLive {
             liveInboundCount -= 1
             if connection.usesOpenSlot { openSlotsTaken -= 1 }

@@ -34,7 +34,7 @@ final class Switchboard {
     private var whenDrained: EventLoopPromise<Void>?
 
     /// How many connections the system completes for us before we take them.
-    static let listenBacklog: Int32 = 256
+    static let listenBacklog = Int32(NetworkSize.peersMax)
 
     init(configuration: NetworkConfiguration, eventLoop: any EventLoop, events: any NetworkEvents) {
         (self.configuration, self.eventLoop) = (configuration, eventLoop)
@@ -257,6 +257,7 @@ final class Switchboard {
         }
         for rival in rivals { end(rival, because: .duplicate(of: connection.id)) }
         connection.usesOpenSlot = !isCouncil
+        if isCouncil || configuration.isListedKey(key) { roster.exempt(connection) }
         connection.write(.accepted)
         admit(connection, key)
     }

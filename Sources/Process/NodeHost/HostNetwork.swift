@@ -17,7 +17,7 @@ final class HostNetwork: NetworkEvents {
     func peerConnected(_ peer: PeerID, key: NodePublicKey, remote: Endpoint, isInbound: Bool) {
         host.assumeIsolated { host in
             host.handle(.peerUp(peer.value, key: key, isInbound: isInbound))
-            if members?.roster.map(\.address).contains(key.address) == true { host.handle(.peerListed(peer.value)) }
+            if members?.lists(key.address) == true { host.handle(.peerListed(peer.value)) }
             guard !isInbound else { return }
             _ = host.peerRefusals.note(nil, at: remote)
             host.handle(.reached(endpoint: remote.description, peer.value))

@@ -15,6 +15,8 @@ package protocol LaunchedNetwork: NetworkService {
     var serviceDirectory: String { get }
     /// The nodes of its chain, running or not.
     var roster: [RosterEntry] { get }
+    /// Whether the roster has a node with this address.
+    func lists(_ address: Address) -> Bool
     /// Whether they are processes of this machine that the launcher has started.
     var hasOwnProcesses: Bool { get }
     /// Nil if the process is running.

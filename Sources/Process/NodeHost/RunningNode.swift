@@ -158,6 +158,7 @@ package struct RunningNode: Sendable {
         configuration.isCouncilKey = { [weak host] key in
             host?.assumeIsolated { $0.node.councils.council(at: $0.node.tail.height + 1).member(key.address) } != nil
         }
+        configuration.isListedKey = { neighbours?.lists($0.address) == true }
         let network = PeerNetwork(configuration: configuration, eventLoop: hostLoop, events: events)
         return RunningNode(
             group: group, host: host, network: network, server: nil, ledger: ledger, console: console, crew: crew,

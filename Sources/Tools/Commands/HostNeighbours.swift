@@ -34,6 +34,8 @@ final class HostNeighbours: LaunchedNetwork {
     var roster: [RosterEntry] { network.entries }
     var hasOwnProcesses: Bool { own.isLaunched }
 
+    func lists(_ address: Address) -> Bool { network.record.nodes.contains { $0.address == address } }
+
     func address(ofMember path: String) throws -> RPCAddress {
         let names: [Substring] = path.split(separator: "/")
         let parent: String? = names.count > 1 ? names.dropLast().joined(separator: "/") : nil

@@ -39,8 +39,8 @@ public struct Scenario: Sendable, Hashable {
     }
 
     public static let usualPatience = Duration.seconds(60)
-    public static let councilMax = 100
-    public static let rangersMax = 100
+    public static let councilMax = NetworkSize.councilMax
+    public static let rangersMax = NetworkSize.rangersMax
     public static let stepsMax = 32
     public static let expectationsMax = 32
 

@@ -138,7 +138,7 @@ public struct Links: Sendable {
 
     /// Refuses faults that a node could not apply when it starts.
     package func check(_ faults: Faults) throws(TestnetError) {
-        let nodesMax: Int = TestnetManifest.councilMax + TestnetManifest.rangersMax
+        let nodesMax: Int = NetworkSize.nodesMax
         guard faults.count <= nodesMax * nodesMax,
             faults.keys.allSatisfy({ [$0.low, $0.high].allSatisfy(PlainName.isOne) })
         else { throw .operation("invalid link faults", reason: "too many links, or a name that no node can have") }

@@ -65,6 +65,19 @@ import Testing
         }
     }
 
+    @Test func `the council does not use up the share of its address`() async throws {
+        var limits = patientLimits
+        (limits.perLoopbackMax, limits.beginsPerLoopbackMax) = (1, 1)
+        var nodes = [try await TestNode(1, limits: limits, council: [10, 11, 12])]
+        for number: UInt64 in [10, 11, 12, 2, 3] { nodes.append(try await TestNode(number)) }
+        try await with(nodes) {
+            for node in nodes[1...4] { _ = try await link(node, nodes[0]) }
+            try await nodes[5].connect(to: nodes[0])
+            try await wait("the second stranger was refused") { nodes[0].log.now.refused.count == 1 }
+            #expect(nodes[0].log.now.refused[0].reason == .tooManyFromAddress(limit: 1))
+        }
+    }
+
     @Test func `one address may not begin connections without end`() throws {
         var limits = patientLimits
         (limits.beginsPerAddressMax, limits.addressWindow) = (2, .seconds(10))

@@ -82,10 +82,14 @@ package actor ChannelHost {
         if let failure = await host.failure { throw ChainError.failed("\(folder.name) has stopped", reason: failure) }
     }
 
+    /// In each direction.
+    private static let linksMax: Int = 64
+
     private func listen(on endpoint: Endpoint, domain: Hash32) async throws -> (PeerNetwork, Endpoint) {
         let key = NodeKey()
         var limits = NetworkLimits()
         (limits.frameBytesMax, limits.reservedForCouncil) = (ChannelLinks.frameBytesMax, 0)
+        (limits.inboundMax, limits.outboundMax) = (Self.linksMax, Self.linksMax)
         let configuration = NetworkConfiguration(
             key: key, genesisHash: domain, listen: endpoint, limits: limits)
         let network = PeerNetwork(configuration: configuration, eventLoop: loop, events: self)

@@ -1,5 +1,6 @@
 package import Configuration
 internal import JSON
+internal import Platform
 package import Primitives
 internal import Synchronization
 
@@ -41,7 +42,9 @@ package final class OwnNetwork: Sendable {
     package var members: any NetworkView {
         let file: Bytes? = try? SettingsFile.read(folder?.recordPath ?? rosterPath)
         return parsed.withLock { known in
-            if let file, known.file != file, let view = try? Self.load(folder, rosterPath) { known = (file, view) }
+            if let file, !file.isIdentical(known.file), let view = try? Self.load(folder, rosterPath) {
+                known = (file, view)
+            }
             return known.view
         }
     }
@@ -71,5 +74,12 @@ package final class OwnNetwork: Sendable {
         let view: any NetworkView = try view()
         try await view.refresh()
         return view
+    }
+}
+
+extension Bytes {
+    /// Like `==`, which compares byte by byte. A large network's file has 100 KB, and every new link reads it.
+    fileprivate func isIdentical(_ other: Bytes) -> Bool {
+        unsafe count == other.count && memcmp(self, other, count) == 0
     }
 }
