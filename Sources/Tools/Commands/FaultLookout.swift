@@ -1,5 +1,6 @@
 import FaultCatalog
 import Launcher
+import Primitives
 
 /// Who can notice a fault.
 struct FaultLookout {
@@ -36,7 +37,7 @@ struct FaultLookout {
             }
             return
         }
-        let names = watchmen.standing.map(\.name).joined(separator: ", ")
+        let names = watchmen.standing.map(\.name).listing
         guard !watchmen.watching.isEmpty else {
             throw TestnetError.operation(
                 "no node would detect \(fault.rawValue)",

@@ -71,7 +71,7 @@ struct NetworkHealth {
         var lines: [String] = []
         for check in report.checks {
             let isDescribed: Bool = [HealthCheck.chain, HealthCheck.nodes].contains(check.name)
-            for finding in check.findings where !isDescribed || finding.code == .nodeSyncing {
+            for finding in Self.merged(check.findings) where !isDescribed || finding.code == .nodeSyncing {
                 let text = "\(finding.subject): \(finding.message). \(finding.advice ?? "")"
                 lines.append("\(finding.isProblem ? "Problem" : "Note"): \(printable(text))")
             }
@@ -79,6 +79,23 @@ struct NetworkHealth {
         }
         return lines + ["Health: \(printable(report.summary))."]
     }
+
+    /// Makes one of many findings that differ only in their node.
+    private static func merged(_ findings: [HealthFinding]) -> [HealthFinding] {
+        let keys: [String] = findings.map { "\($0.code.name) \($0.message)" }
+        return keys.distinct.flatMap { key in
+            let alike: [HealthFinding] = zip(findings, keys).filter { $1 == key }.map(\.0)
+            guard alike.count > alikeMax else { return alike }
+            let first: HealthFinding = alike[0]
+            return [
+                HealthFinding(
+                    first.code, first.severity, subject: alike.map(\.subject).listing, first.message,
+                    advice: first.advice)
+            ]
+        }
+    }
+
+    private static let alikeMax: Int = 8
 
     private func printable(_ text: String) -> String {
         Invocation.pastable(WatchFrame.cut(text.hasSuffix(" ") ? String(text.dropLast()) : text, 600), in: location)

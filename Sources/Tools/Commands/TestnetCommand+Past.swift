@@ -40,7 +40,7 @@ struct RecoverCommand: ResultCommand {
             if case let condition = await ChainCondition(of: network), !condition.goesOn { say(condition.text) }
             return ["recovered": false, "height": .null, "removed": .array([])]
         }
-        let names: String = guilty.map(\.name).joined(separator: ", ")
+        let names: String = guilty.map(\.name).listing
         let (rollBack, remove): (String, String) = dryRun ? ("would roll back", "remove") : ("rolling back", "removing")
         say("\(rollBack) to block \(height)\(guilty.isEmpty ? "" : " and \(remove) \(names) from the council")")
         let away: [String] = network.record.council.filter {
@@ -66,7 +66,9 @@ struct RecoverCommand: ResultCommand {
                 : outcome.rollbackText)
         outcome.tellOfTransactions()
         await network.updateDisruptionBudget { say($0) }
-        for node in guilty where network.record.nodes.contains(node) {
+        let known: [NodeRecord] = guilty.filter(network.record.nodes.contains)
+        if known.count > Self.advicesMax { say("the following applies to each of \(known.map(\.name).enumeration)") }
+        for node in known.prefix(known.count > Self.advicesMax ? 1 : Self.advicesMax) {
             say(
                 network.local?.isLost(node) == true
                     ? "to take \(node.name) off the list of nodes: \(network.command("remove \(node.name)"))"
@@ -74,6 +76,9 @@ struct RecoverCommand: ResultCommand {
         }
         return .object(outcome.fields.merging(["recovered": true, "removed": removed]) { $1 })
     }
+
+    /// With more removed validators, one stands for all in the advice.
+    private static let advicesMax: Int = 8
 
     /// The last block to keep, and the validators to remove. Nil if there is nothing to do.
     private func plan(_ way: NetworkRollback, in network: any NetworkView) async throws -> (Height, [NodeRecord])? {
@@ -83,7 +88,7 @@ struct RecoverCommand: ResultCommand {
             return lost.isEmpty ? nil : (try await way.lastBlock(continuingWithout: lost), lost)
         }
         if !keep { try await way.requireProof(of: fault) }
-        let names: String = fault.signers.map(\.name).joined(separator: ", ")
+        let names: String = fault.signers.map(\.name).listing
         say("\(fault.reason)\(names.isEmpty ? "" : "; signed by \(names)")")
         guard keep || !fault.areAllMembers else {
             throw TestnetError.operation(

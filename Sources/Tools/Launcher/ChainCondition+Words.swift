@@ -135,7 +135,7 @@ struct ConditionWords {
     }
 
     private func sentence(_ hindrance: Hindrance, _ names: [String]) -> String {
-        let who = names.joined(separator: ", ")
+        let who = names.listing
         func commands(_ command: String) -> String {
             names.prefix(3).map { self.command("\(command) \($0)") }.joined(separator: ", ")
                 + (names.count > 3 ? " and so on" : "")

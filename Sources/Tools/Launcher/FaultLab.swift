@@ -303,7 +303,7 @@ public struct FaultLab: Sendable {
         guard matches.count == 1, let match = matches.first, !wanted.isEmpty else {
             guard !flags.isEmpty else {
                 throw .operation(
-                    "unknown fault \(id)", reason: "none is known to \(observers.map(\.name).joined(separator: ", "))")
+                    "unknown fault \(id)", reason: "none is known to \(observers.map(\.name).listing)")
             }
             // So much of each as tells it from the others.
             let known = (matches.isEmpty ? Set(flags.map(\.id)) : matches).map(\.hex).sorted().map {

@@ -1,4 +1,5 @@
 internal import Configuration
+internal import Primitives
 
 extension NetworkFolder {
     /// The processes that features run beside the nodes, such as channel nodes. They stop with the network, and its
@@ -32,7 +33,11 @@ extension NetworkFolder {
     private func stopNodes(_ report: (String) -> Void) async throws(TestnetError) {
         let network = try LocalNetwork(self)
         for service in services where service.state != .stopped { report(try await service.stop().text(service.name)) }
-        for (node, end) in try await network.down() { report(end.text(node.name)) }
+        let ends: [(node: NodeRecord, end: NodeProcess.End)] = try await network.down()
+        let isLarge: Bool = ends.count > NetworkSize.smallMax
+        for (node, end) in ends where !isLarge || end != .stopped { report(end.text(node.name)) }
+        let stopped: [String] = ends.filter { $0.end == .stopped }.map(\.node.name)
+        if isLarge, !stopped.isEmpty { report(NodeProcess.End.stopped.text(stopped.listing)) }
         try await endStrays(report)
     }
 

@@ -26,15 +26,17 @@ extension NetworkView {
     /// How far a node is that has seen the sealed block at `height`: "cn3 has block 7", or what it has instead.
     ///
     /// Seeing is not having: whoever trusts the chain no further goes on following its seals.
-    func progress(of node: NodeRecord, at height: Height) async throws(TestnetError) -> String {
+    func progress(of node: NodeRecord, at height: Height) async throws(TestnetError) -> (hasBlock: Bool, text: String) {
         let client: RPCClient = client(node, timeout: Readiness.deadline)
         do throws(RPCClientError) {
             let head: Height = try await client.height()
-            guard head < height else { return "\(node.name) has block \(head)" }
+            guard head < height else { return (true, "\(node.name) has block \(head)") }
             let reason: String? = try await client.call(CouncilAPI.status()).stopped?.reason
             let followed: Height = try await client.followedHeight()
-            return "\(node.name) is still at block \(head)" + (reason.map { " (\(WatchFrame.cut($0, 100)))" } ?? "")
+            let text: String =
+                "\(node.name) is still at block \(head)" + (reason.map { " (\(WatchFrame.cut($0, 100)))" } ?? "")
                 + (followed > head ? " and has seen block \(followed)" : "")
+            return (false, text)
         } catch { throw .unanswered(node: node.name, error) }
     }
 }

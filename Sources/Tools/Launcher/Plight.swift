@@ -27,10 +27,10 @@ struct Plight: Equatable {
         let council = statuses.filter { $0.node.role == .council }
         silent = council.filter { $0.watch?.silentThrough != nil }.map(\.node.name)
         isSilent = !silent.isEmpty && council.count - silent.count < quorum
-        var lines = groups.map { "\($0.names.joined(separator: ", ")): \(WatchFrame.cut($0.words, 400))" }
+        var lines = groups.map { "\($0.names.listing): \(WatchFrame.cut($0.words, 400))" }
         if isSilent {
             lines.append(
-                "a block needs \(quorum) of \(council.count.counted("vote")), and \(silent.joined(separator: ", ")) "
+                "a block needs \(quorum) of \(council.count.counted("vote")), and \(silent.listing) "
                     + "cannot vote yet. Keep all nodes running: they recover automatically")
         }
         self.lines = lines

@@ -14,9 +14,15 @@ public struct Readiness: Sendable {
     let network: LocalNetwork
     /// Is given what nodes say of their progress.
     var report: @Sendable (String) -> Void
+    /// Set if many nodes start together.
+    var shared: StartProgress?
 
     package init(network: LocalNetwork, report: @escaping @Sendable (String) -> Void = { _ in }) {
         (self.network, self.report) = (network, report)
+    }
+
+    init(network: LocalNetwork, sharing shared: StartProgress?, report: @escaping @Sendable (String) -> Void) {
+        (self.network, self.shared, self.report) = (network, shared, report)
     }
 
     /// Nodes have this long from their start, or their last sign of progress, to what is awaited of them.
@@ -50,6 +56,7 @@ public struct Readiness: Sendable {
                     knownChain = true
                 }
                 head = try await client.followedHeight()
+                if let shared { shared.note(node.name, links: try await client.call(EthAPI.peerCount())) }
                 // A resumed network may have stopped at a proven fault. It is then up as it was.
                 if height > 1, try await client.call(CouncilAPI.status()).stopped != nil { return }
             } catch {
@@ -65,14 +72,14 @@ public struct Readiness: Sendable {
             guard !Task.isCancelled else { return }
             // Blocks that it executes again, or fetches, bring it nearer.
             let sign: String? = isComputing ? Patience.work(of: identity.id) : line ?? head.map { "block \($0)" }
-            guard !patience.isOver(sign, at: clock.now) else {
+            guard !patience.isOver(shared.map { $0.line + (sign ?? "") } ?? sign, at: clock.now) else {
                 if let problem = await forkProblem() { throw .operation("the fork cannot continue", reason: problem) }
                 let awaited =
                     head.map { "block \(height) (it is at \($0))" }
                     ?? "a ready state at \(node.url)" + (lastError.map { " (\($0))" } ?? "")
                 throw .late(node: node.name, awaited: awaited, after: deadline, log: network.process(node).log)
             }
-            guard await Poll(every: Self.interval).next() else { return }
+            guard await Poll(every: shared?.pollInterval ?? Self.interval).next() else { return }
         }
     }
 

@@ -10,13 +10,17 @@ public enum Reports {
     /// The table that `up` ends with: role, address, URL and log of each node.
     public static func nodes(_ network: LocalNetwork) -> [String] {
         var table = Table("NODE", "ROLE", "ADDRESS", "JSON-RPC", "WEBSOCKET", "LOG")
-        for node in network.record.nodes {
+        let (all, record): ([NodeRecord], NetworkRecord) = (network.record.nodes, network.record)
+        let shown: [NodeRecord] =
+            all.count > NetworkSize.smallMax ? Array(record.council.prefix(2) + record.rangers.prefix(2)) : all
+        for node in shown {
             table.add(
                 node.name, node.role == .council ? "validator" : node.role.rawValue, node.address.checksummed, node.url,
                 node.webSocketURL ?? "-",
                 network.folder.logPath(of: node.name))
         }
         return table.lines
+            + (shown.count < all.count ? ["\(network.folder.recordPath) lists all \(all.count) nodes"] : [])
     }
 
     /// The funded accounts with their keys.
@@ -46,14 +50,15 @@ public enum Reports {
         _ statuses: [NodeStatus], _ condition: ChainCondition, of network: any NetworkView
     ) -> [String] {
         var table = Table("NODE", "STATE", "PID", "HEIGHT", "ROUND", "HEAD", "PEERS", "VALIDATED", "PROOFS", "JSON-RPC")
-        for status in statuses {
-            func text<Number: BinaryInteger>(_ number: Number?) -> String { number.map { "\($0)" } ?? "-" }
+        for row in statuses.rows(in: condition) {
+            let status: NodeStatus = row[0]
             table.add(
-                status.node.name, status.stateText(in: condition), text(status.processID),
-                text(status.height), text(status.certificate?.round),
+                row.map(\.node.name).listing, status.stateText(in: condition),
+                row.count > 1 ? "-" : row.cell(\.processID),
+                row.cell(\.height), row.cell(\.certificate?.round),
                 status.head.map { String($0.summary.hash.hex.prefix(10)) } ?? "-",
-                text(status.peers), text(status.ranger?.validatedHeight), text(status.ranger?.faultCount),
-                status.node.url)
+                row.cell(\.peers), row.cell(\.ranger?.validatedHeight), row.cell(\.ranger?.faultCount),
+                status.node.url + (row.count > 1 ? " and others; see --json" : ""))
         }
         let troubles = statuses.compactMap { status in
             status.trouble.map {

@@ -184,13 +184,14 @@ public struct Up: Sendable {
         if starting.isEmpty { return (network, .alreadyRunning, nil) }
         let isWhole = stopped.count == network.record.nodes.count
         if isThere {
+            try MachineLimits.check(nodes: network.record.nodes.count)
             let claims = try PortClaim.all(of: stopped, in: folder)
             try await PortClaim.check(claims, canMove: isWhole, isNew: false, report)
         }
         if isWhole {
             try folder.removeTransientState()
         } else if !stopped.isEmpty {
-            report("starting the stopped nodes: \(stopped.map(\.name).joined(separator: ", "))")
+            report("starting the stopped nodes: \(stopped.map(\.name).listing)")
         }
         try configured { () throws(ConfigurationError) in try SettingsFile.write([], to: marker) }
         defer { System.removeFile(marker) }
@@ -222,6 +223,7 @@ public struct Up: Sendable {
     private func makeRoom(
         for manifest: TestnetManifest, _ report: @Sendable (String) -> Void
     ) async throws(TestnetError) {
+        try MachineLimits.check(nodes: manifest.council + manifest.rangers)
         try await folder.endStrays(onlyDeleted: true, report)
         try await PortClaim.check(PortClaim.all(of: manifest), canMove: true, isNew: true, report)
         let nodes = manifest.council + manifest.rangers
@@ -253,14 +255,17 @@ public struct Up: Sendable {
         let clock = ContinuousClock()
         let begin = clock.now
         var identities: [String: ProcessIdentity] = [:]
+        let shared: StartProgress? = .init(nodes: nodes.count)
+        let reporting: Task<Void, Never>? = shared?.reporting(to: report)
+        defer { reporting?.cancel() }
         for node in nodes {
             identities[node.name] = try network.process(node).start(executable: executable)
         }
-        report("started \(nodes.map { "\($0.name) (\(identities[$0.name]?.id ?? 0))" }.joined(separator: ", "))")
+        report("started \(nodes.map { $0.name + (shared == nil ? " (\(identities[$0.name]?.id ?? 0))" : "") }.listing)")
         let syncProgress: Task<Void, Never> = network.showSyncProgress()
         defer { syncProgress.cancel() }
         let processes = identities
-        let readiness = Readiness(network: network, report: report)
+        let readiness = Readiness(network: network, sharing: shared, report: report)
         let deadline = try timeout(for: network)
         let waitFor = { @Sendable (node: NodeRecord, height: Height) async throws(TestnetError) in
             guard let identity = processes[node.name] else { return }
@@ -280,7 +285,9 @@ public struct Up: Sendable {
         _ = try await together(awaited) { node throws(TestnetError) in
             try await waitFor(node, height)
             let progress = try await network.progress(of: node, at: height)
-            report("\(progress) after \((clock.now - begin).seconds(digits: 2)) s")
+            shared?.noteReady(node.name)
+            guard shared == nil || !progress.hasBlock else { return }
+            report("\(progress.text) after \((clock.now - begin).seconds(digits: 2)) s")
         }
         let elapsed: Duration = clock.now - begin
         do throws(TestnetError) {

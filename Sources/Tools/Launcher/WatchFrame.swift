@@ -31,7 +31,9 @@ package struct WatchFrame {
         let sealers = leader.certificate?.seals.map { record.name(of: $0.validator.hex) } ?? []
         let overrides: [String] = head.overrides.map { $0.kind + ($0.address.map { " of \($0)" } ?? "") }
         return "block \(head.summary.height)\(round)\(proposer)"
-            + (sealers.isEmpty ? "" : ", sealed by \(sealers.joined(separator: " "))")
+            + (sealers.isEmpty
+                ? ""
+                : ", sealed by \(sealers.count > NetworkSize.smallMax / 2 ? sealers.listing : sealers.joined(separator: " "))")
             + (overrides.first.map { ", \(overrides.count.counted("override")) (first: \($0))" } ?? "")
     }
 
@@ -61,9 +63,10 @@ package struct WatchFrame {
             Self.cut(decidingLine ?? "", columns),
             "",
         ]
+        let groups: [[NodeStatus]] = statuses.rows(in: condition)
         for (index, row) in table.enumerated() {
             let style: Style? =
-                switch index == 0 ? nil : statuses[index - 1] {
+                switch index == 0 ? nil : groups[index - 1][0] {
                 case nil: .bold
                 case .some(let status) where guilty.contains(status.node.address): .red
                 case .some(let status) where status.stopped != nil: .green
@@ -89,7 +92,7 @@ package struct WatchFrame {
 
     private var faultLines: [String] {
         incidents.map { proofs in
-            let names: String = Set(proofs.map(\.ranger)).sorted().joined(separator: ", ")
+            let names: String = Set(proofs.map(\.ranger)).sorted().listing
             return "\(record.nodes.naming(Reports.text(ofIncident: proofs))) (detected by \(names))"
         }
     }
@@ -105,12 +108,11 @@ package struct WatchFrame {
 
     private var table: [String] {
         var table = Table("NODE", "STATE", "HEIGHT", "ROUND", "PEERS", "VALIDATED", "PROOFS", "HEAD")
-        for status in statuses {
-            func text<Number: BinaryInteger>(_ number: Number?) -> String { number.map { "\($0)" } ?? "-" }
+        for row in statuses.rows(in: condition) {
             table.add(
-                status.node.name, status.stateText(in: condition), text(status.height),
-                text(status.certificate?.round), text(status.peers), text(status.ranger?.validatedHeight),
-                text(status.ranger?.faultCount), status.head.map { String($0.summary.hash.hex.prefix(10)) } ?? "-")
+                row.map(\.node.name).listing, row[0].stateText(in: condition), row.cell(\.height),
+                row.cell(\.certificate?.round), row.cell(\.peers), row.cell(\.ranger?.validatedHeight),
+                row.cell(\.ranger?.faultCount), row[0].head.map { String($0.summary.hash.hex.prefix(10)) } ?? "-")
         }
         return table.lines
     }

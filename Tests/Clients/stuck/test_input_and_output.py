@@ -30,6 +30,14 @@ class Input(unittest.TestCase):
         with Network(validators=1, rangers=0, blockTime="100ms", idlePeriod="60s") as network:
             self.assertIn("emptyBlockPeriod", network.start("up", "--manifest", "manifest.json").communicate()[1])
 
+    def test_up_starts_nothing_if_a_large_network_would_run_out_of_files(self):
+        with Network(validators=1, rangers=0) as network:
+            up = network.start(
+                "up", "--dir", "large", "--validators", 100, "--base-port", 0,
+                preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (256, 256)))
+            self.assertIn("256", up.communicate()[1])
+            self.assertEqual((up.returncode, (network.directory / "large").exists()), (1, False))
+
 
 class Output(unittest.TestCase):
     def setUp(self):

@@ -24,7 +24,7 @@ struct `The progress of a node` {
             return .ok(#"{"jsonrpc":"2.0","id":1,"result":\#(String(decoding: result.json(), as: UTF8.self))}"#)
         }
         let network = server.network(of: "cn1", .council)
-        #expect(try await network.progress(of: network.record.nodes[0], at: 5) == words)
+        #expect(try await network.progress(of: network.record.nodes[0], at: 5).text == words)
         try await server.stop()
     }
 }

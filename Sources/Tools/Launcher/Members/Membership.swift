@@ -67,7 +67,7 @@ public struct Membership: Sendable {
             _ = try await make(.council, key: key, firstNumber: number)
         }
         for node in network.record.council { _ = try network.process(node).start(executable: executable) }
-        report("replaced the validators by \(network.record.council.map(\.name).joined(separator: ", "))")
+        report("replaced the validators by \(network.record.council.map(\.name).listing)")
     }
 
     /// Lets a node that is there already into the council.
