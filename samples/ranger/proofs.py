@@ -330,7 +330,7 @@ class Conviction(NamedTuple):
     def guilty_in_trusted_council(self) -> bool:
         """Anybody can write a recovery record that names their own keys."""
         trusted = {one.address for one in self.era.genesis.council.validators}
-        return self.council_source != "recoveryRecord" or trusted.issuperset(self.fault.guilty)
+        return self.council_source != "recoveryRecord" or set() < set(self.fault.guilty) <= trusted
 
 
 def verify(genesis: Genesis, data: bytes) -> Conviction:

@@ -131,7 +131,7 @@ def verify_file(genesis: Genesis, options: argparse.Namespace) -> int:
         say(json.dumps(fault._asdict() | {"guilty": guilty, "councilSource": source, "guiltyInTrustedCouncil": is_trusted}))
     elif source == "recoveryRecord":
         show(fault, "council: from an unsigned recovery record in the proof, which anybody could have written; "
-             f"{'all' if is_trusted else 'not all'} of the guilty are validators of the genesis")
+             f"the genesis {'vouches' if is_trusted else 'does not vouch'} for the guilty")
     else:
         show(fault, f"council: from {COUNCIL_SOURCES[source]}")
     require(is_trusted or not options.require_trusted_council, "the genesis does not vouch for the guilty")

@@ -16,8 +16,9 @@ extension ProvenFault {
         return height > recovery.height ? .recoveryRecord : .genesis
     }
 
-    /// Whether the genesis shows that the guilty are validators, directly or through sealed changes.
+    /// Whether the genesis shows that the guilty are validators, directly or through sealed changes. A fork that
+    /// convicts nobody needs a council that does not come from the proof.
     public func isVouchedFor(by genesis: Genesis) -> Bool {
-        councilSource != .recoveryRecord || guilty.allSatisfy { genesis.council.member($0) != nil }
+        councilSource != .recoveryRecord || (!guilty.isEmpty && guilty.allSatisfy { genesis.council.member($0) != nil })
     }
 }

@@ -33,8 +33,8 @@ extension Node {
         let identity: Hash32 = record.identity(of: genesis.identity).genesis
         if eras.decisions.contains(where: { $0.recovery == record || $0.recovery.previous == identity }) { return true }
         // Rollbacks erase the records of the eras that they undo. Only the chain's own validators can vouch for those.
-        return eras.latest.map { record.era <= $0.era } == true && !fault.guilty.isEmpty
-            && fault.guilty.allSatisfy { councils.hasSeated($0, in: 0...Height.max) }
+        return eras.latest.map { record.era <= $0.era } == true
+            && fault.guilty.contains { councils.hasSeated($0, in: 0...Height.max) }
     }
 
     /// Whether this message means something here, whatever era its sender is in.

@@ -35,7 +35,7 @@ extension Host {
         case .proven(let fault):
             guard node.hasHadEra(of: fault) else {
                 throw .server(
-                    "the proof has a recovery record of era \(fault.era) that this node's chain has not had; if that "
+                    "the proof has a recovery record of era \(fault.era) that this node does not know; if that "
                         + "recovery is under way, try again")
             }
             handle(.verified(proof, from: .rpcClient, outcome))

@@ -33,7 +33,7 @@ struct VerifyFaultCommand: ResultCommand {
     @Option(help: "The hash of block 0 of that chain, if the file includes its genesis.")
     var genesisHash: String?
 
-    @Flag(help: "Exit with 1 if only the proof's own unsigned recovery record says that the guilty are validators.")
+    @Flag(help: "Exit with 1 unless the genesis, or sealed changes since, show that the signers are validators.")
     var requireTrustedCouncil: Bool = false
 
     @OptionGroup var client: ClientOption
@@ -65,8 +65,8 @@ struct VerifyFaultCommand: ResultCommand {
             reportCouncil(of: fault, isVouched: isVouched)
             let trusted: Int = bundle.proof.originValueCount
             if let origin = genesis.origin { say("trusts:   \(Self.trust(in: origin, values: trusted))") }
-            return try verdict(
-                isVouched || !requireTrustedCouncil,
+            return try proven(
+                isVouched: isVouched,
                 [
                     "kind": .string(fault.kind.name), "rule": .string("\(fault.rule)"),
                     "height": .integer(fault.height),
@@ -98,9 +98,17 @@ struct VerifyFaultCommand: ResultCommand {
             }
         say("council:  from \(source)")
         guard !isVouched else { return }
-        say("*** THE GENESIS DOES NOT SHOW THAT THE GUILTY ARE VALIDATORS, AND ANYBODY CAN WRITE SUCH A RECORD. ***")
+        say("*** THE GENESIS DOES NOT SHOW THAT THE SIGNERS ARE VALIDATORS, AND ANYBODY CAN WRITE SUCH A RECORD. ***")
         say("*** A node of the chain knows its eras: see whether `faults` lists this proof. ***")
-        if requireTrustedCouncil { say("refused: --require-trusted-council is set") }
+    }
+
+    /// The result for a valid proof of any kind.
+    func proven(isVouched: Bool, _ fields: [String: JSONValue]) throws(FailedResult) -> JSONValue {
+        let isAccepted: Bool = isVouched || !requireTrustedCouncil
+        if !isAccepted {
+            say("refused: the genesis does not vouch for the signers, and --require-trusted-council is set")
+        }
+        return try verdict(isAccepted, fields)
     }
 
     private static func trust(in origin: Origin, values: Int) -> String {

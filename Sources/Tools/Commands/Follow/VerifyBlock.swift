@@ -9,6 +9,7 @@ extension VerifyFaultCommand {
     /// Checks what `node follow` saved about a block of another network.
     func verifyBlock(_ input: Bytes) throws -> JSONValue {
         let (bundle, network) = try readBlock(input)
+        let (isVouched, fields): (Bool, [String: JSONValue])
         do throws(BundleRejection) {
             let verdict = try bundle.verify(of: network)
             say("proven: re-executing block \(verdict.height) contradicts its sealed header")
@@ -23,14 +24,16 @@ extension VerifyFaultCommand {
             if verdict.known.isEmpty {
                 say("*** The genesis lists none of these signers. Check that they were validators at this height. ***")
             }
-            return [
-                "success": true, "rule": .string(verdict.fault.rule.rawValue), "height": .integer(verdict.height),
+            isVouched = verdict.sealers.allSatisfy(verdict.known.contains)
+            fields = [
+                "rule": .string(verdict.fault.rule.rawValue), "height": .integer(verdict.height),
                 "block": .string("\(verdict.hash)"), "signers": .texts(verdict.sealers),
                 "genesisSigners": .texts(verdict.sealers.filter(verdict.known.contains)),
             ]
         } catch {
             return try refuse(error)
         }
+        return try proven(isVouched: isVouched, fields)
     }
 
     /// The same for a Klaytn or Kaia network.
@@ -51,12 +54,14 @@ extension VerifyFaultCommand {
             )
         }
         say("parent:   \(proven.parent)")
-        return [
-            "success": true, "rule": .string(proven.rule), "height": .integer(proven.height),
-            "block": .string("\(proven.hash)"), "parent": .string("\(proven.parent)"),
-            "signers": .texts(proven.signers),
-            "councilProven": .bool(proven.provesCouncil),
-        ]
+        return try self.proven(
+            isVouched: proven.provesCouncil,
+            [
+                "rule": .string(proven.rule), "height": .integer(proven.height),
+                "block": .string("\(proven.hash)"), "parent": .string("\(proven.parent)"),
+                "signers": .texts(proven.signers),
+                "councilProven": .bool(proven.provesCouncil),
+            ])
     }
 
     private func refuse(_ rejection: BundleRejection) throws -> JSONValue {
