@@ -62,6 +62,8 @@ class AuditCase(unittest.TestCase):
         self.assertEqual(
             (True, finding["rule"], finding["guilty"], proves_council),
             (verdict["success"], verdict["rule"], [signer.lower() for signer in verdict["signers"]], verdict["councilProven"]))
+        strict = self.run_program("verify-fault", finding["bundle"], "--genesis", self.genesis, "--require-trusted-council")
+        self.assertEqual(0 if proves_council else 1, strict.returncode)
 
 
 class GeneratedTests(AuditCase):
@@ -310,6 +312,12 @@ class GeneratedTests(AuditCase):
         self.assertIn("error", call("eth_getLogs", {}))
         with urllib.request.urlopen(f"{url}/metrics") as response:
             self.assertIn(b"firetower_validated_height 1", response.read())
+        self.assertEqual(0, self.run_program("status", "--check", "--dir", self.audit).returncode)
+        process.kill()
+        process.wait()
+        self.assertEqual(2, self.run_program("status", "--check", "--dir", self.audit).returncode)
+        self.assertEqual(AGREES, self.follow(node, resumes=True))
+        self.assertEqual(0, self.run_program("status", "--check", "--dir", self.audit).returncode)
 
 
 class TwoNodeTests(AuditCase):

@@ -89,6 +89,7 @@ actor FollowRun {
                 "cannot resume the audit in \(self.folder)",
                 reason: "it started from another block; repeat its --from and --genesis, or choose another --dir")
         }
+        try FollowedFolder(self.folder).markRunning()
         if case .kaia = subject.network, case let start = subject.network.start {
             try FollowedFolder(self.folder).update { $0.start = start }
         }
@@ -180,6 +181,7 @@ actor FollowRun {
             subject: subject, end: end, last: options.last, compares: options.compares, findings: sentences,
             earlierCount: earlierCount)
         try FollowedFolder(folder).update { ($0.url, $0.unverified) = (nil, report.unverified) }
+        try FollowedFolder(folder).markEnded()
         return report
     }
 

@@ -57,6 +57,26 @@ struct FollowedFolder {
         try SettingsFile.write(record.json.json(pretty: true), to: settingsPath)
     }
 
+    /// Names the process of an audit until that ends with a report.
+    private var runningPath: String { "\(path)/running" }
+
+    func markRunning() throws(ConfigurationError) {
+        guard let own = ProcessIdentity(running: getpid()) else { return }
+        try SettingsFile.write(Bytes("\(own.id)\n\(own.started)".utf8), to: runningPath)
+    }
+
+    func markEnded() throws {
+        if System.exists(runningPath) { try FileManager.default.removeItem(atPath: runningPath) }
+    }
+
+    private func hasDied() throws(ConfigurationError) -> Bool {
+        guard System.exists(runningPath) else { return false }
+        let lines: [Substring] = String(decoding: try SettingsFile.read(runningPath), as: UTF8.self).split(
+            separator: "\n")
+        guard lines.count == 2, let id = Int32(lines[0]) else { return true }
+        return ProcessIdentity(id: id, started: String(lines[1])).state == .stopped
+    }
+
     // MARK: Status
 
     /// How following gets on.
@@ -98,14 +118,17 @@ struct FollowedFolder {
     }
 
     func status() async throws -> Status {
-        let record: Record = try record()
+        var record: Record = try record()
         let findings = try LineFile(Self.findingsName, in: path).lines().map {
             try Discrepancy(line: $0, of: Self.findingsName)
         }
-        guard let url = record.url else { return Status(record: record, findings: findings) }
-        let client = RPCClient(try RPCAddress(parsing: url))
-        defer { client.close() }
+        let client: RPCClient? = try record.url.map { RPCClient(try RPCAddress(parsing: $0)) }
+        defer { client?.close() }
         // A follower that does not respond is shown without a report.
-        return Status(record: record, findings: findings, report: try? await client.call(RangerAPI.status()))
+        let report: RangerReport? = try? await client?.call(RangerAPI.status())
+        if report == nil, record.unverified == nil, try hasDied() {
+            record.unverified = "the last audit ended without a report, so later blocks are not verified"
+        }
+        return Status(record: record, findings: findings, report: report)
     }
 }
