@@ -14,6 +14,8 @@ from proofs import Conviction
 WAIT_SECONDS_MAX: int = 600
 # The base fee can rise before the transaction is in a block.
 GAS_PRICE_FACTOR: int = 2
+# These proofs can name a valid block.
+VOTE_KINDS: tuple[str, ...] = ("PAIR", "JUSTIFICATION")
 
 
 def word(number: int) -> bytes:
@@ -44,6 +46,10 @@ class Reporter:
         """Describes each step. It skips the steps that an earlier run has made."""
         if not (economy := conviction.era.genesis.economy):
             raise Unverifiable("only a chain with an economy pays rewards")
+        # The accusation in a proof contains the block's hash.
+        block = self.rpc("eth_getBlockByNumber", hex(conviction.fault.height), False)
+        if conviction.fault.kind not in VOTE_KINDS and block and as_bytes(block["hash"]) in conviction.proof:
+            raise NodeError("its chain still has the block that the proof is about, so a recovery would undo the payment; recover first")
         account = self.address.rjust(32, b"\0")
         yield f"balance before: {self._quantity('eth_getBalance', 'latest')} peb"
         if not self._view("ranger(address)", account)[1]:

@@ -42,6 +42,9 @@ class Following(unittest.TestCase):
         [file] = self.proofs() - known
         fault = network.json("verify-fault", file, "--genesis", network.folder / "genesis.json")
         self.assertEqual((fault["rule"], fault["height"], len(fault["guilty"])), (rule, injected["height"], guilty))
+        if guilty == 3 and not options:
+            code, output = sample.run(network.directory, "claim", network.url, file, "--private-key", REPORTER_KEY)
+            self.assertEqual((code, self.node("eth_getTransactionCount", DEV1, "pending")), (2, "0x0"), output)
         network.run("recover", *options)
         return file
 
