@@ -32,10 +32,13 @@ public struct WaitNotice: Sendable {
         await changes.next()
     }
 
-    /// - Parameter reason: What the caller knows. It is reported if the chain shows no obstacle.
-    public mutating func reportIfDue(_ reason: String? = nil) async {
+    /// - Parameters:
+    ///   - reason: What the caller knows. It is reported if the chain shows no obstacle.
+    ///   - isUnsent: Whether that reason keeps the transaction out of the pool, where no censor can ignore it.
+    public mutating func reportIfDue(_ reason: String? = nil, isUnsent: Bool = false) async {
         guard isDue else { return }
-        let found: InclusionObstacle? = await chain.obstacle(for: senders)
+        var found: InclusionObstacle? = await chain.obstacle(for: senders)
+        if isUnsent, found?.cause == .censored { found = nil }
         // Cancellation makes the requests of the diagnosis fail, which says nothing about the nodes.
         guard !Task.isCancelled else { return }
         let known: InclusionObstacle? = found ?? reason.map { InclusionObstacle(.other, $0) }

@@ -261,7 +261,11 @@ extension ServiceFleet {
                     reason: "\(cause)the node keeps trying. See \(command("status")) and "
                         + (supervised?.command("logs \(node.directoryName)") ?? node.path("log")))
             }
-            if notice.isDue { await notice.reportIfDue(try await blockage(of: node)) }
+            if notice.isDue {
+                // A service that is censored says so itself.
+                let reason: String? = try await blockage(of: node)
+                await notice.reportIfDue(reason, isUnsent: reason != nil)
+            }
             guard await Poll(every: .milliseconds(40)).next() else { throw TestnetError.waitGivenUp }
         }
     }

@@ -90,6 +90,7 @@ struct RecoverCommand: ResultCommand {
         if !keep { try await way.requireProof(of: fault) }
         let names: String = fault.signers.map(\.name).listing
         say("\(fault.reason)\(names.isEmpty ? "" : "; signed by \(names)")")
+        if !lost.isEmpty, !keep { try await way.requireSurvivor(without: fault.signers + lost, lost: lost) }
         guard keep || !fault.areAllMembers else {
             throw TestnetError.operation(
                 "no validator would be left in the council",

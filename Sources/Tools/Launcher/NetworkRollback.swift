@@ -3,6 +3,7 @@ internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 package import Coordination
+internal import FaultProofs
 internal import Incidents
 internal import JSON
 internal import NodeAPI
@@ -61,7 +62,9 @@ public struct NetworkRollback: Sendable {
         let statuses: [NodeStatus] = await reader.read()
         reader.close()
         let stopped = statuses.compactMap { status in status.stopped.map { (status.node, $0) } }
-        if stopped.isEmpty { try requireWitness(among: statuses.filter { !lost.contains($0.node) }) }
+        if stopped.isEmpty {
+            try requireWitness(among: statuses.filter { !lost.contains($0.node) && (lost.isEmpty || !$0.isLost) })
+        }
         let lowest: (NodeRecord, StopReport)? = stopped.min { $0.1.lastGoodHeight < $1.1.lastGoodHeight }
         guard let (node, stop) = lowest ?? statuses.ignoredFault.map({ ($0.node, $0.report) }) else { return nil }
         let chain: ChainClient = network.chainClient(of: node)
@@ -108,7 +111,38 @@ public struct NetworkRollback: Sendable {
                     "the others would have no quorum either, because they cannot reach \(missing.map(\.name).enumeration)"
             )
         }
-        return height
+        if !running.contains(where: { $0.role == .ranger }) {
+            Console.complain("warning: no ranger is running, so only the remaining validators vouch for their blocks\n")
+        }
+        return try await firstRefutedBlock().map { $0 - 1 } ?? height
+    }
+
+    /// The lowest block of the chain that a proof shows to be invalid. Its signers keep it, and the honest may be lost.
+    private func firstRefutedBlock() async throws(TestnetError) -> Height? {
+        let kinds: [FaultProof.Kind] = [.header, .body, .execution]
+        let flags: [FaultLab.Flag] = try await FaultLab(network).flags()
+        let chain: ChainClient = network.chainClient()
+        for flag in flags.sorted(by: { $0.height < $1.height })
+        where !flag.isDiscarded && kinds.contains(flag.fault.kind) {
+            let hash: Hash32? = try await onChain { () throws(ChainError) in
+                try await chain.summary(of: .height(flag.height))?.hash
+            }
+            guard hash == flag.fault.block else { continue }
+            Console.complain("block \(flag.height) is proven to be invalid, so it is not kept\n")
+            return flag.height
+        }
+        return nil
+    }
+
+    /// - Throws: If the council has no other members.
+    package func requireSurvivor(without removed: [NodeRecord], lost: [NodeRecord]) async throws(TestnetError) {
+        let members: [CouncilMember] = try await onChain { () throws(ChainError) in
+            try await network.chainClient().council(sealing: .pending).members
+        }
+        guard members.allSatisfy({ removed.map(\.address).contains($0.address) }) else { return }
+        let command: String = "recover --keep-validators --without \(lost.map(\.name).joined(separator: ","))"
+        throw .operation(
+            "no validator would be left in the council", reason: "run \(network.command(command)) to keep the signers")
     }
 
     /// The validators with these names or addresses.

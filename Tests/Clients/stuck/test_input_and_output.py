@@ -32,10 +32,10 @@ class Input(unittest.TestCase):
 
     def test_up_starts_nothing_if_a_large_network_would_run_out_of_files(self):
         with Network(validators=1, rangers=0) as network:
-            up = network.start(
-                "up", "--dir", "large", "--validators", 100, "--base-port", 0,
-                preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (256, 256)))
-            self.assertIn("256", up.communicate()[1])
+            words = network.command(("up", "--dir", "large", "--validators", 100, "--base-port", 0))
+            up = subprocess.run(
+                ["sh", "-c", 'ulimit -n 256 && exec "$@"', "sh", *words], cwd=network.directory, capture_output=True, text=True, check=False)
+            self.assertIn("256", up.stderr)
             self.assertEqual((up.returncode, (network.directory / "large").exists()), (1, False))
 
 

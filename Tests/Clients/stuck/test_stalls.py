@@ -88,6 +88,29 @@ class Quorum(Case):
         self.network.run("up")
         self.assertEqual((self.network.health(), self.council_size()), (("healthy", set()), 2))
 
+    def test_a_stopped_validator_is_started_when_it_is_added_again(self):
+        self.start(validators=2, rangers=0)
+        self.network.run("kill", "cn2")
+        self.follow(self.said("recover", "--without", "cn2"), "add")
+        self.assert_moves()
+        self.assertEqual(self.council_size(), 2)
+
+    def test_a_forged_block_is_not_kept_if_the_honest_nodes_are_lost(self):
+        self.start(validators=4, rangers=1)
+        injected = self.network.json("inject", "hidden-mint", "--node", "cn1", "--wait", "60s")
+        nodes = dict(zip(("cn1", "cn2", "cn3", "cn4"), self.network.clients, strict=False))
+        [honest] = wait_until("a halt", lambda: [name for name, node in nodes.items() if node("council_status")["stopped"]])
+        wait_until("a proof at the proposer", lambda: self.rpc("ranger_getFaults"))
+        lost = [honest, next(name for name in nodes if name not in ("cn1", honest))]
+        self.network.run("kill", lost[1])
+        self.said("recover", "--without", ",".join(lost), "--dry-run", code=1)
+        for name in (honest, "rn1"):
+            self.network.run("kill", name)
+        shutil.rmtree(self.network.folder / "rn1")
+        result = self.network.json("recover", "--keep-validators", "--without", ",".join(lost))
+        self.assertEqual((result["height"], sorted(result["removed"])), (injected["height"] - 1, sorted(lost)))
+        self.assert_moves()
+
     def test_a_lost_directory_stops_no_command_halfway(self):
         self.start(validators=4, rangers=1)
         self.network.run("kill", "cn1")

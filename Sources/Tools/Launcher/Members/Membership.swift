@@ -30,11 +30,18 @@ public struct Membership: Sendable {
         try network.requireOwnProcesses(to: "add a node")
         if role == .council { try council(network).requireVotes() }
         let node = try await make(role)
+        try await start(node)
+        try await council(network).equip(node)
+        if role == .council { try await council(network).voteIn(node) }
+        return node
+    }
+
+    private func start(_ node: NodeRecord) async throws(TestnetError) {
         let identity = try network.process(node).start(executable: executable)
         report("started \(node.name) (\(identity.id))")
         try await Readiness(network: network, report: report)
             .wait(for: node, identity, height: 0, within: Readiness.deadline)
-        if role == .council {
+        if node.role == .council {
             // With a seat and without the chain it would be a vote that is missing.
             let ballot = Ballot(network, through: try await network.voice(except: node, else: "add a validator"))
             let (head, readiness) = (try await ballot.head(), Readiness(network: network, report: report))
@@ -43,9 +50,6 @@ public struct Membership: Sendable {
             }
         }
         guard !Task.isCancelled else { throw .interrupted(running: [node.name], directory: network.folder.path) }
-        try await council(network).equip(node)
-        if role == .council { try await council(network).voteIn(node) }
-        return node
     }
 
     /// Puts new validators in the place of all others, after the parent chain has given them the seats. They take over the
@@ -83,7 +87,12 @@ public struct Membership: Sendable {
             network = try network.replacing(node)
             try await publish(to: network.observed().supervisor)
         }
-        try await council(network.observed()).voteIn(node)
+        let view: any NetworkView = try await network.observed()
+        // Its missing vote could stall the chain.
+        if view.launched != nil, view.presence(of: node) == .stopped, !network.runningNodes.isEmpty {
+            try await start(node)
+        }
+        try await council(view).voteIn(node)
         return node
     }
 
