@@ -122,7 +122,10 @@ struct UpCommand: ResultCommand {
         }
         say("for scripts: \(network.folder.recordPath), \(network.folder.environmentPath)")
         guard isNew else { return }
-        say("to try next: \(network.command("status")), or \(network.command("inject double-commit --wait 10s"))")
+        // A lone node has nobody to detect its fault.
+        let fault: String =
+            network.record.nodes.count > 1 ? ", or \(network.command("inject double-commit --wait 10s"))" : ""
+        say("to try next: \(network.command("status"))\(fault)")
     }
 
     private func start(
