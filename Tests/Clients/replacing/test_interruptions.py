@@ -122,7 +122,8 @@ class Interruptions(unittest.TestCase):
             # Only a file that is of no further use could not be deleted.
             is_committed = True
         elif action == "full" and not is_committed:
-            self.assertIn("No space left on device", error)
+            # SQLite does not pass on why it could not delete its journal.
+            self.assertRegex(error, "No space left on device|disk I/O error")
         self.assertEqual(self.outcome(), outcomes[is_committed], error)
         check()
 
