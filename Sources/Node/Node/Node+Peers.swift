@@ -157,8 +157,10 @@ extension Node {
         let other = key.address
         if other == address { return noteClash(of: address, settings.listen, endpoint) }
         // Two nodes that dial each other at once turn one of the two connections away: nothing is wrong with that.
+        // While a large network starts, the handshake of the second one can wait behind hundreds of others.
+        let settlingTime: Duration = KeyBook.settlingTime * (table.known.count >= NetworkSize.smallMax ? 10 : 1)
         guard let peer = table.peers.first(where: { $0.address == other }), peer.hello != nil,
-            now - peer.since >= KeyBook.settlingTime
+            now - peer.since >= settlingTime
         else { return }
         noteClash(of: other, table.keyBook.home(of: other) ?? peer.name, endpoint)
     }

@@ -27,6 +27,11 @@ struct Plight: Equatable {
         let council = statuses.filter { $0.node.role == .council }
         silent = council.filter { $0.watch?.silentThrough != nil }.map(\.node.name)
         isSilent = !silent.isEmpty && council.count - silent.count < quorum
+        if statuses.count > NetworkSize.smallMax, groups.count > Self.groupsMax {
+            groups.sort { $0.names.count > $1.names.count }
+            let rest: [String] = groups[Self.groupsMax...].flatMap(\.names)
+            groups = groups[..<Self.groupsMax] + [("in other states", rest)]
+        }
         var lines = groups.map { "\($0.names.listing): \(WatchFrame.cut($0.words, 400))" }
         if isSilent {
             lines.append(
@@ -35,6 +40,9 @@ struct Plight: Equatable {
         }
         self.lines = lines
     }
+
+    /// The lines about a large network, where nearly every node says something else.
+    private static let groupsMax: Int = 4
 
     /// So long `up` waits in silence, and between two reports.
     private static let interval = Duration.seconds(10)

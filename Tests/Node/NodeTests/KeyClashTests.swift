@@ -40,6 +40,14 @@ import Testing
         return up + node.handle(.received(Message.hello(hello).encoded, from: number), at: now)
     }
 
+    @Test mutating func `in a large network, a late second connection is no clash at first`() {
+        _ = meet(1, 0, listen: "b:2", at: .zero)
+        let endpoints = (0..<NetworkSize.smallMax).map { "c:\($0)" }
+        _ = node.handle(.received(Message.peers(endpoints).encoded, from: 1), at: .zero)
+        let counts = [10, 30].map { clashes(node.handle(.keyClash(keys[0], endpoint: "b:9"), at: .seconds($0))).count }
+        #expect(counts == [0, 1])
+    }
+
     @Test mutating func `a key that listens at another place than before is noted`() {
         let actions1 = meet(1, 0, listen: "b:2", at: .zero)
         #expect(clashes(actions1).isEmpty)

@@ -112,8 +112,8 @@ public final class RPCServer: Sendable {
                 group: group, http: http, webSocket: webSocket, others: others, listener: listener, startFeed: startFeed
             )
         } catch {
+            await service.workers?.stop()
             // The error to report is the one that prevented the start.
-            try? await service.workers?.stop()
             try? await group?.shutdownGracefully()
             throw error
         }
