@@ -7,7 +7,7 @@ import shutil
 import subprocess
 import unittest
 
-from support.client import Client, poll_command, wait_until
+from support.client import Client, mined, poll_command, wait_until
 from support.constants import STRANGER
 from support.network import Network
 from support.ports import free_port
@@ -73,7 +73,7 @@ class Quorum(Case):
 
     def test_a_quorum_that_is_lost_with_its_directories(self):
         self.start(validators=4, rangers=1)
-        sent = wait_until("a receipt", lambda sent=self.rpc.pay(): self.rpc("eth_getTransactionReceipt", sent))
+        sent = mined(self.rpc, self.rpc.pay())
         self.said("recover", "--without", "cn4", code=1)
         for name in ("cn3", "cn4"):
             self.network.run("kill", name)
