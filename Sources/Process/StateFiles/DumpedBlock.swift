@@ -185,6 +185,8 @@ struct DumpedBlock: Sendable {
                 if let sidecar { fields.members(of: sidecar, namingCellProofs: true) }
             }
         }
+        // JSON-RPC shows 1 there, but the file must give back the transaction that has this hash.
+        if transaction.signature.isClaim { body = body.setting(["s": "0x0"]) }
         if tagsTypes { body = [typeTags[Int(content.kind.rawValue)]: body.removing(fields: ["type"])] }
         // With an impersonated sender, anvil would compute another hash and lose the receipt, which names the sender too.
         let item: JSONValue = ["transaction": body, "impersonated_sender": .null]

@@ -184,7 +184,7 @@ public struct Up: Sendable {
         if starting.isEmpty { return (network, .alreadyRunning, nil) }
         let isWhole = stopped.count == network.record.nodes.count
         if isThere {
-            try MachineLimits.check(nodes: network.record.nodes.count)
+            try MachineRequirements.check(nodes: network.record.nodes.count)
             let claims = try PortClaim.all(of: stopped, in: folder)
             try await PortClaim.check(claims, canMove: isWhole, isNew: false, report)
         }
@@ -223,7 +223,7 @@ public struct Up: Sendable {
     private func makeRoom(
         for manifest: TestnetManifest, _ report: @Sendable (String) -> Void
     ) async throws(TestnetError) {
-        try MachineLimits.check(nodes: manifest.council + manifest.rangers)
+        try MachineRequirements.check(nodes: manifest.council + manifest.rangers)
         try await folder.endStrays(onlyDeleted: true, report)
         try await PortClaim.check(PortClaim.all(of: manifest), canMove: true, isNew: true, report)
         let nodes = manifest.council + manifest.rangers

@@ -118,6 +118,11 @@ final class ScriptedChain: ChainView {
         } catch { throw .malformed("\(error)") }
     }
 
+    func nonce(of account: Address, at block: BlockID) -> UInt64 {
+        let progress = progress(of: account, transactions: [])
+        return block == .pending ? progress.pendingNonce : progress.nonce
+    }
+
     func haltProof() -> FaultProof? { nil }
 
     // A sender needs none of the rest.
@@ -126,7 +131,6 @@ final class ScriptedChain: ChainView {
     func sealedBlock(at height: Height) throws(ChainError) -> CertifiedBlock { throw unused }
     func genesis() throws(ChainError) -> Genesis { throw unused }
     func council(sealing block: BlockID) throws(ChainError) -> Council { throw unused }
-    func nonce(of account: Address, at block: BlockID) throws(ChainError) -> UInt64 { throw unused }
     func code(of account: Address, at block: BlockID) throws(ChainError) -> Bytes { throw unused }
     func storage(of contract: Address, _ slots: [UInt256], at block: BlockID) throws(ChainError) -> [UInt256] {
         throw unused

@@ -2,7 +2,7 @@ internal import Platform
 internal import Primitives
 
 /// What a large network needs of the machine that it runs on.
-enum MachineLimits {
+enum MachineRequirements {
     /// An idle node has at least this many threads.
     private static let threadsPerNode: Int = 10
 
