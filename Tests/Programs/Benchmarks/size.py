@@ -90,7 +90,7 @@ class Rows:
             file = self.scratch / "scenario.json"
             file.write_text(json.dumps({
                 "name": "size", "summary": "An honest council.", "council": size, "rangers": RANGERS, "blockTime": "1s",
-                "steps": [{"do": "wait", "expect": [{"see": "progress", "blocks": SIMULATED_BLOCKS, "within": "60s"}]}]}))
+                "steps": [{"do": "nothing", "expect": [{"see": "progress", "blocks": SIMULATED_BLOCKS, "within": "60s"}]}]}))
             start = time.monotonic()
             subprocess.run([program, "simulate", "--scenario", file], check=True, stdout=subprocess.DEVNULL)
             figures[f"simulator against real time, {size} validators"] = SIMULATED_BLOCKS / (time.monotonic() - start)
