@@ -58,3 +58,6 @@ class Court(unittest.TestCase):
         poll_command("the finding", lambda: network.health() == ("degraded", {f"task.falseResult claim {task['claim']}"}))
         network.run("rollback", height)
         poll_command("health", lambda: network.health() == ("healthy", set()))
+        network.run("pause", "rn1")
+        self.assertEqual(network.exit_code(*post, "--solve"), 2)
+        network.run("resume", "rn1")

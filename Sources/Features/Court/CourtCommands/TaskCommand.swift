@@ -128,12 +128,18 @@ struct TaskPostCommand: AsyncParsableCommand {
     private func isKnownFalse(_ task: MarketTask) async throws -> Bool {
         guard task.result != nil else { return false }
         let asked: [Task<HealthReport?, Never>] = try await chain.place.nodes().map { node in
-            // A node that does not respond has nothing to say about the result.
+            // A missing response is counted below.
             Task { try? await RPCClient(node, timeout: Self.healthTimeout).nodeHealth() }
         }
         var findings: [HealthFinding] = []
-        for report in asked { findings += await report.value?.findings ?? [] }
-        return findings.contains { $0.code == .falseResult && $0.subject == FalseClaim.subject(task.claim) }
+        var isAnySilent: Bool = false
+        for request in asked {
+            if let report = await request.value { findings += report.findings } else { isAnySilent = true }
+        }
+        let subject: String = FalseClaim.subject(task.claim)
+        if findings.contains(where: { $0.code == .falseResult && $0.subject == subject }) { return true }
+        guard failIfFalse, isAnySilent else { return false }
+        throw TestnetError.operation("cannot tell whether the result is false", reason: "a node has not responded")
     }
 
     private static let healthTimeout: Duration = .seconds(5)
