@@ -198,7 +198,7 @@ struct ConsensusDemo {
         try Task.checkCancellation()
         narrator.say(answer.lines(in: network).joined(separator: "\n"))
         try check(answer.isAsExpected, "the fault is detected, and no honest node is accused")
-        try check(answer.assessment.convicted.count == count, "it convicts \(count.counted("validator"))")
+        try check(answer.convicted.count == count, "it convicts \(count.counted("validator"))")
         return answer
     }
 

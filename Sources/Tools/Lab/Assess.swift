@@ -36,11 +36,10 @@ public func assess(_ scenario: Scenario, _ observations: Observations, observers
     for act in observations.acts where !reasons.isEmpty && observations.outcome(of: act)?.isHarmless == true {
         reasons.append("the edited block \(act.height ?? 0) is valid, so there was nothing to detect")
     }
-    let shown = comparison.proofs(of: findings)
     return Assessment(
         scenario: scenario, reasons: reasons, wrongAccusations: wrongAccusations, unreadProofs: comparison.unreadProofs,
-        findings: findings,
-        proofs: shown.proofs, convicted: shown.convicted)
+        findings: findings, proofs: comparison.proofs(of: findings),
+        convicted: observations.guilty(in: observations.verifiedFlags))
 }
 
 /// What came of the expectations of one step so far: a runner goes on to the next step once none is open.
@@ -127,9 +126,9 @@ struct Comparison {
 
     // MARK: What was shown
 
-    func proofs(of findings: [Finding]) -> (proofs: [Assessment.ShownProof], convicted: [String]) {
+    func proofs(of findings: [Finding]) -> [Assessment.ShownProof] {
         let ids = findings.flatMap(\.flags).distinct
-        var (proofs, convicted) = ([Assessment.ShownProof](), [String]())
+        var proofs = [Assessment.ShownProof]()
         for id in ids {
             guard let flag = seen.flags.first(where: { $0.id == id }),
                 let proof = seen.proofs.first(where: { $0.id == id })
@@ -138,8 +137,7 @@ struct Comparison {
                 Assessment.ShownProof(
                     id: flag.id, kind: flag.kind, rule: flag.rule, byteCount: proof.byteCount,
                     verifying: proof.verifying))
-            convicted += flag.guilty.map { seen.name(of: $0) ?? "\($0)" }
         }
-        return (proofs.sorted { $0.byteCount < $1.byteCount }, convicted.distinct.sorted())
+        return proofs.sorted { $0.byteCount < $1.byteCount }
     }
 }

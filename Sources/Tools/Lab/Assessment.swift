@@ -13,7 +13,7 @@ public struct Assessment: Sendable, Hashable {
     public let findings: [Finding]
     /// The proofs by which expectations were met, by all of whom it was expected or by some; smallest first.
     public let proofs: [ShownProof]
-    /// By name, those whom the proofs convict.
+    /// By name, the validators that any verified proof of the run convicts, whether or not it was expected.
     public let convicted: [String]
 
     /// Set by the runner of a red scenario: what happened at the height in question.

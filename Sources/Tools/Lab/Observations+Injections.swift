@@ -64,6 +64,17 @@ extension Observations {
         (outcome(of: act)?.unmatchedRules ?? []).map { naming("\($0.path) at \($0.node.short)") }.distinct.sorted()
     }
 
+    /// The flags whose proofs the runner has checked and found valid.
+    package var verifiedFlags: [Flag] {
+        let valid: Set<Hash32> = Set(proofs.filter { $0.refusal == nil }.map(\.id))
+        return flags.filter { valid.contains($0.id) }
+    }
+
+    /// The sorted names of the validators that the flags accuse.
+    package func guilty(in flags: [Flag]) -> [String] {
+        flags.flatMap(\.guilty).distinct.map { name(of: $0) ?? "\($0)" }.sorted()
+    }
+
     /// Each validator that a flag accuses, although no order of this run or of another command explains that.
     public var unexplainedAccusations: [(flag: Flag, accused: Address)] {
         let culprits: [Address] = acts.flatMap(\.culprits).compactMap(address)

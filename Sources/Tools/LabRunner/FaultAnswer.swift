@@ -26,8 +26,10 @@ public struct FaultAnswer: Sendable {
     public let verdict: InjectionVerdict
     /// Where it has occurred, or was to.
     public let height: Height
+    /// By the proofs of this injection, even if they were late or unexpected.
+    package let convicted: [String]
     /// A proposer can also be convicted for an attempt that its quorum has failed to seal.
-    private let convicted: [String]
+    private let convictedEarlier: [String]
     private let outcome: InjectionOutcome?
     /// The verified proofs about what it has sent, whether or not they were expected.
     private let ownFlags: [Observations.Flag]
@@ -64,15 +66,15 @@ public struct FaultAnswer: Sendable {
         let outcome: InjectionOutcome? = judgment?.outcome
         verdict = judgment?.verdict ?? .armed
         (self.outcome, height) = (outcome, act?.height ?? scheduled.height)
-        let verified: [Observations.Flag] = seen.flags.filter { flag in
-            seen.proofs.contains { $0.id == flag.id && $0.refusal == nil }
-        }
+        let verified: [Observations.Flag] = seen.verifiedFlags
         ownFlags = verified.filter { flag in judgment?.proofs.contains { $0.proof.id == flag.id } == true }
-        let earlier: [Address] = (outcome?.missedAttempts ?? []).flatMap { attempt in
-            verified.filter { attempt.covers($0.summary) }.flatMap(\.guilty)
+        let earlier: [Observations.Flag] = (outcome?.missedAttempts ?? []).flatMap { attempt in
+            verified.filter { attempt.covers($0.summary) }
         }
-        convicted = (assessment.convicted + earlier.compactMap(seen.name)).distinct.sorted()
-        accused = ownFlags.flatMap(\.guilty).compactMap(seen.name).distinct.sorted()
+        // A node of an earlier release may have no record, and then only the assessment finds the proof.
+        let shown: [Hash32] = assessment.proofs.map(\.id)
+        convicted = seen.guilty(in: ownFlags + earlier + verified.filter { shown.contains($0.id) })
+        (accused, convictedEarlier) = (seen.guilty(in: ownFlags), seen.guilty(in: earlier))
         unmatchedRules = act.map(seen.unmatchedRules) ?? []
         (expectsNothing, hasOccurred) = (
             trial.order.custom?.expectedRule == "none"
@@ -190,7 +192,9 @@ public struct FaultAnswer: Sendable {
             lines += signs.map {
                 "There is no fault proof, so nobody is convicted. The nodes \($0.text(about: culprits.enumeration))."
             }
-            if !convicted.isEmpty { lines.append("Convicted for an earlier attempt: \(convicted.enumeration).") }
+            if !convictedEarlier.isEmpty {
+                lines.append("Convicted for an earlier attempt: \(convictedEarlier.enumeration).")
+            }
         }
         if hasOccurred, fault == .censorship {
             lines.append(

@@ -146,6 +146,14 @@ struct AssessmentTests {
     }
 
     @Test
+    func `a verified proof convicts although it meets no expectation`() {
+        var run = goodRun(Expectation(.progress(blocks: 0, by: .nodes(["cn1"])), within: .seconds(1)))
+        run.flag("rn1", after: 900, guilty: ["cn4"], id: 8, bytes: nil)
+        run.seen.tell(Observations.Proof(id: Run.hash(8), byteCount: 9, verifying: nil, refusal: "the root is right"))
+        #expect(run.assessment.convicted == liars && run.assessment.proofs.isEmpty)
+    }
+
+    @Test
     func `a ranger that flags nothing, flags late, or names somebody else is red`() {
         var silent = Run(injection, [flagged()], culprits: liars, height: 3)
         silent.block("cn1", 3, at: 3_000)

@@ -105,6 +105,20 @@ struct `The answer to a fault` {
     }
 
     @Test
+    func `convicts by its own proofs, even unexpected ones, and not by those of another injection`() {
+        let answer = answer(noticed: [("rn1", 6, "cn2")]) { seen in
+            let (node, id) = (Self.address("cn2"), Hash32(Bytes(repeating: 9, count: 32)))
+            seen.tell(
+                Observations.Flag(
+                    node: "rn1", at: .milliseconds(5), id: id, kind: "PAIR", rule: "E5", height: 9, block: .zero,
+                    guilty: [Self.address("cn1")]))
+            seen.tell(Observations.Proof(id: id, byteCount: 259, verifying: nil, refusal: nil))
+            seen.tell([InjectionRecord(node: node, fault: "amnesia", height: 9, status: .applied)], of: node)
+        }
+        #expect(!answer.isNoticed && answer.verdict == .proven && answer.json["convicted"] == ["cn1"])
+    }
+
+    @Test
     func `is yes as soon as one ranger has noticed, and names the others`() {
         let all = answer(noticed: [("rn2", 7, "cn1"), ("rn1", 5, "cn1")])
         #expect(all.isNoticed && all.missing.isEmpty)
