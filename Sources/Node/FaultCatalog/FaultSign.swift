@@ -44,9 +44,10 @@ public struct FaultSign: Sendable, Hashable {
     public var height: Height?
     public var round: UInt64?
     public var block: Hash32?
-    /// The censored sender, and the number of blocks up to `height` that have left it out.
+    /// The censored sender, and the number of blocks from `since` to `height` that have left it out.
     public var account: Address?
     public var count: Int = 1
+    public var since: Height?
     /// For a silence: whether the validator was heard at the height before, so that it is no part of an earlier outage.
     public var isOnset: Bool = false
 

@@ -79,15 +79,18 @@ extension Comparison {
         }
         let head: Height = seen.highest(atStep: act.step, until: act.at)
         let taken: [Height] = seen.acts.filter { $0.step < act.step && !lasts($0) }.compactMap(\.height)
+        func counts(_ height: Height) -> Bool {
+            isInjected(height) || !(isCulprit && fault.step == act.step) && height > head && !taken.contains(height)
+        }
         let lifetime: Observations.Lifetime = seen.lifetime(of: node, atStep: act.step)
         // A certificate needs only a quorum, so a missing seal counts if the validator was silent, or was told to misbehave.
         let kind: FaultSign.Kind = .score(score == .missingSeals ? .unheard : score)
         var found: [(at: Duration, height: Height, count: Int)] = seen.signs.compactMap {
             guard $0.node == node, $0.sign.kind == kind, $0.sign.about == validator, lifetime.contains($0.at),
-                let height = $0.sign.height
+                let height = $0.sign.height, counts(height)
             else { return nil }
-            let isLater: Bool = !(isCulprit && fault.step == act.step) && height > head && !taken.contains(height)
-            return isLater || isInjected(height) ? ($0.at, height, $0.sign.count) : nil
+            // The total of a report that began before the step includes earlier misses, so only its latest one counts.
+            return ($0.at, height, counts($0.sign.since ?? height) ? $0.sign.count : 1)
         }
         if score == .missingSeals {
             found += view(of: act).blocks(of: node).filter { isInjected($0.height) && !$0.sealers.contains(validator) }

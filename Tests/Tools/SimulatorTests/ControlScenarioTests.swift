@@ -61,6 +61,26 @@ struct ControlScenarioTests {
         }
     }
 
+    @Test
+    func `the omissions of an earlier censorship do not count for the next`() throws {
+        func censorship(atLeast count: UInt64) -> Scenario.Step {
+            let score = Lab.Expectation(.score(.censorship, of: .culprits, atLeast: count), within: .seconds(60))
+            var step = Scenario.Step(
+                .afterwards(), .inject(fault: "censorship", level: .conduct, by: .proposer), expecting: [score])
+            step.censors = []
+            return step
+        }
+        let steps = [censorship(atLeast: 3), censorship(atLeast: 3)]
+        var run = try LabRun(
+            Scenario(
+                name: "twice", summary: "", fault: nil, level: nil, traffic: .transfers, steps: steps,
+                patience: .seconds(120)))
+        let assessment = run.runSteps()
+        // Each of the four censors has every fourth turn.
+        #expect(assessment.reasons == [])
+        #expect(try #require(assessment.findings.last?.detections.first).after > .seconds(8))
+    }
+
     @Test(arguments: ScoreKind.allCases)
     func `no score is met by an honest validator, or by the fault of an earlier step`(score: ScoreKind) throws {
         let expected = Lab.Expectation(.score(score, of: .node("cn4"), atLeast: 1), within: .seconds(8))
