@@ -6,8 +6,8 @@ from typing import Any
 
 from coincurve import PrivateKey
 
-from formats import Unverifiable, encode, halves, keccak
-from genesis import RANGERS
+from formats import Unverifiable, Validator, encode, halves, keccak
+from genesis import RANGERS, STAKING
 from node import POLL_SECONDS, NodeError, as_bytes
 from proofs import Conviction
 
@@ -50,6 +50,9 @@ class Reporter:
         block = self.rpc("eth_getBlockByNumber", hex(conviction.fault.height), False)
         if conviction.fault.kind not in VOTE_KINDS and block and as_bytes(block["hash"]) in conviction.proof:
             raise NodeError("its chain still has the block that the proof is about, so a recovery would undo the payment; recover first")
+        council = conviction.era.council(conviction.fault.height)
+        if not any(self._seizable(one, conviction.fault.height) for one in council.validators if one.address in conviction.fault.guilty):
+            raise NodeError("the guilty validators have no stake left to slash for this fault")
         account = self.address.rjust(32, b"\0")
         yield f"balance before: {self._quantity('eth_getBalance', 'latest')} peb"
         if not self._view("ranger(address)", account)[1]:
@@ -60,19 +63,23 @@ class Reporter:
         committed = self._view("commitment(address,bytes32)", account + digest)[0] or self._send("commit(bytes32)", digest)
         yield f"committed in block {committed}"
         wait_for("the claim delay", lambda: int(self.rpc("eth_blockNumber"), 16) >= committed + economy.claim_delay)
-        proof, council = abi_bytes(conviction.proof), abi_bytes(conviction.era.council(conviction.fault.height).encoded)
-        yield f"claimed in block {self._send('claim(bytes,bytes)', word(64) + word(64 + len(proof)) + proof + council)}"
+        proof, members = abi_bytes(conviction.proof), abi_bytes(council.encoded)
+        yield f"claimed in block {self._send('claim(bytes,bytes)', word(64) + word(64 + len(proof)) + proof + members)}"
         yield f"balance after: {self._quantity('eth_getBalance', 'latest')} peb"
+
+    def _seizable(self, validator: Validator, height: int) -> int:
+        arguments = validator.address.rjust(32, b"\0") + validator.reward_address.rjust(32, b"\0") + word(height)
+        return self._view("seizable(address,address,uint64)", arguments, STAKING)[0]
 
     def _quantity(self, method: str, block: str) -> int:
         return int(self.rpc(method, "0x" + self.address.hex(), block), 16)
 
-    def _request(self, signature: str, arguments: bytes, value: int = 0) -> dict[str, str]:
+    def _request(self, signature: str, arguments: bytes, value: int = 0, to: bytes = RANGERS) -> dict[str, str]:
         data = keccak(signature.encode())[:4] + arguments
-        return {"from": "0x" + self.address.hex(), "to": "0x" + RANGERS.hex(), "value": hex(value), "data": "0x" + data.hex()}
+        return {"from": "0x" + self.address.hex(), "to": "0x" + to.hex(), "value": hex(value), "data": "0x" + data.hex()}
 
-    def _view(self, signature: str, arguments: bytes) -> list[int]:
-        output = as_bytes(self.rpc("eth_call", self._request(signature, arguments), "latest"))
+    def _view(self, signature: str, arguments: bytes, to: bytes = RANGERS) -> list[int]:
+        output = as_bytes(self.rpc("eth_call", self._request(signature, arguments, to=to), "latest"))
         return [int.from_bytes(output[start:start + 32], "big") for start in range(0, len(output), 32)]
 
     def _send(self, signature: str, arguments: bytes, value: int = 0) -> int:

@@ -8,8 +8,10 @@ from support.client import mined, wait_until
 from support.constants import DEV1, KLAY, STRANGER
 from support.network import REAL_TIME, Network
 
-# The private key of DEV1, from the public development mnemonic.
+# The private keys of DEV1 and DEV2, from the public development mnemonic.
 REPORTER_KEY = "0x59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d"
+LATE_REPORTER_KEY = "0x5de4111afa1a4b94908f83103eb1f1706367c2e68ca870fc3fb9a804cdab365a"
+DEV2 = "0x3c44cdddb6a900fa2b585dd299e03d12fa4293bc"
 
 
 class Following(unittest.TestCase):
@@ -82,8 +84,11 @@ class Following(unittest.TestCase):
         self.start(validators=4, rangers=0, economy=True)
         file = self.prove_and_recover("wrong-base-fee", "baseFee", 3)
         # Three stakes of 1,000 KLAY are slashed. The reporter gets half, and pays a bond of 10 KLAY and the fees.
-        for expected_code, gain in ((0, 1490 * KLAY), (2, 0)):
-            before = int(self.node("eth_getBalance", DEV1, "latest"), 16)
-            code, output = sample.run(self.network.directory, "claim", self.network.url, file, "--private-key", REPORTER_KEY)
+        # A later reporter pays no bond.
+        for account, key, expected_code, gain in (
+            (DEV1, REPORTER_KEY, 0, 1490 * KLAY), (DEV1, REPORTER_KEY, 2, 0), (DEV2, LATE_REPORTER_KEY, 2, 0),
+        ):
+            before = int(self.node("eth_getBalance", account, "latest"), 16)
+            code, output = sample.run(self.network.directory, "claim", self.network.url, file, "--private-key", key)
             self.assertEqual(code, expected_code, output)
-            self.assertAlmostEqual(int(self.node("eth_getBalance", DEV1, "latest"), 16) - before, gain, delta=KLAY // 10)
+            self.assertAlmostEqual(int(self.node("eth_getBalance", account, "latest"), 16) - before, gain, delta=KLAY // 10)
