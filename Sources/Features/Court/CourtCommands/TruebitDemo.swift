@@ -70,9 +70,9 @@ struct TruebitDemo: Sendable {
         try check(quick.gases.count == 1, "one transaction refutes the false claim")
         narrator.say(
             "The solver claimed that the header is invalid. The challenger had the court replay the "
-                + "\(quick.replayed.counted("step")) before the first false checkpoint. That took one transaction, "
+                + "\(quick.replayed.counted("step")) before the first false state hash. That took one transaction, "
                 + "and the solver lost its deposit.")
-        try await narrator.step("The same false result, without checkpoints: a bisection game")
+        try await narrator.step("The same false result, without state hashes: a bisection game")
         terms.stride = terms.stepsMax
         let game = try await trial(terms, [["solver", "--lie"], ["challenger", "--game", "2"]], endsAs: .waiting)
         try check(game.replayed == 1, "the game ends with one step")

@@ -219,7 +219,7 @@ extension CoinLookup {
         guard let history else { return ["coin \(id.coinText): \(status.rawValue)"] }
         var rows: [(block: UInt64, owner: String, how: String)] = history.owners.enumerated().map { index, holding in
             let transfer: String = holding.isVerified == true ? "transfer" : "transfer after a gap"
-            return (holding.block, holding.owner, holding.block == 0 ? "deposit" : index == 0 ? "checkpoint" : transfer)
+            return (holding.block, holding.owner, holding.block == 0 ? "deposit" : index == 0 ? "truncation" : transfer)
         }
         rows += history.skipped.map { ($0.block, "(\($0.owner))", "skipped: not a transfer of the owner") }
         var table = Table("block", "owner", "by")

@@ -48,7 +48,7 @@ package enum WalletAPI {
         }, result: .emptyObject)
 
     package static let truncate: Route<[CoinID], Void> = .init(
-        "truncate", post: "/v1/truncations", "Moves the checkpoints of coins forward, in the background.",
+        "truncate", post: "/v1/truncations", "Truncates the histories of coins, in the background.",
         body: .settings("PlasmaTruncation", blank: []) { $0.required("coins", \.self, coinIDs) }, result: .emptyObject)
 
     static let offer: Route<CoinOffer, (isAccepted: Bool, reason: String?, message: String?)> = .init(

@@ -65,7 +65,7 @@ function historyRows({ owners = [], skipped = [] }) {
     ...owners.map((/** @type {any} */ { owner, block, verified }, /** @type {number} */ index) => ({
       block,
       owner,
-      how: block === 0 ? "deposit" : index === 0 ? "checkpoint" : verified ? "transfer" : "transfer after a gap",
+      how: block === 0 ? "deposit" : index === 0 ? "truncation" : verified ? "transfer" : "transfer after a gap",
     })),
     ...skipped.map((/** @type {any} */ one) => ({ ...one, how: chip("warning", "skipped: not the owner's") })),
   ];
