@@ -22,7 +22,7 @@ REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 README = REPOSITORY / "README.md"
 PAGES = [README, *sorted((REPOSITORY / "docs").rglob("*.md"))]
 # Notes for people who change the code beside them.
-NOTES = sorted((REPOSITORY / "Sources").rglob("README.md"))
+NOTES = sorted(note for folder in ("Sources", "Tests", "contracts") for note in (REPOSITORY / folder).rglob("README.md"))
 # $FIRETOWER_NODE names another build of the program.
 PROGRAM = pathlib.Path(os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/scripts/debug/node"))
 INDEX = REPOSITORY / "docs/README.md"
@@ -273,11 +273,11 @@ class ManualTests(unittest.TestCase):
         """`consensus.md 13` is row 13 of a table in docs/internals/consensus.md; a row may stand for several."""
         faults, count = [], 0
         pages = {page.stem: page for page in PAGES}
-        for folder in ["Sources", "Tests", "scripts"]:
+        for folder in ["Sources", "Tests", "scripts", "samples"]:
             for file in sorted((REPOSITORY / folder).rglob("*")):
-                if file.suffix not in (".swift", ".sh", ".py", ".md") or file == pathlib.Path(__file__):
+                if file.suffix not in (".swift", ".sh", ".py", ".md", ".c", ".h") or file == pathlib.Path(__file__):
                     continue
-                if folder == "Sources":
+                if folder in ("Sources", "samples"):
                     missing = [path for path in CITED_PATH.findall(read(file)) if not (REPOSITORY / path).exists()]
                     faults += [f"{file.relative_to(REPOSITORY)}: {path}" for path in missing]
                 for name, rows in CITATION.findall(read(file)):

@@ -1,4 +1,4 @@
-// All that a program of the court may call, for C, C++ and Swift (docs/programs.md).
+// All that a program of the court may call, for C, C++ and Swift (docs/features/tasks.md).
 #pragma once
 
 #include <stdint.h>

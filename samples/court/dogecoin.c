@@ -1,4 +1,4 @@
-// Whether a Dogecoin header has the work that it claims, mined alone or merged (docs/dogecoin.md).
+// Whether a Dogecoin header has the work that it claims, mined alone or merged (docs/features/dogecoin.md).
 // The rules are those of Dogecoin Core's main network that need no other block.
 #include <stdbool.h>
 #include <stddef.h>

@@ -11,7 +11,7 @@ from support.program import program_path
 
 SOURCES = {
     path.name: path for pattern in ("contracts/*", "samples/*/*") for path in REPOSITORY.glob(pattern)
-    if path.is_file() and path.name not in ("build.py", "budget.sqlite")}
+    if path.is_file() and path.name not in ("README.md", "build.py", "budget.sqlite")}
 DIRECTORIES = {
     "bridge": {"BridgeDeployer.vy", "TokenBridge.vy", "TwinCollectible.vy", "TwinToken.vy"},
     "indexer": {"Token.vy", "careful.py", "check.py", "naive.py"},
