@@ -7,7 +7,6 @@ With --baseline, two programs run in turn, and the table has their ratios.
 import argparse
 import contextlib
 import pathlib
-import sys
 import tempfile
 import time
 from collections.abc import Iterator
@@ -108,14 +107,8 @@ ROWS = {row.__name__: row for row in ROUNDS}
 def main() -> None:
     parser = row_parser("aging", __doc__, ROWS)
     parser.add_argument("--blocks", type=int, default=50_000, help="for `length` (default %(default)s)")
-    options = parse_rows(parser, ROWS)
-    with tempfile.TemporaryDirectory(prefix="aging-bench-") as scratch:
-        rows = Rows(options, pathlib.Path(scratch))
-        compare(options, {name: (getattr(rows, name), ROUNDS[row]) for name, row in ROWS.items()})
+    compare(parse_rows(parser, ROWS), Rows, ROUNDS)
 
 
 if __name__ == "__main__":
-    try:
-        main()
-    except Failure as failure:
-        sys.exit(str(failure))
+    main()

@@ -4,12 +4,17 @@ import argparse
 import functools
 import pathlib
 import subprocess
+import sys
+import tempfile
 from collections.abc import Callable, Mapping
+from typing import TypeVar
 
 from calls import in_turn, print_table
 from network import Failure
 
 Figures = dict[str, float]
+Rows = TypeVar("Rows")
+Row = Callable[[Rows, str], Figures]
 
 
 def row_parser(name: str, description: str, rows: Mapping[str, object]) -> argparse.ArgumentParser:
@@ -33,8 +38,16 @@ def parse_rows(parser: argparse.ArgumentParser, rows: Mapping[str, object]) -> a
     return options
 
 
-def compare(options: argparse.Namespace, rows: Mapping[str, tuple[Callable[[str], Figures], int]]) -> None:
-    """Each row comes with its default number of rounds."""
+def compare(
+    options: argparse.Namespace, make_rows: Callable[[argparse.Namespace, pathlib.Path], Rows], rounds: Mapping[Row[Rows], int],
+) -> None:
+    """`make_rows` gets a scratch directory. `rounds` has the methods that measure, with their default numbers of rounds."""
+    with tempfile.TemporaryDirectory(prefix="bench-") as scratch:
+        rows = make_rows(options, pathlib.Path(scratch))
+        measure_rows(options, {row.__name__: (functools.partial(row, rows), count) for row, count in rounds.items()})
+
+
+def measure_rows(options: argparse.Namespace, rows: Mapping[str, tuple[Callable[[str], Figures], int]]) -> None:
     programs = [options.node, *filter(None, [options.baseline])]
     table: list[tuple[str, list[float | None]]] = []
     failed: list[str] = []
@@ -55,4 +68,4 @@ def compare(options: argparse.Namespace, rows: Mapping[str, tuple[Callable[[str]
         table += in_turn(programs, options.rounds or rows[name][1], functools.partial(measure, name))
     print_table(table)
     if failed:
-        raise Failure(f"not measured: {', '.join(failed)}")
+        sys.exit(f"not measured: {', '.join(failed)}")

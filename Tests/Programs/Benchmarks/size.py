@@ -11,7 +11,6 @@ import pathlib
 import re
 import statistics
 import subprocess
-import sys
 import tempfile
 import time
 
@@ -123,14 +122,8 @@ def main() -> None:
     parser.add_argument(
         "--sizes", type=lambda text: [int(size) for size in text.split(",")], default=[4, 22, 50, 100],
         help="numbers of validators (default 4,22,50,100)")
-    options = parse_rows(parser, ROWS)
-    with tempfile.TemporaryDirectory(prefix="size-bench-") as scratch:
-        rows = Rows(options, pathlib.Path(scratch))
-        compare(options, {name: (getattr(rows, name), ROUNDS[row]) for name, row in ROWS.items()})
+    compare(parse_rows(parser, ROWS), Rows, ROUNDS)
 
 
 if __name__ == "__main__":
-    try:
-        main()
-    except Failure as failure:
-        sys.exit(str(failure))
+    main()

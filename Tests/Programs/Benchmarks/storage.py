@@ -219,12 +219,10 @@ def parse() -> argparse.Namespace:
 
 def main() -> None:
     options = parse()
-    with tempfile.TemporaryDirectory(prefix="storage-bench-") as scratch:
-        rows = Rows(options, pathlib.Path(scratch))
-        if options.prepare:
-            print(f"the large state is in {rows.build().folder}")
-            return
-        compare(options, {name: (getattr(rows, name), ROUNDS[row]) for name, row in ROWS.items()})
+    if options.prepare:
+        print(f"the large state is in {Rows(options, options.keep).build().folder}")
+    else:
+        compare(options, Rows, ROUNDS)
 
 
 if __name__ == "__main__":
