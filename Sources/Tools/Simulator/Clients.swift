@@ -128,6 +128,9 @@ extension World {
         deliver(.admitted(entries, from: .journal), to: index)
     }
 
+    /// After a rollback that has discarded their transactions, the wallets continue with the nonces of the chain.
+    mutating func resumeTransfers(at index: Int) { nonces = nonces.indices.map { nextNonce(of: $0, at: index) } }
+
     func nextNonce(of wallet: Int, at index: Int) -> UInt64 {
         let address = SimulatedNetwork.wallet(wallet).address
         do {

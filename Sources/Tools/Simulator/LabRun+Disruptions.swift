@@ -141,6 +141,7 @@ extension LabRun {
             guard seen.now <= scenario.patience else { return "the nodes do not agree on block \(height + 1)" }
             advance()
         }
+        if !keepsTransactions { world.resumeTransfers(at: index) }
         seen.tellRollback(to: height, byStep: step)
         for place in progress.indices {
             progress[place].blocks = min(progress[place].blocks, Int(height))

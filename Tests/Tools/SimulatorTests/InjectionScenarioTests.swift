@@ -1,3 +1,4 @@
+import Chain
 import FaultCatalog
 import Incidents
 import Lab
@@ -133,6 +134,16 @@ struct InjectionScenarioTests {
         #expect(
             result.reasons == []
                 && run.explanation(of: 5).rounds[0].rejections.flatMap(\.nodes) == ["cn1", "cn3", "cn4"])
+    }
+
+    @Test func `the traffic continues after a rollback that discards its transactions`() throws {
+        let steps: [Scenario.Step] = [
+            .init(.height(12), .rewind(to: 2), expecting: []), .init(.height(8), .nothing, expecting: [Self.progress]),
+        ]
+        var run = try LabRun(
+            Scenario(name: "sample", summary: "", fault: nil, level: nil, traffic: .transfers, steps: steps))
+        #expect(run.runSteps().reasons == [])
+        #expect(run.world.machines[0].disk.store.tail.header.gasUsed > 0)
     }
 
     @Test func `a repeating fault occurs at each turn, also after a restart, until it is cancelled`() throws {
