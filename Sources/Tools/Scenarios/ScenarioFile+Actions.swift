@@ -112,11 +112,20 @@ extension ScenarioOutline {
             guard let fault = edits == nil ? ownFault ?? fault : FaultKind.custom.rawValue else {
                 throw faultKey.rejection(expected: "the name of a fault, because the scenario has none")
             }
-            guard let level = ownLevel ?? edits?.level ?? level else {
-                throw levelKey.rejection(expected: "the level of the fault, because the scenario has none")
+            let file: ShippedFault?
+            do throws(ConfigurationError) { file = try .named(fault) } catch { throw .conflict(error.description) }
+            let levels: [FaultLevel] = file?.row.levels ?? FaultKind(rawValue: fault)?.levels ?? []
+            guard let level = ownLevel ?? edits?.level ?? level ?? levels.first else {
+                throw faultKey.rejection(expected: "a name that `inject --list` prints")
             }
-            var step: Scenario.Step = .init(.inject(fault: fault, level: level, by: culprit))
-            (step.edits, step.repeats, step.isFlexible) = (edits?.settings, repeats, isFlexible)
+            guard file == nil || levels.contains(level) else {
+                throw levelKey.rejection(expected: "\(levels.map(\.rawValue).joined(separator: " or ")) for \(fault)")
+            }
+            var step: Scenario.Step = .init(
+                .inject(fault: file == nil ? fault : FaultKind.custom.rawValue, level: level, by: culprit))
+            (step.edits, step.repeats, step.isFlexible) = (
+                edits?.settings ?? file?.edits(at: level), repeats, isFlexible
+            )
             if fault == FaultKind.censorship.rawValue { step.censors = step.disruption.names + (censors ?? []) }
             guard censors == nil || step.censors?.allSatisfy(validators.contains) == true else {
                 throw nodes.rejection(expected: "the names of validators, and only for censorship")

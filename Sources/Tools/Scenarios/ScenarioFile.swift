@@ -85,6 +85,8 @@ extension Scenario {
         (council, rangers, blockTime) = (manifest.council, manifest.rangers, manifest.blockTime)
         var outline: ScenarioOutline = .init(
             file: file, manifest: manifest, vocabulary: vocabulary, fault: fault, level: level)
+        // The catalog has no fault files, so their name is kept in the edits of the steps.
+        if try ShippedFault.named(fault) != nil { fault = nil }
         do throws(JSONMismatch) {
             let root: JSONReader = try .init(document, options: .readsNull)
             _ = try root.optional("rangers", .integer(in: 1...Self.rangersMax))

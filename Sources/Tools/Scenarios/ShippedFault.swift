@@ -12,20 +12,27 @@ package struct ShippedFault: Sendable {
     /// Enough for a block of several megabytes on a busy machine.
     private static let deadline: Duration = .seconds(30)
 
-    package static func all() throws(ConfigurationError) -> [ShippedFault] {
-        var faults: [ShippedFault] = []
-        for file in FaultFile.shipped {
-            let settings: FaultSettings = try FaultFile(file).settings
-            do throws(FaultFileError) {
-                faults.append(ShippedFault(name: file.name, definition: try FaultDefinition(settings)))
-            } catch {
-                throw .senseless(file: file.name, reason: error.description)
-            }
+    private init(_ file: ShippedFile) throws(ConfigurationError) {
+        let settings: FaultSettings = try FaultFile(file).settings
+        do throws(FaultFileError) { (name, definition) = (file.name, try FaultDefinition(settings)) } catch {
+            throw .senseless(file: file.name, reason: error.description)
         }
-        return faults
+    }
+
+    package static func all() throws(ConfigurationError) -> [ShippedFault] {
+        try FaultFile.shipped.map(ShippedFault.init)
+    }
+
+    static func named(_ name: String?) throws(ConfigurationError) -> ShippedFault? {
+        try FaultFile.shipped.first { $0.name == name }.map(ShippedFault.init)
     }
 
     package var row: FaultRow { definition.row(named: name) }
+
+    /// The edits of a step that injects it.
+    func edits(at level: FaultLevel) -> FaultSettings {
+        definition.settings.merging(["name": name, "level": level.rawValue]) { $1 }
+    }
 
     /// One for each level, named like the scenarios of the catalog.
     package var scenarios: [Scenario] {
@@ -33,7 +40,7 @@ package struct ShippedFault: Sendable {
             var step: Scenario.Step = .init(
                 .height(5), .inject(fault: FaultKind.custom.rawValue, level: level, by: .proposer),
                 expecting: signs(at: level).map { Expectation($0, within: Self.deadline) })
-            step.edits = definition.settings.merging(["name": name, "level": level.rawValue]) { $1 }
+            step.edits = edits(at: level)
             step.isFlexible = true
             return Scenario(
                 name: level == row.levels[0] ? name : "\(name)-proposed", summary: row.summary, fault: nil,
@@ -62,5 +69,5 @@ package struct ShippedFault: Sendable {
 
 extension Scenario {
     /// Its fault in the catalog, or the fault file that it is derived from. Only the latter gives a level but no `fault`.
-    package var faultName: String? { fault ?? (level == nil ? nil : steps.first?.edits?["name"]) }
+    package var faultName: String? { fault ?? (level == nil ? nil : steps.compactMap { $0.edits?["name"] }.first) }
 }

@@ -22,6 +22,34 @@ struct ScenarioFileTests {
         #expect(Set(scenarios.map(\.name)).count == scenarios.count)
     }
 
+    @Test
+    func `a built-in fault file can be named like any other fault, in a step or in the heading`() throws {
+        let expect: JSONValue = [["see": "detected", "within": "5s"]]
+        let inStep = try parse {
+            ($0["fault"], $0["level"]) = (nil, nil)
+            $0["steps"] = [["do": "inject", "fault": "wrong-gas-used", "level": "P", "expect": expect]]
+        }
+        let inHeading = try parse {
+            ($0["fault"], $0["level"]) = ("wrong-gas-used", "P")
+            $0["steps"] = [["do": "nothing"], ["do": "inject", "expect": expect]]
+        }
+        let shipped = try #require(try ShippedFault.all().first { $0.name == "wrong-gas-used" }?.scenarios.last)
+        for step in [inStep.steps[0], inHeading.steps[1]] {
+            #expect(step.disruption == shipped.steps[0].disruption && step.edits == shipped.steps[0].edits)
+        }
+        #expect(inHeading.faultName == "wrong-gas-used")
+    }
+
+    @Test(arguments: [("double-commit", FaultLevel.conduct), ("overspend", .sealed), ("wrong-number", .proposal)])
+    func `a step without a level has the first one of its fault`(fault: String, expected: FaultLevel) throws {
+        let scenario = try parse {
+            ($0["fault"], $0["level"]) = (nil, nil)
+            $0["steps"] = [["do": "inject", "fault": .string(fault), "expect": [["see": "detected", "within": "5s"]]]]
+        }
+        let name = FaultKind(rawValue: fault) ?? .custom
+        #expect(scenario.steps[0].disruption == .inject(fault: name.rawValue, level: expected, by: .proposer))
+    }
+
     private func parse(_ change: (inout [String: JSONValue]) -> Void) throws(ConfigurationError) -> Scenario {
         var members: [String: JSONValue] = [
             "name": "sample", "summary": "A sample.", "fault": "kill", "level": "D",
