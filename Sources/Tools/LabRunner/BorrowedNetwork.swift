@@ -18,6 +18,8 @@ struct BorrowedNetwork: Sendable {
     private var timeout: Duration { .seconds(120) + scenario.blockTime * Self.settlingBlocks }
     /// A fault that has begun in one block is detected by the next.
     private static let settlingBlocks: Height = 2
+    /// A wait for new blocks that takes this much longer than they should is reported.
+    private static let quietWaitMax: Duration = .seconds(5)
 
     // MARK: Before
 
@@ -89,8 +91,9 @@ struct BorrowedNetwork: Sendable {
     /// Waits until all nodes have new blocks, so that no fault is still in progress.
     ///
     /// - Returns: The fault that has halted the chain instead.
-    func settle() async throws(TestnetError) -> NetworkRollback.Fault? {
+    func settle(report: (String) -> Void) async throws(TestnetError) -> NetworkRollback.Fault? {
         var (goal, fault): (Height?, NetworkRollback.Fault?) = (nil, nil)
+        var reportAt: ContinuousClock.Instant? = .now + Self.quietWaitMax + scenario.blockTime * Self.settlingBlocks
         try await network.wait(
             within: timeout, every: .milliseconds(200), orSay: "not every node gets new blocks",
             "see \(network.command("status"))"
@@ -99,7 +102,12 @@ struct BorrowedNetwork: Sendable {
             let heights: [Height?] = await network.positions(of: running).map { $0?.height }
             goal = goal ?? heights.compactMap(\.self).max().map { $0 + Self.settlingBlocks }
             fault = try await NetworkRollback(network).fault()
-            return fault != nil || (!heights.isEmpty && heights.allSatisfy { $0 ?? 0 >= goal ?? .max })
+            let behind: [String] = zip(running, heights).filter { $1 ?? 0 < goal ?? .max }.map(\.0.name)
+            if let time = reportAt, time <= .now, !behind.isEmpty {
+                report("waiting for new blocks at \(behind.enumeration); see \(network.command("status"))")
+                reportAt = nil
+            }
+            return fault != nil || (!running.isEmpty && behind.isEmpty)
         }
         return fault
     }
@@ -122,7 +130,7 @@ struct BorrowedNetwork: Sendable {
         await attempt(after: [.inject, .skew]) { _ = try await FaultLab(network).callOff() }
         await attempt(after: [.partition, .delay, .lose]) { try await Links(network).heal() }
         await attempt(after: [.inject, .skew, .partition, .delay, .lose]) {
-            guard let fault = try await settle() else { return }
+            guard let fault = try await settle(report: report) else { return }
             report("restoring the network: roll back to block \(fault.lastGood)")
             _ = try await NetworkRollback(network).rollBack(from: fault.lastGood, keepsTransactions: true)
         }

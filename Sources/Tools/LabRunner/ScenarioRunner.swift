@@ -73,7 +73,9 @@ public struct ScenarioRunner: Sendable {
         try await borrowed.requireSuitable(for: manifest())
         let miner: Task<Void, Never>? = try await startMining(on: network)
         defer { miner?.cancel() }
-        if let fault = try await borrowed.settle() { throw .operation("the chain has halted", reason: fault.reason) }
+        if let fault = try await borrowed.settle(report: report) {
+            throw .operation("the chain has halted", reason: fault.reason)
+        }
         var assessment: Assessment = await runSteps(on: network, hasPast: true, report)
         if !keeps {
             // In a task of its own, because this one may be cancelled.
