@@ -40,7 +40,6 @@ package enum NetworkMethod: String, CatalogMethod {
             .council_skipEmptyBlocks, .council_status, .council_storedFaults, .council_subscribe, .council_unsubscribe,
             .council_waitForChange, .council_conduct, .council_replacedFaults, .council_stateChanges:
             .init(.read)
-        // It delays the next block, so it needs the token.
         // The calls that it carries have effects of their own, which the relay and the gateway check.
         case .council_relay: .init(.read, flags: [.notRelayed])
         case .governance_myVotes, .governance_votes, .istanbul_candidates, .istanbul_getDemotedValidators,
