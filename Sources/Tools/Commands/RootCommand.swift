@@ -95,6 +95,7 @@ package struct RootCommand: AsyncParsableCommand {
     /// command tree would be a sixth of a node's start.
     private static func runHelperProcess(_ arguments: [String]) async throws -> Bool {
         do {
+            try LaunchHandshake.awaitLauncher()
             if arguments.count == 3, arguments.starts(with: ["run", "--config"]), arguments[2].hasPrefix("/") {
                 try await RunCommand.run(configuredBy: arguments[2])
             } else if arguments.count == 4, arguments[0] == TemporaryNetwork.watchdogCommand,

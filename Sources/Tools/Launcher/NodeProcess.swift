@@ -18,10 +18,7 @@ public struct NodeProcess: Sendable {
 
     /// The process last started, running or not; nil if none was.
     public var identity: ProcessIdentity? {
-        guard let bytes = try? SettingsFile.read(folder.processPath(of: name)) else { return nil }
-        let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
-        guard lines.count == 2, let id = Int32(lines[0]) else { return nil }
-        let identity = ProcessIdentity(id: id, started: String(lines[1]))
+        guard let identity = ProcessIdentity(pidFile: folder.processPath(of: name)) else { return nil }
         return isOfCopy(identity) ? nil : identity
     }
 
@@ -46,16 +43,15 @@ public struct NodeProcess: Sendable {
         // What it said before a crash is not what it does now.
         System.removeFile(folder.progressPath(of: name))
         let config = System.absolute(folder.configPath(of: name))
-        let id = try Spawn.detached(
-            executable: executable, arguments: command + ["run", "--config", config],
-            adding: TemporaryDirectories.environment(for: config).merging(try LogRotation.environment()) { $1 },
-            log: folder.logPath(of: name))
-        guard let identity = ProcessIdentity(running: id) else { throw .died(node: name, log: log) }
-        try configured { () throws(ConfigurationError) in
-            try SettingsFile.write(
-                Array("\(identity.id)\n\(identity.started)\n".utf8), to: folder.processPath(of: name))
+        let environment = TemporaryDirectories.environment(for: config).merging(try LogRotation.environment()) { $1 }
+        return try LaunchHandshake.launch(pidFile: folder.processPath(of: name)) {
+            variables, input throws(TestnetError) in
+            let id = try Spawn.detached(
+                executable: executable, arguments: command + ["run", "--config", config],
+                adding: environment.merging(variables) { $1 }, log: folder.logPath(of: name), input: input)
+            guard let identity = ProcessIdentity(running: id) else { throw .died(node: name, log: log) }
+            return identity
         }
-        return identity
     }
 
     /// Refuses if it runs although it has no process id here. `action` is the name of a command.
