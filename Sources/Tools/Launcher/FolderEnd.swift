@@ -32,13 +32,14 @@ extension NetworkFolder {
 
     private func stopNodes(_ report: (String) -> Void) async throws(TestnetError) {
         let network = try LocalNetwork(self)
+        // First, because stopping them by name would restore their pid files, which needs disk space.
+        try await endStrays(report)
         for service in services where service.state != .stopped { report(try await service.stop().text(service.name)) }
         let ends: [(node: NodeRecord, end: NodeProcess.End)] = try await network.down()
         let isLarge: Bool = ends.count > NetworkSize.smallMax
         for (node, end) in ends where !isLarge || end != .stopped { report(end.text(node.name)) }
         let stopped: [String] = ends.filter { $0.end == .stopped }.map(\.node.name)
         if isLarge, !stopped.isEmpty { report(NodeProcess.End.stopped.text(stopped.listing)) }
-        try await endStrays(report)
     }
 
     /// Stops every node that was started from this folder and removes the folder with everything in it. One that is a

@@ -38,8 +38,8 @@ public struct NodeProcess: Sendable {
     ///
     /// - Parameter command: For a service: the command that has `run` as its subcommand.
     package func start(executable: String, command: [String] = []) throws(TestnetError) -> ProcessIdentity {
-        if let identity, identity.state != .stopped { return identity }
         try requireManaged(to: "start")
+        if let identity, identity.state != .stopped { return identity }
         // What it said before a crash is not what it does now.
         System.removeFile(folder.progressPath(of: name))
         let config = System.absolute(folder.configPath(of: name))
@@ -56,7 +56,15 @@ public struct NodeProcess: Sendable {
 
     /// Refuses if it runs although it has no process id here. `action` is the name of a command.
     package func requireManaged(to action: String) throws(TestnetError) {
+        try restorePIDFile()
         try folder.requireNoUnmanaged(among: [name], to: "\(action) \(name)", instead: "\(action) \(name)")
+    }
+
+    /// Without the file, `start` would start a second process, and `kill` would miss the first.
+    private func restorePIDFile() throws(TestnetError) {
+        guard state == .stopped, try folder.hasLockedData(name) else { return }
+        let stray: LaunchedNode? = try askSystem(folder.strays).first { $0.name == name && !$0.isDeleted }
+        try stray?.identity.write(toPIDFile: folder.processPath(of: name))
     }
 
     /// How a node came to its end.

@@ -43,3 +43,13 @@ class Launchers(unittest.TestCase):
             self.network.run("channel", "start", "tower")
             self.network.run("channel", "kill", "tower")
             wait_until("no process is left", lambda: not self.processes("channel-tower"))
+
+    def test_commands_find_a_process_whose_pid_file_was_deleted(self):
+        for name, words in (("rn1", "{} rn1"), ("channel-tower", "channel {} tower")):
+            pid_file, running = self.network.folder / name / "pid", self.processes(name)
+            pid_file.unlink()
+            self.network.run(*words.format("start").split())
+            self.assertEqual(self.processes(name), running)
+            pid_file.unlink()
+            self.network.run(*words.format("kill").split())
+            self.assertEqual(self.processes(name), [])
