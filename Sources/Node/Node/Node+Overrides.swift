@@ -43,7 +43,8 @@ extension Node {
         overridePeers.reduce(expectedHeight) { max($0, overrideGossip[$1.number].expectedHeight) }
     }
 
-    private var expectedHeight: Height {
+    /// The highest block that this node has sealed or has begun to agree on.
+    package var expectedHeight: Height {
         takesPart && consensus.height == tail.height + 1 && consensus.isUnderWay ? consensus.height : tail.height
     }
 

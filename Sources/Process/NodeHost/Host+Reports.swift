@@ -61,7 +61,7 @@ extension Host {
             headHeight: node.tail.height, stopped: node.standstill?.1, haltedBecause: node.halted ?? patience.trouble,
             archivedVotes: node.ranger.archive.count, archivedHeights: node.ranger.archive.heightCount,
             keyClashes: node.keyClashes)
-        report.headAgeMilliseconds = node.millisecondsSinceHead
+        (report.headAgeMilliseconds, report.activeHeight) = (node.millisecondsSinceHead, node.expectedHeight)
         (report.genesisHash, report.refusals) = (board.chain.genesis.hash, peerRefusals.all)
         report.tokenFingerprint = node.tokenFingerprint
         report.ignoredFault = ignoredFault.map { StopReport($0, head: node.tail.height) }

@@ -170,7 +170,9 @@ extension FaultLab {
                     isAtOnce: actor?.role == .ranger, actor: actor?.address, nodes: nodes.map(\.name), id: plan.id,
                     mayMove: responses.contains(where: \.mayMove)))
         } catch {
-            if order.height.isFlexible, try await self.head(of: nodes) >= height { return .tooLate(for: height, error) }
+            if order.height.isFlexible, try await activeHeight(of: nodes) >= height {
+                return .tooLate(for: height, error)
+            }
             guard case .unanswered(_, .refused(let refusal)) = error else { throw error }
             throw .operation(
                 "cannot inject \(order.fault.rawValue)",
@@ -212,6 +214,11 @@ extension FaultLab {
             try await ask(node) { client throws(RPCClientError) in try await client.height() }
         }
         return heads.max() ?? 0
+    }
+
+    /// The highest block that is sealed or under way. `head` lacks the blocks that a node has yet to write to its disk.
+    private func activeHeight(of nodes: [NodeRecord]) async throws(TestnetError) -> Height {
+        try await call(CouncilAPI.status(), on: nodes).map { $0.activeHeight ?? $0.headHeight }.max() ?? 0
     }
 
     /// Who is named; nil leaves it to the nodes. Of the rangers one lies: were it all, nobody would be left to ask.

@@ -113,6 +113,18 @@ class Occurrence(Case):
         self.network.run("faults", "--expect", "none")
         self.assertEqual([one["verdict"] for one in self.status()], ["cancelled"] * 3)
 
+    def test_a_relative_height_moves_past_a_block_that_is_under_way(self):
+        self.start()
+        first = self.network.json("inject", "wrong-transactions-root", "--height", "+1")
+        second = ("inject", "equivocating-proposer", "--height")
+        self.assertEqual(self.network.exit_code(*second, "+1"), 1)
+        # The validators take seconds to refuse the faulty proposal and agree on another.
+        self.network.run("delay", "all", "1s")
+        self.cn1("eth_sendTransaction", {"from": self.cn1("eth_accounts")[0], "to": STRANGER})
+        wait_until("the ranger has a proof", lambda: self.ranger("ranger_getFaults"))
+        self.assertEqual(self.network.exit_code(*second, first["height"]), 1)
+        self.assertGreater(self.network.json(*second, "+1")["height"], first["height"])
+
     def test_a_fault_repeats_until_it_is_cancelled(self):
         self.start(automine=False)
         self.inject("hidden-mint", "--repeat", code=2)

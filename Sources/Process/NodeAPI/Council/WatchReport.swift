@@ -9,6 +9,8 @@ package import Ranger
 public struct WatchReport: Sendable {
     package var headHeight: Height = 0
     package var headAgeMilliseconds: UInt64?
+    /// Earlier releases do not report it.
+    package var activeHeight: Height?
     package var condition: NodeCondition = .init()
     package var silentThrough: Height?
     package var silentUntilHeard: [Address] = []
@@ -42,6 +44,9 @@ public struct WatchReport: Sendable {
         fields.nullable(
             "headAgeMilliseconds", \.headAgeMilliseconds, .quantity,
             "By this node's monotonic clock. Null if it has only loaded or fetched the head.")
+        fields.optional(
+            "activeHeight", \.activeHeight, .quantity,
+            "The height above the head if this validator has begun to agree on that block, and otherwise the head.")
         fields.inline(\.condition, NodeCondition.format)
         fields.nullable(
             "silentThrough", \.silentThrough, .quantity,
