@@ -279,12 +279,21 @@ def level_and_culprit_are_chosen(page, nodes):
     wait_until_healthy(page)
 
 
+def forged_values(ranger):
+    """Empty until the halted ranger has its proof, and the signers have told it what they changed."""
+    fault = ranger.ask("council_status")["stopped"]["fault"]
+    forgery = fault and ranger.ask("ranger_explainFault", fault).get("forgery")
+    return forgery["differences"] if forgery else []
+
+
 def guilty_are_named(page, nodes, ranger, names):
     inject(page, nodes, "wrong-reward")
     halt = ranger.wait("it halts", lambda: ranger.ask("council_status")["stopped"])
     signers = {names[address] for address in halt["signers"]}
     page.wait("exactly the signers are marked", lambda: page.nodes_in("faulty") == signers)
-    page.wait("the reward that was due and paid", lambda: page.text(".figure .wrong p") == "0 KLAY")
+    forged = ranger.wait("it knows what was forged", lambda: forged_values(ranger))[0]
+    page.wait("the balance that was signed", lambda: page.text(".figure .wrong p") == forged["signedText"])
+    expect(page.text(".figure p") == forged["correctText"] != forged["signedText"], page.text(".figure"))
     expect(all(name in page.text("#headline h1") for name in signers), page.text("#headline h1"))
     for width, height in [(1920, 1080), (1280, 720)]:
         page.resize(width, height)
