@@ -220,6 +220,13 @@ unittest.main()
         self.assertEqual(self.problems(self.SCRIPT, "test_fee.*1 != 2", "test_height.*KeyError"), 0)
         self.assertEqual(self.problems("exit(3)"), 1)
 
+    def test_a_listed_failure_does_not_hide_another_under_pytest(self):
+        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "test_a.py"
+        file.write_text(self.SCRIPT.removesuffix("unittest.main()\n"), encoding="utf-8")
+        script = f"import pytest, sys; sys.stdout = sys.stderr; exit(pytest.main([{str(file)!r}]))"
+        self.assertEqual(self.problems(script, "test_fee.*1 != 2"), 1)
+        self.assertEqual(self.problems(script, "test_fee.*1 != 2", "test_height.*KeyError"), 0)
+
     def test_a_listed_difference_must_occur(self):
         self.assertEqual([self.problems("pass"), self.problems("pass", "test_fee")], [0, 1])
 
