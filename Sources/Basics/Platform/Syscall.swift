@@ -121,6 +121,11 @@ package enum Syscall {
         return true
     }
 
+    package static func isPipe(_ file: Int32) -> Bool {
+        var status: stat = stat()
+        return unsafe fstat(file, &status) == 0 && status.st_mode & S_IFMT == S_IFIFO
+    }
+
     /// A pipe that child processes do not inherit.
     package static func makePipe() -> (reading: Int32, writing: Int32)? {
         var ends: [Int32] = [0, 0]

@@ -37,6 +37,8 @@ package enum LaunchHandshake {
 
     /// Waits until the launcher has sent its byte, has given up or has died.
     static func isRecorded(_ process: ProcessIdentity?, in pidFile: String, input: Int32) -> Bool {
+        // A wrapper script may have replaced the input. The file may then not be written yet, and says nothing.
+        guard Syscall.isPipe(input) else { return true }
         var (byte, count): (UInt8, Int) = (0, 0)
         repeat { count = unsafe read(input, &byte, 1) } while count < 0 && errno == EINTR
         // A launcher that died after writing the file leaves a process that others take for a running one.

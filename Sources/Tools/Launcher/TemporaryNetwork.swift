@@ -89,8 +89,7 @@ package struct TemporaryNetwork: Sendable {
 
     /// Waits for the end of `owner`, however it ends, and then removes the network.
     package func remove(after owner: ProcessIdentity) async throws(TestnetError) {
-        var input: stat = stat()
-        if unsafe fstat(STDIN_FILENO, &input) == 0, input.st_mode & S_IFMT == S_IFIFO {
+        if Syscall.isPipe(STDIN_FILENO) {
             // Whatever ends the read, the process table decides.
             _ = Syscall.readAll(STDIN_FILENO, bytesMax: 0)
         }

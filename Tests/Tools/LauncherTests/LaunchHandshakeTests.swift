@@ -24,4 +24,12 @@ struct LaunchHandshakeTests {
         close(pipe.writing)
         #expect(LaunchHandshake.isRecorded(Self.process, in: pidFile, input: pipe.reading) == runs)
     }
+
+    @Test
+    func `a process runs if a wrapper has replaced its input`() throws {
+        let folder = try TemporaryFolder()
+        let input = unsafe open("/dev/null", O_RDONLY)
+        defer { close(input) }
+        #expect(LaunchHandshake.isRecorded(Self.process, in: "\(folder.path)/pid", input: input))
+    }
 }
