@@ -21,6 +21,8 @@ import transcripts
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 README = REPOSITORY / "README.md"
 PAGES = [README, *sorted((REPOSITORY / "docs").rglob("*.md"))]
+# It names commands and files that no longer exist, so only its links are checked.
+CHANGELOG = REPOSITORY / "CHANGELOG.md"
 # Notes for people who change the code beside them.
 NOTES = sorted(note for folder in ("Sources", "Tests", "contracts") for note in (REPOSITORY / folder).rglob("README.md"))
 # $FIRETOWER_NODE names another build of the program.
@@ -167,7 +169,7 @@ class ManualTests(unittest.TestCase):
 
     def test_links_lead_to_pages_and_headings(self):
         faults = []
-        for page in PAGES + NOTES:
+        for page in [*PAGES, *NOTES, CHANGELOG]:
             for target in re.findall(r"\]\(([^)\s]+)\)", prose(page)):
                 if re.match(r"[a-z]+:", target):
                     continue
@@ -272,7 +274,7 @@ class ManualTests(unittest.TestCase):
     def test_what_comments_cite_is_there(self):
         """`consensus.md 13` is row 13 of a table in docs/internals/consensus.md; a row may stand for several."""
         faults, count = [], 0
-        pages = {page.stem: page for page in PAGES}
+        pages = {page.stem: page for page in [*PAGES, CHANGELOG]}
         for folder in ["Sources", "Tests", "scripts", "samples"]:
             for file in sorted((REPOSITORY / folder).rglob("*")):
                 if file.suffix not in (".swift", ".sh", ".py", ".md", ".c", ".h") or file == pathlib.Path(__file__):

@@ -16,7 +16,8 @@ import unittest
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 README = REPOSITORY / "README.md"
 INDEX = REPOSITORY / "docs/README.md"
-PAGE_GLOBS = ("docs/**/*.md", "packaging/*/README.md", "Sources/**/README.md", "Tests/**/README.md", "contracts/README.md")
+PAGE_GLOBS = (
+    "CHANGELOG.md", "docs/**/*.md", "packaging/*/README.md", "Sources/**/README.md", "Tests/**/README.md", "contracts/README.md")
 PAGES = [README, *(page for pattern in PAGE_GLOBS for page in sorted(REPOSITORY.glob(pattern)))]
 # $FIRETOWER_NODE selects another build of the program.
 PROGRAM = pathlib.Path(os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/scripts/debug/node"))

@@ -14,7 +14,8 @@ from swift_parts import PROCESS_MODULES, is_swift, module_of, tests_of_file
 
 DASHBOARD: list[str] = ["Sources/Process/Page/Files/*", "Sources/Features/*/Dashboard/*"]
 # Neither the program nor its build contains these.
-OUTSIDE_PROGRAM: list[str] = ["Tests/*", "docs/*", "README.md", "LICENSE", "docker/*", ".*", "mypy.ini", "ruff.toml"]
+OUTSIDE_PROGRAM: list[str] = [
+    "Tests/*", "docs/*", "README.md", "CHANGELOG.md", "LICENSE", "docker/*", ".*", "mypy.ini", "ruff.toml"]
 PYTEST_SETTINGS: list[str] = [f"{CLIENTS}/conftest.py", f"{CLIENTS}/pytest.ini"]
 PYTHON_PATH: list[Path] = [CLIENTS, Path("packaging/python"), Path("samples/shop"), Path("scripts/testing")]
 
