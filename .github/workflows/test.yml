@@ -35,9 +35,6 @@ jobs:
       FIRETOWER_REQUIRE_FIXTURES: "0"
     steps:
       - uses: actions/checkout@v5
-        with:
-          # The released client scripts come from the history.
-          fetch-depth: 0
       # The checkout belongs to the runner's user, and the container runs as root.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run

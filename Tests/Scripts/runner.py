@@ -15,9 +15,7 @@ from unittest import mock
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(REPOSITORY / "scripts/testing"))
-sys.path.insert(0, str(REPOSITORY / "Tests/Compatibility"))
 
-import released_clients  # noqa: E402
 from costs import Cost  # noqa: E402
 from logs import causes, ran_no_test  # noqa: E402
 from run import usable_cores  # noqa: E402
@@ -199,36 +197,6 @@ class SchedulerTests(unittest.TestCase):
             for file in files:
                 self.wait_until(lambda: not is_running(file.read_text().strip()))
                 file.unlink()
-
-
-class ReleasedClientTests(unittest.TestCase):
-    SCRIPT = """import unittest
-class A(unittest.TestCase):
-    def test_fee(self): self.assertEqual(1, 2)
-    def test_height(self): raise KeyError("height")
-unittest.main()
-"""
-
-    def problems(self, script, *patterns):
-        done = subprocess.run([sys.executable, "-c", script], capture_output=True, text=True, check=False)
-        expected = [released_clients.Difference("part", pattern, "") for pattern in patterns]
-        return len(released_clients.problems(released_clients.failures(done.returncode, done.stderr), expected))
-
-    def test_each_failure_must_be_listed(self):
-        self.assertEqual(self.problems(self.SCRIPT), 2)
-        self.assertEqual(self.problems(self.SCRIPT, "test_fee.*1 != 2"), 1)
-        self.assertEqual(self.problems(self.SCRIPT, "test_fee.*1 != 2", "test_height.*KeyError"), 0)
-        self.assertEqual(self.problems("exit(3)"), 1)
-
-    def test_a_listed_failure_does_not_hide_another_under_pytest(self):
-        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "test_a.py"
-        file.write_text(self.SCRIPT.removesuffix("unittest.main()\n"), encoding="utf-8")
-        script = f"import pytest, sys; sys.stdout = sys.stderr; exit(pytest.main([{str(file)!r}]))"
-        self.assertEqual(self.problems(script, "test_fee.*1 != 2"), 1)
-        self.assertEqual(self.problems(script, "test_fee.*1 != 2", "test_height.*KeyError"), 0)
-
-    def test_a_listed_difference_must_occur(self):
-        self.assertEqual([self.problems("pass"), self.problems("pass", "test_fee")], [0, 1])
 
 
 if __name__ == "__main__":

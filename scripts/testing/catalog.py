@@ -69,8 +69,6 @@ class Declaration:
     swiftpm: bool = False
     # Why it is in none of CI's shares of `all`.
     unshared: str = ""
-    # Whether its script of the latest release runs too, as released-NAME.
-    released: bool = False
 
     @property
     def test_ids(self) -> list[str]:
@@ -107,8 +105,6 @@ class Catalog:
                 packages = [CLIENT_PACKAGES] if part.tier == "default" else [CLIENT_PACKAGES, EXTRA_PACKAGES]
                 part = replace(part, also=[*tables.get("features", {}), *part.also], installs=[*packages, *part.installs])
             self.parts[name] = part
-            if part.released:
-                self.parts[f"released-{name}"] = released(part)
 
     def _declare(self, name: str, kind: type[Entry], keys: dict[str, Any]) -> Entry:
         if name in self.features or name in self.parts:
@@ -130,11 +126,3 @@ def check(part: Declaration) -> None:
         raise DeclarationError(f"the tier of {part.name} must be one of {', '.join(TIERS)}")
     if not set(part.requires) <= REQUIREMENTS:
         raise DeclarationError(f"{part.name} can require only {' and '.join(sorted(REQUIREMENTS))}")
-
-
-def released(part: Declaration) -> Declaration:
-    return replace(
-        part, name=f"released-{part.name}", folder=Path("Tests/Compatibility"), tests=(), inputs=(), tier="all",
-        command=["{python}", "Tests/Compatibility/released_clients.py", part.name], also=["released-clients"],
-        # The release's script may import a package that today's script no longer needs.
-        installs=list(dict.fromkeys([CLIENT_PACKAGES, EXTRA_PACKAGES, VYPER_PACKAGES, *part.installs])))

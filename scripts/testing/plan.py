@@ -17,7 +17,7 @@ from swift_parts import STEPS, is_swift
 # In a command, until the part's Python is known.
 PYTHON: str = "{python}"
 # CI runs one of so many shares of the parts that only `all` has.
-SHARES: int = 12
+SHARES: int = 7
 # The test tools that `all` builds with optimization.
 OPTIMIZED_TOOLS: list[str] = ["conformance", "wasm-trial"]
 
@@ -64,7 +64,7 @@ class Plan:
         """The parts of `all` that CI can run, divided by their cost."""
         parts = [self.catalog.parts[name] for name in self.tier("all")]
         names = [part.name for part in parts if not part.unshared and "packages" not in part.builds]
-        return divide(((name, self._cost(name) or UNKNOWN) for name in names), SHARES)
+        return divide(((name, self._costs.get(name, UNKNOWN)) for name in names), SHARES)
 
     def left_out(self, names: Sequence[str]) -> list[str]:
         """The parts that `all` would add to these names."""
@@ -99,9 +99,6 @@ class Plan:
                 raise UnknownNameError(name)
         return list(dict.fromkeys(entries))
 
-    def _cost(self, name: str) -> Cost | None:
-        return self._costs.get(name) or self._costs.get(name.removeprefix("released-"))
-
     def _part(self, name: str) -> Part:
         declared = self.catalog.parts[name]
         values = {
@@ -122,7 +119,7 @@ class Plan:
         """The installations, the builds, and then the tests."""
         tests = [
             replace(
-                part, environment={**self._environment, **part.environment}, cost=self._cost(part.name),
+                part, environment={**self._environment, **part.environment}, cost=self._costs.get(part.name),
                 reports_crashes="build-program" in part.needs)
             for part in tests]
         # Large parts run alone, so they come while CPU-bound parts can still use the time that they wait.

@@ -25,7 +25,7 @@ MORE_ADDS: str = (
     "networks, and each feature in depth.")
 ALL_ADDS: str = (
     "`scripts/test all` runs everything on the optimized program, and adds all seeds, packages, third-party frameworks, "
-    "demos, and the client scripts of the latest release.")
+    "demos, and long scenarios.")
 
 
 def usable_cores(quota_file: Path = CPU_QUOTA) -> int:
