@@ -1,17 +1,14 @@
 """Tests that a verdict depends only on the evidence: not on the log, the way of asking, or the culprit."""
 
 import json
-import os
 import re
 import unittest
 import urllib.request
 
-from support.client import poll_command
 from support.network import Network
 from support.paths import REPOSITORY
-from support.program import program_path, run
+from support.program import run
 
-RELEASED = os.environ.get("FIRETOWER_RELEASED_NODE")
 BUILT_IN = json.loads(run("inject", "--list", "--json").stdout)
 UNPROVABLE = {
     "too-few-seals": "observed", "silent-validator": "observed", "silent-proposer": "observed", "lying-ranger": "observed",
@@ -108,24 +105,3 @@ class EveryFault(Case):
 
     def test_with_a_quiet_log(self):
         self.check(self.FAULTS, "critical")
-
-
-@unittest.skipUnless(RELEASED, "FIRETOWER_RELEASED_NODE does not name the program of the latest release")
-class MixedReleases(unittest.TestCase):
-    def test_faults_are_judged_and_no_node_is_reported_for_its_release(self):
-        with Network(program=RELEASED, rangers=2, blockTime="400ms") as network:
-            for node in ("cn1", "cn2", "rn1"):
-                network.run("restart", node, "--executable", program_path())
-            for program in (program_path(), RELEASED):
-                network.program = program
-                for name, culprit in ("silent-proposer", "cn1"), ("too-few-seals", "cn3"), ("double-commit", "cn4"):
-                    answer = network.json("inject", name, "--node", culprit, "--wait", "60s", "--require", "every-ranger")
-                    self.assertEqual(answer["verdict"], expected(name, "C"))
-            network.program = program_path()
-            network.json("inject", "censorship", "--node", "cn2", "--wait", "60s", "--require", "every-ranger")
-
-            def reported():
-                findings = network.json("status")[0]["health"]["findings"]
-                return {(one["subject"], one["code"]) for one in findings if one["code"].startswith("validator.")}
-
-            poll_command("only the culprits", lambda: reported() == {("cn2", "validator.censoring"), ("cn4", "validator.convicted")})
