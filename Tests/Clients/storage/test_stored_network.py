@@ -1,4 +1,4 @@
-"""Resumes networks that the latest three releases stored. The Swift suite "A stored network" has those of earlier versions."""
+"""Resumes networks that the latest four releases stored. The Swift suite "A stored network" has those of earlier versions."""
 
 import gzip
 import json
@@ -9,7 +9,7 @@ from support.client import block
 from support.network import Network
 from support.paths import STORES
 
-# The blob in block 3 of the latest release's network.
+# The blob in block 3 of the network of c70c1216.
 BLOB = Sidecar.of(0)
 
 
@@ -28,20 +28,20 @@ def stored(release, name):
 
 class Case(unittest.TestCase):
     def resume(self, release, answers, rangers=1):
-        """Starts the network. `answers` is the number of calls in each recording."""
+        """Starts the network. `answers` has the number of calls in the validator's recording and in the ranger's."""
         self.release = release
         self.network = self.enterContext(Network(council=4, rangers=rangers))
         self.network.replace_with_stored(release)
         self.validator, self.ranger = (self.network.clients[index] for index in (0, 4))
         # The recordings are filed under their ports. If there is only one, it is valid for both nodes.
         recordings = json.loads(gzip.decompress((STORES / release / "expected.json.gz").read_bytes()))
-        for node, port in ((self.validator, min(recordings)), (self.ranger, max(recordings))):
-            self.assertEqual(len(recordings[port]["answers"]), answers)
+        for node, port, count in zip((self.validator, self.ranger), (min(recordings), max(recordings)), answers, strict=True):
+            self.assertEqual(len(recordings[port]["answers"]), count)
             for call in recordings[port]["answers"]:
                 self.assertEqual(restricted(node(call["method"], *call["params"]), call["result"]), call["result"], call["params"])
             self.assertLessEqual(set(recordings[port]["faults"]), {fault["id"] for fault in self.ranger("ranger_getFaults")})
 
-    def use_channels_and_coins(self):
+    def use_channels_and_coins(self, bobs_klay=4):
         network, off_chain = self.network, stored(self.release, "off-chain.json")
         self.assertCountEqual(off_chain["channels"], [
             [node["name"], channel["partner"], channel["net"], channel["deposit"]]
@@ -50,7 +50,7 @@ class Case(unittest.TestCase):
         network.run("plasma", "up")
         self.assertCountEqual(off_chain["coins"], [
             [coin["id"], coin["wallet"], coin["amount"], coin["status"]] for coin in network.json("plasma", "coins")])
-        self.assertEqual(network.json("plasma", "exit", "bob", "--all")["amount"], str(4 * 10**18))
+        self.assertEqual(network.json("plasma", "exit", "bob", "--all")["amount"], str(bobs_klay * 10**18))
 
     def seal_a_transaction(self):
         sent = self.validator.pay()
@@ -64,23 +64,38 @@ class Case(unittest.TestCase):
         self.assertEqual(block(self.ranger, height)["hash"], saved)
         self.assertIsNone(self.ranger("eth_getTransactionReceipt", sent))
 
-
-class LatestRelease(Case):
     def injections(self):
         return [[one["id"], one["name"], one["verdict"]] for one in self.network.json("inject", "--status")]
 
+    def check_recovery(self, height):
+        """`height` is the first block after the recovery."""
+        for node in self.network.clients:
+            self.assertEqual([node("council_decision", hex(one)) is not None for one in (height - 1, height)], [False, True])
+
+
+class LatestRelease(Case):
+    def test_blocks_faults_injections_channels_coins_and_a_snapshot_are_kept(self):
+        self.resume("d1baa94e", answers=(148, 152), rangers=2)
+        injections = stored(self.release, "injections.json")
+        self.assertCountEqual(self.injections(), injections)
+        self.check_recovery(height=9)
+        self.use_channels_and_coins(bobs_klay=2)
+
+        # The snapshot was saved before the injections.
+        self.restore_snapshot(height=7)
+        self.assertEqual(self.injections(), [])
+        self.seal_a_transaction()
+
+
+class EarlierReleases(Case):
     def check_blob(self):
         [versioned_hash] = self.ranger("eth_getBlockByNumber", hex(3), True)["transactions"][0]["blobVersionedHashes"]
         self.assertEqual([versioned_hash], BLOB.hashes)
         for node in self.network.clients:
             self.assertTrue(node("anvil_getBlobByHash", versioned_hash) == BLOB.blobs[0], node.url)
 
-    def check_recovery(self):
-        for node in self.network.clients:
-            self.assertEqual([node("council_decision", hex(height)) is not None for height in (7, 8)], [False, True])
-
-    def test_blocks_faults_injections_a_blob_channels_coins_and_a_snapshot_are_kept(self):
-        self.resume("c70c1216", answers=150, rangers=2)
+    def test_c70c1216_keeps_blocks_faults_injections_a_blob_channels_coins_and_a_snapshot(self):
+        self.resume("c70c1216", answers=(150, 150), rangers=2)
         # A restarted ranger has no observations, so censorship that was observed has only occurred (docs/reference/injections.md).
         # The chain itself shows a missed turn, which that release did not look for.
         changed = {"censorship": "occurred", "silent-proposer": "observed"}
@@ -88,24 +103,22 @@ class LatestRelease(Case):
             [number, name, changed.get(name, verdict)] for number, name, verdict in stored(self.release, "injections.json")]
         self.assertCountEqual(self.injections(), injections)
         self.check_blob()
-        self.check_recovery()
+        self.check_recovery(height=8)
         self.use_channels_and_coins()
 
         # The snapshot was saved after the recovery, and before the censorship.
         self.restore_snapshot(height=8)
         self.assertCountEqual(self.injections(), [one for one in injections if one[1] != "censorship"])
         self.check_blob()
-        self.check_recovery()
+        self.check_recovery(height=8)
         self.seal_a_transaction()
 
-
-class EarlierReleases(Case):
     def test_52e008e_keeps_blocks_faults_channels_and_coins(self):
-        self.resume("52e008e", answers=206)
+        self.resume("52e008e", answers=(206, 206))
         self.use_channels_and_coins()
         self.seal_a_transaction()
 
     def test_5d1ee48_keeps_blocks_faults_channels_coins_and_a_snapshot(self):
-        self.resume("5d1ee48", answers=262)
+        self.resume("5d1ee48", answers=(262, 262))
         self.use_channels_and_coins()
         self.restore_snapshot(height=76)
