@@ -1,4 +1,4 @@
-import Primitives
+public import Primitives
 
 /// The accounts of a mnemonic: BIP-39 for the seed, BIP-32 for the tree, by default at the path m/44'/60'/0'/0/i.
 ///
@@ -7,6 +7,8 @@ import Primitives
 public struct HDWallet: Sendable {
     /// The key at the derivation path, with its public key. Nil if BIP-32 defines none.
     private let parent: (key: ExtendedKey, point: Bytes)?
+
+    public init(_ mnemonic: Secret<String>) { self.init(mnemonic: mnemonic.revealed) }
 
     /// - Parameter mnemonic: The words, which a `DerivationPath` may follow.
     public init(mnemonic: String, passphrase: String = "") {

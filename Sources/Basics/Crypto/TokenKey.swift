@@ -10,8 +10,10 @@ package struct TokenKey: Sendable {
 
     private let secret: Bytes
 
-    package init(token: String, genesis: Hash32) {
-        let (password, salt): (Bytes, Bytes) = (Bytes(token.utf8), Bytes("firetower/token".utf8) + genesis.bytes)
+    package init(token: Secret<String>, genesis: Hash32) {
+        let (password, salt): (Bytes, Bytes) = (
+            Bytes(token.revealed.utf8), Bytes("firetower/token".utf8) + genesis.bytes
+        )
         secret = Self.derived.value(for: [password, salt]) {
             pbkdf2SHA512(password: password, salt: salt, rounds: Self.rounds)
         }

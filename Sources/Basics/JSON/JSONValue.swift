@@ -106,10 +106,11 @@ public enum JSONValue: Hashable, Sendable {
         case .null: "null"
         case .bool(let value): String(value)
         case .number(let digits): digits
-        case .string(let text):
-            "the string \"\((text.count > 80 ? text.prefix(77) + "..." : text).escapingControls())\""
+        case .string(let text): "the string \"\(Self.shortened(text.withoutURLSecrets ?? text).escapingControls())\""
         case .array(let items): "an array of \(items.count.counted("item"))"
         case .object(let fields): "an object with \(fields.members.count.counted("key"))"
         }
     }
+
+    private static func shortened(_ text: String) -> String { text.count > 80 ? text.prefix(77) + "..." : text }
 }

@@ -5,8 +5,8 @@ import Primitives
 struct LenientText {
     let bytes: Bytes
 
-    /// The longest word that an error repeats, in characters.
-    private static let quotedWordMax = 40
+    /// The longest word that an error repeats, in characters. A longer one may be a token without its quotes.
+    private static let quotedWordMax = 15
 
     private subscript(position: Int) -> UInt8? { position < bytes.count ? bytes[position] : nil }
 
@@ -98,7 +98,8 @@ struct LenientText {
         case 0..<0x20: return "the control character \(byte)"
         default:
             let word = word(at: position)
-            return word.isEmpty ? String(try scalar(at: position)) : String(word.prefix(Self.quotedWordMax))
+            guard word.count <= Self.quotedWordMax else { return "a word of \(word.count) characters" }
+            return word.isEmpty ? String(try scalar(at: position)) : String(word)
         }
     }
 

@@ -87,7 +87,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         // The disk lacks the latest of them, so they do not show who was silent.
         ranger.participation = ParticipationLog()
         if memory.lacksVotes, !isRanger || mayCouncilChange {
-            recollection = Recollection(silentThrough: memory.silentThrough)
+            recollection = Recollection(silentThrough: memory.silentThrough, head: memory.resyncTarget)
         }
     }
 

@@ -82,6 +82,8 @@ public struct NodeMemory: Sendable {
     public var lacksVotes: Bool
     /// The last height that can hold lost votes, where the chain on disk tells.
     public var silentThrough: Height?
+    /// The height of the chain when the node's data was deleted. A sole validator has no other validator to ask for it.
+    public var resyncTarget: Height = 0
     /// Faults proven before, with the height at which a ranger froze, if it did.
     public var faults: [(id: Hash32, fault: ProvenFault)]
     public var frozen: (height: Height, fault: Hash32)?

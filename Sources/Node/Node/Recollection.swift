@@ -11,8 +11,9 @@ struct Recollection: Sendable {
     /// Whether the loss has been logged.
     private(set) var isNoted = false
 
-    init(silentThrough: Height?) {
-        self.silentThrough = silentThrough
+    /// - Parameter head: A height that the chain is known to have reached.
+    init(silentThrough: Height?, head: Height = 0) {
+        (self.silentThrough, self.head) = (silentThrough, head)
     }
 
     func hasAnswer(from address: Address) -> Bool { answered.contains(address) }

@@ -18,7 +18,7 @@ extension RPCAddress {
             throw error == .unknownScheme ? .unknownProviderScheme : error
         }
         (isProvider, self.isWebSocket) = (true, isWebSocket)
-        proxy = HTTPProxy(for: self, environment: environment ?? ProcessInfo.processInfo.environment)
+        proxy = try HTTPProxy(for: self, environment: environment ?? ProcessInfo.processInfo.environment)
         secrets += proxy?.secrets ?? []
         for header in headers { self = try sending(header) }
     }

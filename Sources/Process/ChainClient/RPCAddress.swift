@@ -105,11 +105,11 @@ public struct RPCAddress: Hashable, Sendable {
     }
 
     /// The same with a network's `rpcToken`, unless the address has credentials of its own.
-    package func authorized(by token: String?) -> RPCAddress {
+    package func authorized(by token: Secret<String>?) -> RPCAddress {
         guard let token, !headers.contains(where: { $0.name.lowercased() == "authorization" }) else { return self }
         var address: RPCAddress = self
-        address.headers.append(Header(name: "Authorization", value: "Bearer " + token))
-        address.keepSecret([token])
+        address.headers.append(Header(name: "Authorization", value: "Bearer " + token.revealed))
+        address.keepSecret([token.revealed])
         return address
     }
 
@@ -157,6 +157,7 @@ public enum RPCAddressError: Error, Hashable, Sendable, CustomStringConvertible 
     case badHeader
     case unknownProviderScheme
     case badRedirect(String)
+    case unsupportedProxy(variable: String)
 
     public var description: String {
         switch self {
@@ -166,6 +167,9 @@ public enum RPCAddressError: Error, Hashable, Sendable, CustomStringConvertible 
         case .badHeader: "expected a header such as 'Authorization: Bearer TOKEN'"
         case .unknownProviderScheme: "the URL must begin with http://, https://, ws:// or wss://"
         case .badRedirect(let problem): "it redirects \(problem)"
+        case .unsupportedProxy(let variable):
+            "the proxy in \(variable) is not supported. Name an HTTP proxy, such as http://host:3128, or add the "
+                + "provider to NO_PROXY"
         }
     }
 }

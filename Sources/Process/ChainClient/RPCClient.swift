@@ -62,7 +62,7 @@ public final class RPCClient: Sendable {
     /// A node of ours, nearby: one connection, nothing packed.
     ///
     /// - Parameter timeout: For each call, from the moment it is made, connecting included.
-    public convenience init(_ endpoint: Endpoint, token: String? = nil, timeout: Duration = .seconds(5)) {
+    public convenience init(_ endpoint: Endpoint, token: Secret<String>? = nil, timeout: Duration = .seconds(5)) {
         self.init(RPCAddress(endpoint).authorized(by: token), timeout: timeout)
     }
 
@@ -192,8 +192,12 @@ public final class RPCClient: Sendable {
 
     /// Some providers repeat a key that they refuse, with HTTP status 200.
     private func redactingErrors(in body: Bytes) -> Bytes {
-        guard address.isProvider, !address.secrets.isEmpty,
-            let document = JSONValue(responseWithErrors: body, status: 200),
+        guard address.isProvider, !address.secrets.isEmpty else { return body }
+        if !Bytes("{[".utf8).contains(body.first { $0 > UInt8(ascii: " ") } ?? 0) {
+            let text: String = .init(decoding: body, as: UTF8.self)
+            return address.secrets.contains(where: text.contains) ? Bytes(address.redacting(text).utf8) : body
+        }
+        guard let document = JSONValue(responseWithErrors: body, status: 200),
             case let redacted = address.redactingErrors(in: document), redacted != document
         else { return body }
         return redacted.json()

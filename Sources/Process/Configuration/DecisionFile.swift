@@ -15,8 +15,13 @@ public struct DecisionFile: Sendable {
         try Self.format.load(file: path)
     }
 
+    /// Nil unless the path is a regular file with contents.
+    package func existing() throws(ConfigurationError) -> Decision? {
+        try UserFile(path).contents().isEmpty ? nil : read()
+    }
+
     public func write(_ decision: Decision) throws(ConfigurationError) {
-        try SettingsFile.write(Self.format.write(decision).json(pretty: true), to: path)
+        try UserFile(path).replace(with: Self.format.write(decision).json(pretty: true))
     }
 
     private static let encodingKey: String = "decision"

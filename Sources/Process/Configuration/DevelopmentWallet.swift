@@ -1,10 +1,11 @@
 import JSON
+public import Primitives
 
 /// The first accounts of a mnemonic (BIP-39, m/44'/60'/0'/0/i) that a test network's nodes sign for.
 ///
 /// Whoever reaches the node's JSON-RPC may spend what the accounts own: they must never own more than play money.
 public struct DevelopmentWallet: Hashable, Sendable {
-    public var mnemonic: String
+    public var mnemonic: Secret<String>
     /// How many accounts, from 1 to `accountsMax`.
     public var accounts: Int
 
@@ -17,7 +18,7 @@ public struct DevelopmentWallet: Hashable, Sendable {
     public static let serviceAccounts: Range<UInt32> = 3000..<3064
     public static let fundedServiceCount: Int = 16
 
-    public init(mnemonic: String, accounts: Int) {
+    public init(mnemonic: Secret<String>, accounts: Int) {
         self.mnemonic = mnemonic
         self.accounts = accounts
     }
@@ -25,7 +26,7 @@ public struct DevelopmentWallet: Hashable, Sendable {
     static let format: JSONFormat<DevelopmentWallet> = .settings(
         "DevelopmentWallet", blank: .init(mnemonic: "", accounts: 0)
     ) { fields in
-        fields.required("mnemonic", \.mnemonic, .string)
+        fields.required("mnemonic", \.mnemonic, JSONFormat<String>.string.secret)
         fields.required("accounts", \.accounts, .integer(in: 1...accountsMax))
     }
 }

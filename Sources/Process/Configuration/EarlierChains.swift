@@ -23,7 +23,9 @@ package struct EarlierChains: Sendable {
     /// In ascending order.
     package func numbers() throws -> [Int] {
         guard FileManager.default.fileExists(atPath: directory) else { return [] }
-        return try FileManager.default.contentsOfDirectory(atPath: directory).compactMap { Int($0) }.sorted()
+        return try FileManager.default.contentsOfDirectory(atPath: directory).compactMap { Int($0) }
+            // The directory of a deleted chain stays if the user has put a file into it.
+            .filter { FileManager.default.fileExists(atPath: "\(directory(of: $0))/genesis.json") }.sorted()
     }
 
     /// The latest earlier chain with this snapshot. Nil if there is none, or if the running chain has it.

@@ -48,7 +48,8 @@ public struct ForkSettings: Hashable, Sendable {
 
     /// A URL alone, or an object.
     static let format: JSONFormat<ForkSettings> = table.reading { json, object throws(JSONMismatch) in
-        var settings: ForkSettings = json.string == nil ? try object.read(json) : .init()
+        var settings: ForkSettings =
+            json.string == nil ? try (json.object == nil ? object.concealed : object).read(json) : .init()
         if let text = json.string ?? settings.url {
             let fallbacks: [String] = settings.fallbackURLs
             settings.setURL(text)
@@ -63,9 +64,9 @@ public struct ForkSettings: Hashable, Sendable {
             json, unsigned throws(JSONMismatch) in
             if let signed = json.int64 { signed } else { try unsigned.read(json) }
         }
-        fields.optional("url", \.url, .string)
-        fields.defaulted("fallbackUrls", \.fallbackURLs, .array(.string, max: urlsMax - 1))
-        fields.defaulted("headers", \.headers, .array(.string, max: headersMax))
+        fields.optional("url", \.url, .string.concealed)
+        fields.defaulted("fallbackUrls", \.fallbackURLs, .array(.string, max: urlsMax - 1).concealed)
+        fields.defaulted("headers", \.headers, .array(.string, max: headersMax).concealed)
         fields.optional("blockNumber", \.blockNumber, number)
         fields.defaulted("offline", \.isOffline, .bool)
         fields.defaulted("prefersCache", \.prefersCache, .bool)
@@ -103,11 +104,15 @@ public struct ForkSettings: Hashable, Sendable {
     }
 }
 
+extension ForkSettings: CustomReflectable {
+    public var customMirror: Mirror { Mirror(self, children: []) }
+}
+
 /// What the origin has said before a fork is created.
 public struct PinnedFork: Hashable, Sendable {
     package let origin: Origin
     /// The private key of `Origin.signer`.
-    package let key: Hash32
+    package let key: Secret<Hash32>
     /// Of the development accounts.
     package var nonces: [Address: UInt64] = [:]
     /// For the user: what was pinned, and what differs from the origin.
@@ -117,5 +122,5 @@ public struct PinnedFork: Hashable, Sendable {
     /// What `--fork-transaction-hash` replays.
     package var prefix: BlockPrefix?
 
-    package init(_ origin: Origin, key: Hash32) { (self.origin, self.key) = (origin, key) }
+    package init(_ origin: Origin, key: Hash32) { (self.origin, self.key) = (origin, Secret(key)) }
 }

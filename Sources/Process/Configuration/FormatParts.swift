@@ -1,6 +1,6 @@
 import Crypto
 package import JSON
-import Primitives
+package import Primitives
 
 // The parts that several formats of this module share.
 
@@ -65,4 +65,9 @@ extension JSONFormat<NodePublicKey> {
     } write: {
         .string($0.bytes.hex)
     }
+}
+
+extension JSONFormat where Value: Hashable & Sendable {
+    /// For a value in an owner-only file.
+    package var secret: JSONFormat<Secret<Value>> { concealed.map({ Secret($0) }, back: { $0.revealed }) }
 }

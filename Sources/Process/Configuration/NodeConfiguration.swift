@@ -55,20 +55,17 @@ public struct NodeConfiguration: Hashable, Sendable {
     public var developmentAccounts: DevelopmentWallet?
     /// The key by which this node may take its whole network back to a block of the past; nil where it may not. Only for
     /// test networks, whose nodes all have it.
-    public var decisionKey: Hash32?
+    public var decisionKey: Secret<Hash32>?
     /// Whose decisions about that this node follows besides; a quorum of the council always can.
     public var deciders: [NodePublicKey] = []
     /// The secret of the account by which this node has a part in its chain's economy: a ranger's, or the one that is paid
     /// for a member's blocks; nil where somebody else takes care of that.
-    public var account: Hash32?
+    public var account: Secret<Hash32>?
     /// The secret of the account by which this node carries letters and commitments between the two; nil: others do.
-    public var relayKey: Hash32?
+    public var relayKey: Secret<Hash32>?
     public var clockOffset: Int64 = 0
-    private var omitsFaultInjection: Bool = false
 
-    /// Whether both settings were removed from the file. The launcher writes `false` instead, for a manifest that may
-    /// still ask for cheat codes.
-    package var isHardened: Bool { developmentAccounts == nil && omitsFaultInjection && !self.allowFaultInjection }
+    package var servesCheatCodes: Bool { self.development ?? self.allowFaultInjection }
 
     public init(
         name: String, role: NodeRole, keyPath: String, genesisPath: String, dataDirectory: String, listen: Endpoint,
@@ -118,12 +115,7 @@ public struct NodeConfiguration: Hashable, Sendable {
     }
 
     /// The document that `init(file:)` reads. Paths are written as they stand.
-    public var json: JSONValue {
-        let document: JSONValue = Self.format.write(self)
-        guard isHardened, var fields = document.object else { return document }
-        fields[SettingTable.key(\.allowFaultInjection)] = nil
-        return .object(fields)
-    }
+    public var json: JSONValue { Self.format.write(self) }
 
     /// The file is for its owner alone: the words of development accounts are the keys to them.
     public func write(to file: String) throws(ConfigurationError) {
@@ -157,7 +149,7 @@ extension NodeConfiguration {
         rpc: .placeholder)
 
     static let format: JSONFormat<NodeConfiguration> = .settings("NodeConfiguration", blank: blank) { fields in
-        let accountKey: JSONFormat<Hash32> = privateKey("secp256k1") { (try? AccountKey($0)) != nil }
+        let accountKey: JSONFormat<Secret<Hash32>> = privateKey("secp256k1") { (try? AccountKey($0)) != nil }
         fields.required("name", \.name, nodeName, "The node's name")
         fields.required(
             "role", \.role, .keyword, #"`"council"` runs the node as a validator, and `"ranger"` as a ranger"#)
@@ -182,7 +174,7 @@ extension NodeConfiguration {
             "Milliseconds by which the chain's clock starts ahead of the machine's")
         fields.optional(
             "developmentAccounts", \.developmentAccounts, DevelopmentWallet.format,
-            "Off unless set. Without it and `allowFaultInjection`, the node is [hardened](../guides/access.md)")
+            "The `mnemonic` and the number of `accounts` for which the node signs. Off unless set")
         fields.optional(
             "account", \.account, accountKey,
             "Private key of the account with which the node takes part in the [economy](../features/economy.md)")
@@ -201,8 +193,10 @@ extension NodeConfiguration {
             "Other public keys whose recovery records the node accepts")
         for setting in SettingTable.all where setting.isForNodes { setting.declare(inNode: &fields) }
         fields.check { node, reader throws(JSONMismatch) in
-            let allows: Bool? = try reader.optional(SettingTable.key(\.allowFaultInjection), .bool)
-            node.omitsFaultInjection = allows == nil && node.developmentAccounts == nil
+            guard reader.fields[SettingTable.key(\.rpcToken)] != true else {
+                throw reader.mismatch(
+                    SettingTable.key(\.rpcToken), expected: "a token; only a manifest can generate one")
+            }
             try node.values.checkIdlePeriod(reader)
             node.idlePeriod = node.values.effectiveIdlePeriod
             if let announced = node.announced, announced.description.utf8.count > announceBytesMax {
@@ -231,9 +225,10 @@ extension NodeConfiguration {
         .integer($0)
     }
 
-    private static func privateKey(_ curve: String, isValid: @escaping @Sendable (Hash32) -> Bool) -> JSONFormat<Hash32>
-    {
-        .hash.requiring("0x and 64 hex digits, a \(curve) private key", isValid).concealed
+    private static func privateKey(_ curve: String, isValid: @escaping @Sendable (Hash32) -> Bool) -> JSONFormat<
+        Secret<Hash32>
+    > {
+        JSONFormat<Hash32>.hash.requiring("0x and 64 hex digits, a \(curve) private key", isValid).secret
     }
 }
 

@@ -29,7 +29,7 @@ public enum SettingsFile {
     }
 
     /// Writes `bytes` to a new file beside `path` and renames it: readers see the old content or the new, also after
-    /// the machine has lost its power.
+    /// the machine has lost its power. For a path that the user has named, use `UserFile`.
     ///
     /// - Parameter mode: Permission bits; 0o600 for secrets.
     public static func write(_ bytes: Bytes, to path: String, mode: UInt16 = 0o644) throws(ConfigurationError) {
@@ -47,6 +47,11 @@ public enum SettingsFile {
         }
         close(file)
         try syncFolder(of: path)
+    }
+
+    /// Deletes a file of this program by its exact name, if it is there. It never deletes a directory.
+    package static func remove(_ path: String) throws(ConfigurationError) {
+        guard unsafe unlink(path) == 0 || errno == ENOENT else { throw refusal(path) }
     }
 
     /// Makes the name of what is at `path` durable. Without this a new file may be gone after a loss of power.
@@ -83,7 +88,7 @@ public enum SettingsFile {
         guard unsafe chmod(path, mode_t(mode & 0o700)) == 0 else { throw refusal(path) }
     }
 
-    private static func refusal(_ path: String) -> ConfigurationError {
+    static func refusal(_ path: String) -> ConfigurationError {
         .inaccessible(file: path, reason: reason(path))
     }
 

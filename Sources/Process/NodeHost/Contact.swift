@@ -30,7 +30,7 @@ package struct Contact: Sendable {
 
     /// A dependent that has JSON-RPC.
     package init(
-        _ name: String, stage: Int, at endpoint: Endpoint, token: String?, in host: Address? = nil,
+        _ name: String, stage: Int, at endpoint: Endpoint, token: Secret<String>?, in host: Address? = nil,
         process: LaunchedProcess
     ) {
         let client: RPCClient = RPCClient(endpoint, token: token, timeout: Self.timeout)

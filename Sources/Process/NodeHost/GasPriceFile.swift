@@ -1,4 +1,5 @@
 import ChainClient
+import Configuration
 import EthRPC
 import Platform
 import Primitives
@@ -21,7 +22,7 @@ struct GasPriceFile: GasPriceStore {
     func set(_ price: UInt256?) throws(RPCError) {
         do {
             try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-            try Data((price?.description ?? "").utf8).write(to: URL(filePath: path), options: .atomic)
+            try SettingsFile.write(Bytes((price?.description ?? "").utf8), to: path)
         } catch { throw .server("cannot store the gas price: \(error.readableDescription)") }
     }
 }

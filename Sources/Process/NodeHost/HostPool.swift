@@ -9,7 +9,7 @@ import RPCServer
 /// Drops pending transactions. Other nodes are asked by JSON-RPC, at the addresses in the roster.
 struct HostPool: PoolService {
     let coordinator: Coordinator
-    let token: String?
+    let token: Secret<String>?
 
     /// Gossip that is in flight during one pass arrives before the next, so passes repeat until one finds nothing. The
     /// limit ends this if a client keeps sending.

@@ -1,4 +1,5 @@
 import ChainClient
+import Configuration
 import EthRPC
 import Platform
 import Primitives
@@ -26,7 +27,7 @@ struct ImpersonationFolder: ImpersonationStore {
         try accessing {
             if let value { try Data().write(to: URL(filePath: file(of: account, value))) }
             for other in [true, false] where other != value && files.fileExists(atPath: file(of: account, other)) {
-                try files.removeItem(atPath: file(of: account, other))
+                try SettingsFile.remove(file(of: account, other))
             }
         }
     }

@@ -43,7 +43,7 @@ package protocol LaunchedNetwork: NetworkService {
 
 extension NetworkNode {
     /// Calls a JSON-RPC method of the node.
-    func call<Value>(_ request: RPCRequest<Value>, token: String? = nil) async throws -> Value {
+    func call<Value>(_ request: RPCRequest<Value>, token: Secret<String>? = nil) async throws -> Value {
         let client = RPCClient(try RPCAddress(parsing: url).endpoint, token: token)
         defer { client.close() }
         return try await client.call(request)

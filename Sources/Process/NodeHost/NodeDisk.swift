@@ -60,6 +60,10 @@ package struct NodeDisk {
         let known = try KnownFaults(store.view, head: store.head.height, chain: chain, councils: councils)
         var memory = NodeMemory(tail: store.head)
         memory.councils = councils
+        // After a later rollback, the chain may never be that long again.
+        if let target = try ResyncTarget(in: settings.dataDirectory), target.era >= chain.eras.latest?.era ?? 0 {
+            memory.resyncTarget = target.height
+        }
         (memory.faults, memory.proofs) = (known.records.map { ($0.id, $0.fault) }, known.proofs)
         memory.pinnedProofs = known.pinned
         memory.heightRecords = try store.heightRecords().map { try HeightRecord(rlp: $0) }
@@ -173,7 +177,7 @@ package struct NodeDisk {
         let mark = settings.dataDirectory + "/" + NodeConfiguration.neverVotedMark
         if FileManager.default.fileExists(atPath: mark) {
             if opening.presence == .fresh { try opening.log.restart(with: []) }
-            try FileManager.default.removeItem(atPath: mark)
+            try SettingsFile.remove(mark)
         }
         memory.tornVoteBytes = Int(opening.bytesCut)
         do {

@@ -1,7 +1,6 @@
 import ChainClient
 import Configuration
 import Logging
-import Platform
 import Primitives
 
 /// The file `progress` in a node's data folder. It tells launchers how far a long step of the start is, and exists only
@@ -21,7 +20,8 @@ struct ProgressFile {
     }
 
     func remove() {
-        // Most often there is none.
-        try? FileManager.default.removeItem(atPath: path)
+        do { try SettingsFile.remove(path) } catch {
+            log.debug("cannot delete the progress file: \(error.readableDescription)")
+        }
     }
 }

@@ -3,17 +3,19 @@ import ChainClient
 import EthRPC
 import JSON
 import NodeAPI
+import Primitives
 import RPCServer
 
 extension RPCConfiguration {
     /// Adds the methods by which commands learn about the network and reach its members.
-    mutating func serve(_ network: any LaunchedNetwork, token: String?, under rules: ChainRules) {
+    mutating func serve(_ network: any LaunchedNetwork, token: Secret<String>?, under rules: ChainRules) {
+        let hasCheatCodes: Bool = rules.isForDevelopment && cheatCodes.areServed
         featureMethods.append { _ in network.methods }
         methodAdapters.append { table, context in
             let relay: RequestRelay = .init(
                 network: network, token: token,
                 ownControls: Set(table.filter { $0.identity.traits.effect == .control }.map(\.name)),
-                hasCheatCodes: rules.isForDevelopment)
+                hasCheatCodes: hasCheatCodes)
             return table + [relay.method(batchMax: context.limits.batchMax, largeAnswers: context.largeAnswers)]
         }
     }
@@ -23,7 +25,7 @@ extension RPCConfiguration {
 private struct RequestRelay: Sendable {
     let network: any LaunchedNetwork
     /// This node's `rpcToken`.
-    let token: String?
+    let token: Secret<String>?
     /// The methods by which this node lets clients control the network.
     let ownControls: Set<String>
     let hasCheatCodes: Bool

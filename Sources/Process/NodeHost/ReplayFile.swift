@@ -15,7 +15,7 @@ struct ReplayFile: Sendable {
         if !queue.isEmpty {
             try SettingsFile.write(era.bytes + queue.rlp, to: path)
         } else if FileManager.default.fileExists(atPath: path) {
-            try FileManager.default.removeItem(atPath: path)
+            try SettingsFile.remove(path)
         }
     }
 

@@ -171,7 +171,7 @@ package struct RunningNode: Sendable {
         _ setup: Setup, _ neighbours: (any LaunchedNetwork)?
     ) async throws {
         let listening = try await network.start()
-        if let economy = chain.rules.economy, let secret = settings.account {
+        if let economy = chain.rules.economy, let secret = settings.account?.revealed {
             let agent = StakingAgent(try AccountKey(secret), of: settings.role == .council ? key : nil, in: economy)
             await host.startStakingAgent(agent, known: knownProofs)
         }
@@ -367,16 +367,18 @@ package struct RunningNode: Sendable {
 
 extension NodeConfiguration {
     /// Who may take the network back, where this node may.
-    package var decider: NodeKey? { decisionKey.flatMap { try? NodeKey($0) } }
+    package var decider: NodeKey? { decisionKey.flatMap { try? NodeKey($0.revealed) } }
 
-    /// On a chain without cheat codes, a hardened node has nothing left to refuse.
+    /// A node that neither signs nor serves cheat codes or faults is hardened. On a chain without cheat codes, it has
+    /// nothing left to refuse.
     fileprivate func accessPolicy(on rules: ChainRules) -> AccessPolicy {
-        AccessPolicy(token: self.rpcToken, isHardened: isHardened && rules.isForDevelopment)
+        let offersControl: Bool = servesCheatCodes || self.allowFaultInjection || developmentAccounts != nil
+        return AccessPolicy(token: self.rpcToken, refusesControl: !offersControl && rules.isForDevelopment)
     }
 
     fileprivate var cheatCodes: CheatCodeSettings {
         var settings = CheatCodeSettings()
-        settings.tool = emulation.profile
+        (settings.tool, settings.areServed) = (emulation.profile, servesCheatCodes)
         let hasInterval = initialMining == .configured && blockTimeMilliseconds > 0
         settings.initialMining = hasInterval ? .every(blockTimeMilliseconds) : initialMining
         settings.autoImpersonate = emulation.autoImpersonate
@@ -407,10 +409,10 @@ extension DevelopmentWallet {
         get throws(KeyError) { try (0..<UInt32(accounts)).map(wallet.account) }
     }
 
-    private static let wallets: Memo<String, HDWallet> = Memo(generationMax: 1)
+    private static let wallets: Memo<Secret<String>, HDWallet> = Memo(generationMax: 1)
 
     /// Its seed takes milliseconds.
-    private var wallet: HDWallet { Self.wallets.value(for: mnemonic) { HDWallet(mnemonic: mnemonic) } }
+    private var wallet: HDWallet { Self.wallets.value(for: mnemonic) { HDWallet(mnemonic) } }
 
     /// Pays where a fault on purpose takes a fee payer: the last one, whose key people are least likely to change.
     fileprivate var sponsor: AccountKey? { try? wallet.account(UInt32(accounts - 1)) }

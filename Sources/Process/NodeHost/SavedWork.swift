@@ -21,7 +21,7 @@ final class SavedWork: Sendable {
             try SettingsFile.write(bytes, to: path(of: key))
             files.append((key, bytes.count))
             while files.count > 1, files.count > Self.filesMax || files.reduce(0, { $0 + $1.bytes }) > Self.bytesMax {
-                try FileManager.default.removeItem(atPath: path(of: files.removeFirst().key))
+                try SettingsFile.remove(path(of: files.removeFirst().key))
             }
             return true
         }

@@ -30,7 +30,7 @@ package struct ServiceClient: Sendable {
             guard let endpoint = try folder.endpoints()?.api else {
                 throw ChainError.unavailable(reason: "it has never run")
             }
-            let token: String? = body == nil ? nil : RPCToken.stored(inNetwork: folder.network)
+            let token: Secret<String>? = body == nil ? nil : RPCToken.stored(inNetwork: folder.network)
             answer = try await RPCClient(endpoint, token: token, timeout: timeout).request(path: path, body: body).body
         } catch {
             throw .unavailable(reason: "the \(folder.kind.noun) \(folder.name): \(error)")

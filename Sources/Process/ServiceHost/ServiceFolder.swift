@@ -75,7 +75,7 @@ package struct ServiceFolder: Sendable {
         if isSet {
             try SettingsFile.write([], to: path(file))
         } else {
-            try FileManager.default.removeItem(atPath: path(file))
+            try SettingsFile.remove(path(file))
         }
     }
 
@@ -83,10 +83,14 @@ package struct ServiceFolder: Sendable {
     ///
     /// - Parameter configuration: It must have the fields `role` and `account`.
     package func create(_ configuration: JSONValue, key: AccountKey, records: String, marker: String) throws {
+        if !has(marker), let taken = ["key", "log", records].first(where: has) {
+            throw ConfigurationError.senseless(file: path(taken), reason: "the file is in the way; choose another name")
+        }
         try createDirectory()
+        // First, because it makes the other files the network's.
+        try SettingsFile.write([], to: path(marker))
         try NodeKeyFile.write(key, to: path("key"))
         try RecordFile.create(at: path(records))
-        try SettingsFile.write([], to: path(marker))
         try SettingsFile.write(configuration.json(pretty: true), to: path("config.json"))
     }
 

@@ -51,15 +51,14 @@ struct ContinueCommand: ResultCommand {
     }
 
     func result() async throws -> JSONValue {
-        try perform()
-        let record: Decision = try DecisionFile(path: decision).read()
+        let record: Decision = try perform()
         return [
             "height": .integer(record.recovery.height), "era": .integer(record.recovery.era),
             "signers": .texts(record.seals.map(\.validator)), "applied": .bool(!sign && from == nil),
         ]
     }
 
-    private func perform() throws {
+    private func perform() throws -> Decision {
         let settings = try configuration.settings()
         let key = try NodeKeyFile.read(settings.keyPath)
         let genesis = try GenesisFile(file: settings.genesisPath).genesis
@@ -67,18 +66,39 @@ struct ContinueCommand: ResultCommand {
         if sign {
             let signed = try file.read().signed(by: key, of: genesis.identity)
             try file.write(signed)
-            return say(
-                "signed as \(key.publicKey.address); the record now has \(signed.seals.count.counted("signature"))")
+            say("signed as \(key.publicKey.address); the record now has \(signed.seals.count.counted("signature"))")
+            return signed
         }
         let disk = try NodeDisk.open(stopped: settings, of: genesis, key: key)
         defer { try? disk.store.close() }
         if let from {
-            let made = Decision(try recovery(from: from, on: disk), of: genesis.identity, by: [key])
+            let made: Decision = try record(of: recovery(from: from, on: disk), replacing: file.existing(), as: key)
+                .signed(by: key, of: genesis.identity)
             try file.write(made)
             let validators = made.recovery.council.members.count.counted("validator")
-            return say("wrote \(decision): the chain continues from block \(from) with \(validators)")
+            say("wrote \(decision): the chain continues from block \(from) with \(validators)")
+            return made
         }
-        try take(try file.read(), on: disk, of: genesis)
+        let record: Decision = try file.read()
+        try take(record, on: disk, of: genesis)
+        return record
+    }
+
+    /// The file's record if it has the same terms, because its signatures also cover the time of the decision.
+    private func record(of wanted: RecoveryRecord, replacing old: Decision?, as key: NodeKey) throws -> Decision {
+        guard let old else { return Decision(wanted, seals: []) }
+        let known: RecoveryRecord = old.recovery
+        if (known.era, known.block, known.council, known.previous) == (
+            wanted.era, wanted.block, wanted.council, wanted.previous
+        ) {
+            return old
+        }
+        guard old.seals.allSatisfy({ $0.validator == key.publicKey.address }) else {
+            throw TestnetError.operation(
+                "cannot replace \(decision)",
+                reason: "others have signed the different record in it; delete it, or choose another file name")
+        }
+        return Decision(wanted, seals: [])
     }
 
     private func recovery(from height: Height, on disk: NodeDisk) throws -> RecoveryRecord {

@@ -59,8 +59,9 @@ struct DemoCommand: AsyncParsableCommand {
         if keep {
             say("The network is still running. To stop and remove it: \(Invocation.testnet("reset", in: folder.path))")
         } else {
-            try await folder.reset()
+            let kept: [String] = try await folder.reset()
             say("The demo network was stopped and removed.")
+            if !kept.isEmpty { say("\(folder.path) still has \(kept.joined(separator: ", ")).") }
         }
     }
 }

@@ -43,6 +43,8 @@ package struct Feature: Sendable {
     /// The account that its health check reads, given the first development account. A fork fetches it at the start, so
     /// that health needs no origin.
     package var checkedAccount: (@Sendable (Address) throws -> Address)?
+    /// The files that it creates in a network's directory. `reset` deletes no others.
+    package var files: FeatureEntries = .init()
     /// Adds its files to the directory of a snapshot that is being saved.
     package var addToSnapshot: (@Sendable (NetworkFolder, _ snapshot: String) throws -> Void)?
     /// Runs in `up` before the nodes of an existing network start.
@@ -99,6 +101,7 @@ package struct Feature: Sendable {
         ServiceRecord.install { network in
             try network.services().map { ServiceRecord(name: $0.name, url: $0.url, isDisabled: $0.isDisabled) }
         }
+        FeatureEntries.install(features.map(\.files))
         EntryPoint.install(features.compactMap(\.entryPoint))
         if let pin = features.compactMap(\.pinOrigin).first {
             OriginPinning.install { manifest, accounts, folder in

@@ -142,7 +142,7 @@ struct RemoveCommand: ResultCommand {
         let membership = Membership(local, executable: try program.path(), hooks: hooks) { say($0) }
         try await interruptible { () throws(TestnetError) in
             var membership = membership
-            for node in nodes { try await membership.remove(node) }
+            for node in nodes { try await membership.remove(node, after: ChainCopies.requireCopy) }
         }
         if let before = local.record.nodes.first?.url, let first = try local.folder.record().nodes.first,
             first.url != before

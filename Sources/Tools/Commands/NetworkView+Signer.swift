@@ -6,7 +6,7 @@ extension NetworkView {
     /// - Throws: If the network is known only by URL, and its accounts are from another mnemonic.
     package func wallet() throws(TestnetError) -> HDWallet {
         if local == nil { _ = try developmentKeys() }
-        return HDWallet(mnemonic: record.mnemonic)
+        return HDWallet(record.mnemonic)
     }
 
     /// The key in a file, or else that of a development account. Accounts beyond the funded ones have no KLAY.

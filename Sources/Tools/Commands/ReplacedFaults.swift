@@ -36,7 +36,7 @@ struct ReplacedFault: JSONDocument {
 package struct ReplacedFaults {
     private let folder: NetworkFolder
 
-    private static let directoryName: String = "replaced-faults"
+    private static let directoryName: String = NetworkFolder.replacedFaultsName
     /// Beyond this many, a proof is kept only if it is the first for its rule, so that no verdict changes.
     private static let faultsMax: Int = 1_024
 

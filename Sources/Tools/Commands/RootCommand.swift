@@ -75,7 +75,7 @@ package struct RootCommand: AsyncParsableCommand {
             }
             if Console.hasLostOutput { throw ExitCode.failure }
         } catch let unknown as UnknownCommand {
-            Console.complain("Error: \(unknown)\n")
+            Console.complain(ArgumentSecrets(arguments).redacting("Error: \(unknown)\n"))
             exit(withError: ExitCode.validationFailure)
         } catch {
             let (text, code) = (fullMessage(for: error), exitCode(for: error))
@@ -85,7 +85,7 @@ package struct RootCommand: AsyncParsableCommand {
                     to: ValueHint.added(to: text, about: arguments), about: arguments)
                 code.isSuccess
                     ? Console.print(HelpLayout.arranged(HelpText.withoutOlderSpellings(text), for: arguments))
-                    : Console.complain(complaint + "\n")
+                    : Console.complain(ArgumentSecrets(arguments).redacting(complaint) + "\n")
             }
             exit(withError: code.isSuccess && Console.hasLostOutput ? ExitCode.failure : code)
         }
@@ -128,7 +128,7 @@ package struct RootCommand: AsyncParsableCommand {
     /// Reports a command's failure here, because the argument parser prints unknown errors as Swift values.
     private static func reported(_ error: any Error) -> any Error {
         guard !(error is ExitCode), exitCode(for: error) == .failure else { return error }
-        Console.complain("Error: \(error.readableDescription)\n")
+        Console.complain(ArgumentSecrets(CommandLine.arguments).redacting("Error: \(error.readableDescription)\n"))
         return ExitCode.failure
     }
 }

@@ -42,7 +42,7 @@ extension ServiceFleet {
 
     private func freeServiceKey() throws -> AccountKey? {
         let taken: [Address] = try ServiceFolder.accounts(in: network.folder.path)
-        let wallet: HDWallet = HDWallet(mnemonic: network.record.mnemonic)
+        let wallet: HDWallet = HDWallet(network.record.mnemonic)
         let shard: ShardIdentity? = try network.genesis().rules.shard
         for index in DevelopmentWallet.serviceAccounts {
             let key: AccountKey = try Provision.account(index, of: wallet)

@@ -217,8 +217,14 @@ struct SimulateCommand: ResultCommand {
         say("smallest failing scenario for seed \(seed): \(smallest)")
         say("  trace it with: \(replay(seed)) --shrink")
         guard let settings = smallest.injections.first?.custom?.settings else { return }
-        let path: String = "fault-\(seed).json"
-        try SettingsFile.write(JSONValue(valuesByPath: settings).json(pretty: true), to: path)
+        let text: Bytes = JSONValue(valuesByPath: settings).json(pretty: true)
+        var (path, number): (String, Int) = ("fault-\(seed).json", 1)
+        // The user may have edited an earlier one.
+        while System.exists(path), try UserFile(path).contents() != text {
+            number += 1
+            path = "fault-\(seed)-\(number).json"
+        }
+        try UserFile(path).write(text)
         say("  run its fault on real processes with: \(Invocation.testnet("inject --file \(path) --seed \(seed)"))")
     }
 

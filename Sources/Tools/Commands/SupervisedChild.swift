@@ -35,7 +35,6 @@ struct SupervisedChild {
             if wishes.manifest?.isChosen(\.basePort) != true {
                 wishes.basePort = try root.nextBasePort(nodes: wishes.merged.council + wishes.merged.rangers)
             }
-            try await wishes.inheritMnemonic(from: view)
             for hook in Feature.installed.compactMap(\.beforeCreate) { wishes = try await hook(wishes, taken, view) }
             return try up.prepare(wishes) { say($0) }
         }

@@ -71,7 +71,7 @@ struct FaultSaveCommand: ResultCommand {
             "id": .string("\(id)"), "file": .string(file), "genesisHash": .string(network.record.genesisHash.hex),
         ]
         guard bundle else {
-            try SettingsFile.write(evidence, to: file)
+            try UserFile(file).write(evidence)
             say("wrote proof \(id) to \(file) (\(evidence.count.counted("byte")))")
             let genesis = Invocation.quoted(network.local?.folder.genesisPath ?? "genesis.json")
             let check = Invocation.alone("verify-fault \(Invocation.quoted(file)) --genesis \(genesis)")
@@ -85,7 +85,7 @@ struct FaultSaveCommand: ResultCommand {
         let bytes = whole.rlp
         // A genesis may be too large for a bundle: better to say so here than on the empty machine.
         _ = try FaultBundle(checking: bytes)
-        try SettingsFile.write(bytes, to: file)
+        try UserFile(file).write(bytes)
         say(
             "wrote proof \(id) and the genesis to \(file) (\(bytes.count.counted("byte")), \(evidence.count.grouped) "
                 + "of them for the proof)")
@@ -102,7 +102,7 @@ struct FaultSaveCommand: ResultCommand {
             genesis = "--genesis \(Invocation.quoted(ReplacedFaults(of: folder).genesisPath(of: fault)))"
             guard !bundle else { throw ValidationError("--bundle: the genesis of this fault's chain is too large") }
         }
-        try SettingsFile.write(evidence, to: file)
+        try UserFile(file).write(evidence)
         say("wrote proof \(fault.report.id) of a replaced chain to \(file) (\(evidence.count.counted("byte")))")
         say("to verify it offline: \(Invocation.alone("verify-fault \(Invocation.quoted(file)) \(genesis)"))")
         return [

@@ -121,13 +121,16 @@ struct ResyncCommand: ResultCommand {
         abstract: "Delete a node's data and sync the chain again from its peers.",
         discussion: """
             Stops the node, deletes its data and starts it again. Its key, configuration and log are kept. At least \
-            one other node must be running. A resynced validator does not vote at first, so that it cannot contradict \
-            its earlier votes. During that time the other validators must reach a quorum without it.
+            one other node must be running, and another node must have its last valid block. A resynced validator \
+            does not vote at first, so that it cannot contradict its earlier votes. During that time the other \
+            validators must reach a quorum without it.
             """)
 
     /// A longer sync continues after the command has ended.
     private static let shortSyncTime: Duration = .seconds(3)
 
+    @Flag(help: "Also delete blocks that no other node has.")
+    var force: Bool = false
     @OptionGroup var program: ExecutableOptions
     @OptionGroup var target: ProcessOptions
     @OptionGroup var format: FormatOptions
@@ -136,8 +139,12 @@ struct ResyncCommand: ResultCommand {
         let (network, process) = try await target.resolve(to: "resync")
         let node: NodeRecord = try network.record.node(target.node)
         let executable = try program.path()
+        let search: LocalNetwork.CopySearch = { [force] network, node throws(TestnetError) in
+            if force { return await ChainCopies.others(in: network, than: node) }
+            return try await ChainCopies.requireCopy(in: network, of: node)
+        }
         try await leavingRunning(in: network) {
-            try await network.resync(node, executable: executable) { say($0) }
+            try await network.resync(node, after: search, executable: executable) { say($0) }
         }
         // Only a node that has the chain can report whether it votes.
         let hasChain: Bool = await network.catchesUp(node, within: Self.shortSyncTime)

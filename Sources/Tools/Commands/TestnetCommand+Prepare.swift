@@ -94,11 +94,11 @@ struct PrepareCommand: ResultCommand {
         wishes.options = try genesis.values()
         (wishes.council, wishes.rangers) = (validators, rangers)
         wishes.shards = shards.map { UInt8($0) }
-        wishes.addsNodes = true
-        if let compose { try Deployment.requireReplaceable(composeFile: compose) }
+        (wishes.addsNodes, wishes.isForCluster) = (true, kubernetes != nil)
+        if let file = compose ?? kubernetes { try Deployment(options.folder).requireReplaceable(file) }
         let folder: NetworkFolder = options.folder
         let before: LocalNetwork? = try folder.holdsNetwork() ? LocalNetwork(folder) : nil
-        let (oldSettings, oldToken): ([String: JSONValue], String?) = (
+        let (oldSettings, oldToken): ([String: JSONValue], Secret<String>?) = (
             try before?.startSettings() ?? [:], folder.rpcToken
         )
         let inContainers: Bool =
@@ -159,18 +159,11 @@ struct PrepareCommand: ResultCommand {
             say("once \(node.name) runs: \(Invocation.testnet(words, in: folder.path))")
         }
         if let kubernetes {
-            say("\(kubernetes) contains the nodes' private keys: do not share it")
+            say("\(kubernetes) contains the network's secrets, so only you can read it, and Git ignores it")
             if network.hasChainData {
                 Console.complain("warning: the pods start at the genesis block, without the data in \(folder.path)\n")
             }
         }
-        guard let first = network.record.nodes.first, options.child == nil else { return }
-        let settings: NodeConfiguration = try .init(file: folder.configPath(of: first.name))
-        let isLoopback: Bool = settings.rpc.host.hasPrefix("127.") || ["::1", "localhost"].contains(settings.rpc.host)
-        if settings.rpcToken == nil, isCluster || !isLoopback {
-            say(
-                "note: anyone who can reach a node can control the network, unless the manifest sets \"rpcToken\" and \"mnemonic\""
-            )
-        }
+        for line in Reports.token(network) { say(line) }
     }
 }

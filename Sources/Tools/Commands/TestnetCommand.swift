@@ -67,15 +67,17 @@ struct DownCommand: ResultCommand {
 
 struct ResetCommand: ResultCommand {
     static let configuration = CommandConfiguration(
-        commandName: "reset", abstract: "Stop all nodes and delete the network's directory.",
+        commandName: "reset", abstract: "Stop all nodes and delete the network.",
         discussion:
-            "With --child, first withdraws funds to the parent chain for all accounts whose private keys are known "
-            + "to the network.")
+            "Saved snapshots and your own files stay in the directory. With --child, first withdraws funds to the parent "
+            + "chain for all accounts whose private keys are known to the network.")
 
     @Flag(
         name: [.customLong("force"), .long],
         help: "Do not first withdraw a child chain's funds, or look for nodes that run on copies of the files.")
     var now = false
+    @Flag(help: "Also delete the saved snapshots.")
+    var snapshots: Bool = false
     @OptionGroup var selection: NetworkOptions
     @OptionGroup var format: FormatOptions
 
@@ -102,7 +104,10 @@ struct ResetCommand: ResultCommand {
         if options.child != nil, !now, try options.folder.holdsNetwork() {
             for hook in Feature.installed.compactMap(\.beforeChildReset).reversed() { try await hook(options.folder) }
         }
-        try await options.folder.reset { say($0) }
+        let kept: [String] = try await options.folder.reset(includingSnapshots: snapshots) { say($0) }
+        if !Snapshots(options.folder).names().isEmpty {
+            say("to delete the snapshots too: \(Invocation.testnet("reset --snapshots", in: options.folder.path))")
+        }
         if let above = options.above, NetworkLocation(of: above).supervisor.kind != .launcher {
             try Deployment(above).update()
             // The file no longer has the chain's services, so Compose would not find them by name.
@@ -112,7 +117,7 @@ struct ResetCommand: ResultCommand {
             }
         }
         if let remainder { say("if its containers or volumes still exist, delete them with `\(remainder)`") }
-        return ["directory": .string(options.folder.path), "state": "deleted"]
+        return ["directory": .string(options.folder.path), "state": "deleted", "kept": .texts(kept)]
     }
 
     /// Scripts call `reset` after deleting their pods, which looks the same from here. So only a person is asked.

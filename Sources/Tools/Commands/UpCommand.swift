@@ -121,6 +121,7 @@ struct UpCommand: ResultCommand {
             say("for a wallet: network name Firetower, RPC URL \(url), chain id \(chainID), currency symbol KLAY")
         }
         say("for scripts: \(network.folder.recordPath), \(network.folder.environmentPath)")
+        for line in Reports.token(network) { say(line) }
         guard isNew else { return }
         // A lone node has nobody to detect its fault.
         let fault: String =
@@ -144,7 +145,6 @@ struct UpCommand: ResultCommand {
             if options.child != nil, wishes.manifest?.isChosen(\.basePort) != true {
                 wishes.basePort = wishes.basePort ?? 0
             }
-            if let above = options.above { try await wishes.inheritMnemonic(from: LocalNetwork(above)) }
             for hook in Feature.installed.compactMap(\.beforeCreate) { wishes = try await hook(wishes, taken, nil) }
             return wishes
         }

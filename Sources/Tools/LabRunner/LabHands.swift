@@ -159,6 +159,7 @@ struct LabHands: Sendable {
         let network: LocalNetwork = try shared.launched()
         let (folder, name) = (network.folder, Disruption.twinName(of: node.name))
         try System.makeDirectory(folder.directory(of: name))
+        try folder.markUnlisted(name)
         try System.makeDirectory(folder.directory(of: name) + "/data")
         let ports = Ports(base: network.record.basePort)
         let place = network.record.nodes.count

@@ -222,7 +222,7 @@ public struct ScenarioRunner: Sendable {
     /// Ends every process of the network, twins and child chains too.
     static func end(_ folder: NetworkFolder, removing: Bool) async {
         for (_, child) in folder.children { await end(child, removing: false) }
-        let names = System.names(in: folder.path).filter { System.exists("\(folder.path)/\($0)/pid") }
+        let names = folder.members.map(\.name).filter { System.exists("\(folder.path)/\($0)/pid") }
         await withTaskGroup(of: Void.self) { group in
             for name in names {
                 group.addTask {
@@ -232,10 +232,8 @@ public struct ScenarioRunner: Sendable {
                 }
             }
         }
-        guard removing else { return }
-        do {
-            try folder.requireNoUnmanaged(to: "delete \(folder.path)")
-            try System.removeTree(folder.path)
-        } catch { Console.complain("warning: \(error)\n") }
+        guard removing, System.exists(folder.path) else { return }
+        // A task of its own, because this one may be cancelled.
+        do { _ = try await Task { try await folder.reset() }.value } catch { Console.complain("warning: \(error)\n") }
     }
 }

@@ -55,19 +55,20 @@ extension LocalNetwork {
         return sources.compactMap { $0(self, rules) }.first
     }
 
-    /// Adds the entry point to the `.env` of an earlier version, which its user may have extended.
+    /// Adds what the `.env` of an earlier version lacks. Its user may have extended it.
     func completeEnvironment() throws(ConfigurationError) {
-        guard let entry = try ownEntryPoint(), System.exists(folder.environmentPath) else { return }
+        guard System.exists(folder.environmentPath) else { return }
         let text: String = String(decoding: try SettingsFile.read(folder.environmentPath), as: UTF8.self)
-        guard !text.contains("\(entry.prefix)RPC_URL=") else { return }
+        let missing: [String] = ((try ownEntryPoint()?.assignments ?? []) + record.secretAssignments(in: folder))
+            .filter { !text.contains($0.prefix { $0 != "=" } + "=") }
+        guard !missing.isEmpty else { return }
         try SettingsFile.write(
-            Array(([text] + entry.assignments + [""]).joined(separator: "\n").utf8), to: folder.environmentPath,
-            mode: 0o600)
+            Array(([text] + missing + [""]).joined(separator: "\n").utf8), to: folder.environmentPath, mode: 0o600)
     }
 
     /// What `up --json` prints: network.json, with the entry point and the descendants.
     package func overview() throws(TestnetError) -> JSONValue {
-        guard case .object(var fields) = record.json else { return record.json }
+        var fields: JSONObject = record.shown.object ?? JSONObject()
         fields["directory"] = .string(folder.path)
         fields["childChains"] = .texts(folder.descendants.map(\.name))
         if let entry = try entryPoint() {

@@ -86,7 +86,7 @@ extension LocalNetwork {
     /// The keys of the development accounts.
     package func developmentKeys() throws(TestnetError) -> [AccountKey] {
         do throws(KeyError) {
-            return try record.accounts.map { (account) throws(KeyError) in try AccountKey(account.secret) }
+            return try record.accounts.map { (account) throws(KeyError) in try AccountKey(account.secret.revealed) }
         } catch {
             throw .operation("a development account has an invalid private key", reason: error.description)
         }

@@ -2,13 +2,6 @@ internal import Configuration
 internal import Primitives
 
 extension NetworkFolder {
-    /// The processes that features run beside the nodes, such as channel nodes. They stop with the network, and its
-    /// snapshots include their directories.
-    package var services: [NodeProcess] {
-        System.names(in: path).filter { System.exists("\(directory(of: $0))/\(Self.serviceMarker)") }
-            .map { NodeProcess($0, in: self) }
-    }
-
     /// The name of a file in the directory of each service.
     package static let serviceMarker = "service"
 
@@ -42,13 +35,17 @@ extension NetworkFolder {
         if isLarge, !stopped.isEmpty { report(NodeProcess.End.stopped.text(stopped.listing)) }
     }
 
-    /// Stops every node that was started from this folder and removes the folder with everything in it. One that is a
-    /// link or another's to remove stays, empty.
+    /// Stops every node that was started from this folder and deletes the network's files, and the folder if it is then
+    /// empty. One that is a link or another's to remove stays.
     ///
     /// Also removes what an interrupted `up` left; refuses a folder that is not ours.
-    public func reset(report: (String) -> Void = { _ in }) async throws(TestnetError) {
+    /// - Returns: The names that remain in the folder.
+    @discardableResult
+    public func reset(includingSnapshots: Bool = false, report: (String) -> Void = { _ in }) async throws(TestnetError)
+        -> [String]
+    {
         guard System.exists(path) else {
-            if try await endStrays(report) { return }
+            if try await endStrays(report) { return [] }
             throw .noNetwork(directory: path)
         }
         _ = try holdsNetwork()
@@ -57,12 +54,18 @@ extension NetworkFolder {
         defer { _ = lock }
         for (_, child) in children { try await child.reset(report: report) }
         // By the files of processes alone: a damaged record must not keep anybody from starting anew.
-        let running = System.names(in: path).map { NodeProcess($0, in: self) }.filter { $0.state != .stopped }
+        let running = members.filter { $0.state != .stopped }
         _ = try await together(running) { process throws(TestnetError) in try await process.stop() }
         try await endStrays(report)
         // Without a readable record, the ports stay claimed until this process exits.
         if let record = try? record() { Ports.release(base: record.basePort, nodes: record.nodes.count) }
-        report(try remove() ? "removed \(path)" : "emptied \(path)")
+        let kept: [String] = try remove(includingSnapshots: includingSnapshots)
+        let shown: [String] = kept.map { System.isDirectory("\(path)/\($0)") ? "\($0)/" : $0 }
+        report(
+            kept.isEmpty
+                ? "\(System.exists(path) ? "emptied" : "removed") \(path)"
+                : "deleted the network in \(path), and kept \(shown.joined(separator: ", "))")
+        return kept
     }
 
     /// Ends the nodes that the folder no longer knows.

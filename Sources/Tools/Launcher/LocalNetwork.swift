@@ -1,6 +1,6 @@
 package import Chain
 internal import ChainClient
-internal import Configuration
+package import Configuration
 internal import Primitives
 
 /// A network of processes on this machine: its folder, and what can be done to it.
@@ -40,12 +40,12 @@ public struct LocalNetwork: Sendable {
     ) async throws(TestnetError) -> Bool {
         let lock = try FolderLock(folder)
         defer { _ = lock }
-        return try await startLocked(node, executable: executable, within: deadline, report)
+        return try await startLocked(node, executable: executable, within: deadline, report: report)
     }
 
-    private func startLocked(
-        _ node: NodeRecord, executable: String, within deadline: Duration,
-        _ report: @Sendable @escaping (String) -> Void
+    func startLocked(
+        _ node: NodeRecord, executable: String, within deadline: Duration = Readiness.deadline,
+        report: @Sendable @escaping (String) -> Void
     ) async throws(TestnetError) -> Bool {
         try requireOwnProcesses(to: "start \(node.name)", instead: "start \(node.name)")
         guard process(node).state == .stopped else { return false }
@@ -58,11 +58,16 @@ public struct LocalNetwork: Sendable {
         return true
     }
 
+    /// Returns how far the other nodes have the chain of a stopped node, or throws to keep its data. The launcher reads no
+    /// database.
+    package typealias CopySearch = @Sendable (LocalNetwork, NodeRecord) async throws(TestnetError) -> ResyncTarget
+
     /// Stops a node, deletes its data but never its key, and starts it again: it fetches the chain from the others.
     ///
     /// - Throws: `.onlyNode` before anything is done where no other node runs that could give it the chain.
-    public func resync(
-        _ node: NodeRecord, executable: String, within deadline: Duration = Readiness.deadline,
+    package func resync(
+        _ node: NodeRecord, after findCopy: CopySearch, executable: String,
+        within deadline: Duration = Readiness.deadline,
         report: @Sendable @escaping (String) -> Void
     ) async throws(TestnetError) {
         let lock = try FolderLock(folder)
@@ -73,28 +78,29 @@ public struct LocalNetwork: Sendable {
         }
         let data = try dataDirectory(of: node)
         try folder.removeEarlierDrafts()
-        report(try await process(node).stop().text(node.name))
+        let end: NodeProcess.End = try await process(node).stop()
+        report(end.text(node.name))
         try process(node).requireStopped()
-        // Peers cannot supply these records, and without them this node's finished injections would appear armed.
-        for name in System.names(in: data) where name != NodeConfiguration.injectionRecordsFile {
-            try System.removeTree("\(data)/\(name)")
+        do throws(TestnetError) {
+            let target: ResyncTarget = try await findCopy(self, node)
+            try System.makeDirectories(data)
+            try configured { () throws(ConfigurationError) in try target.write(in: data) }
+        } catch {
+            if end != .wasNotRunning {
+                _ = try await startLocked(node, executable: executable, within: deadline, report: report)
+                report("started \(node.name) again")
+            }
+            throw error
         }
+        try NetworkFolder.chainData.remove(in: data)
         report("deleted the data of \(node.name)")
-        _ = try await startLocked(node, executable: executable, within: deadline, report)
+        _ = try await startLocked(node, executable: executable, within: deadline, report: report)
     }
 
-    /// Where a node keeps its data: a folder with nothing else in it that matters.
     func dataDirectory(of node: NodeRecord) throws(TestnetError) -> String {
-        let settings = try configured { () throws(ConfigurationError) in
-            try NodeConfiguration(file: folder.configPath(of: node.name))
+        try configured { () throws(ConfigurationError) in
+            System.absolute(try NodeConfiguration(file: folder.configPath(of: node.name)).dataDirectory)
         }
-        let data = System.absolute(settings.dataDirectory)
-        for other in [settings.keyPath, settings.genesisPath, folder.configPath(of: node.name)]
-        where System.absolute(other).hasPrefix("\(data)/") {
-            throw .operation(
-                "cannot delete the data of \(node.name)", reason: "the data directory \(data) also contains \(other)")
-        }
-        return data
     }
 
     /// Ends a node's process with SIGTERM, and with SIGKILL after `NodeProcess.stopDeadline`.

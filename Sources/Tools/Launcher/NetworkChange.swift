@@ -21,7 +21,7 @@ extension LocalNetwork {
         // Earlier versions let everybody read the mnemonic in them. Who is not the owner has no say in this.
         for node in record.nodes { try? SettingsFile.makePrivate(folder.configPath(of: node.name)) }
         let network = try adopting(genesis, report)
-        let demand = Demand(try inheritingToken(wishes), after: folder.lastManifest, isFork: genesis.pin != nil)
+        let demand = Demand(try decidingAccess(wishes), after: folder.lastManifest, isFork: genesis.pin != nil)
         // The nodes of a running launcher are added by `add`, which also starts them.
         let canGrow: Bool = wishes.addsNodes && runningNodes.isEmpty
         if let difference = demand.difference(from: network.record, genesis, canGrow: canGrow) {
@@ -103,9 +103,6 @@ extension LocalNetwork {
             for (path, old, new) in edits { try new.write(changesSince: old, to: path) }
         }
         report("changed in every node's configuration: \(names)")
-        if edits.contains(where: { $0.old.rpcToken != nil && $0.new.rpcToken == nil }) {
-            report("Warning: the network no longer has an rpcToken, so anyone who can reach a node can control it")
-        }
         return try written(record)
     }
 
@@ -118,7 +115,7 @@ extension LocalNetwork {
             let paths: [String] = record.nodes.map { folder.configPath(of: $0.name) }
             let settings: [NodeConfiguration] = try paths.map(NodeConfiguration.init(file:))
             guard settings.allSatisfy({ $0.decisionKey == nil && $0.allowFaultInjection }) else { return }
-            let key: Hash32 = NodeKey().secret
+            let key: Secret<Hash32> = .init(NodeKey().secret)
             for path in paths { try NodeConfiguration.edit(file: path) { $0.decisionKey = key } }
         }
     }
@@ -161,7 +158,8 @@ struct Demand {
         var (keys, newKeys) = (wishes.options.keys, wishes.options.keys)
         if let given = wishes.manifest?.document {
             keys.formUnion(given.keys)
-            keys.formUnion(last.keys)
+            // Leaving out a secret does not ask for its default.
+            keys.formUnion(Set(last.keys).subtracting([SettingTable.key(\.rpcToken), SettingTable.key(\.mnemonic)]))
             newKeys.formUnion(keys.filter { given[$0] != last[$0] })
         }
         let table: SettingTable = .shared
@@ -190,7 +188,9 @@ struct Demand {
         if keys.contains(SettingTable.key(\.chainID)), manifest.chainID != record.chainID {
             return "chain id \(record.chainID)"
         }
-        if manifest.emulation.isEnabled, !genesis.rules.isForDevelopment { return "cheat codes disabled" }
+        if manifest.emulation.isEnabled || manifest.development == true, !genesis.rules.isForDevelopment {
+            return "cheat codes disabled"
+        }
         let network: ComparedNetwork = .init(
             record: record, genesis: genesis, manifest: manifest, last: last, canGrow: canGrow)
         // Nodes may have come and gone since the manifest was given, and the genesis may have been edited: only what is
@@ -242,11 +242,17 @@ extension NetworkView {
         var record: NetworkRecord = record
         record.adopt(genesis)
         let network: ComparedNetwork = .init(record: record, genesis: genesis, manifest: manifest, last: [:])
+        let hasCheatCodes: Bool = genesis.rules.isForDevelopment
         return given.compactMap { setting in
             let result: (isSame: Bool, actual: String)? =
                 setting.key == table.chainID.key
                 ? (manifest.chainID == record.chainID, "chain id \(record.chainID)")
-                : setting.comparison?(manifest, network)
+                : setting.key == table.development.key
+                    ? (
+                        manifest.isForDevelopment == hasCheatCodes,
+                        "cheat codes \(hasCheatCodes ? "enabled" : "disabled")"
+                    )
+                    : setting.comparison?(manifest, network)
             guard let result else { return "\(setting.key): nodes do not report this setting" }
             return result.isSame ? nil : "\(setting.key): the network has \(result.actual)"
         }
@@ -267,7 +273,8 @@ private struct ComparedNetwork: ExistingNetwork {
 
     var hasRequestedMnemonic: Bool {
         // Earlier versions took any text, and derived from it as it stood.
-        manifest.mnemonic == record.mnemonic || (try? Mnemonic(manifest.mnemonic))?.text == record.mnemonic
+        manifest.mnemonic == record.mnemonic
+            || (try? Mnemonic(manifest.mnemonic.revealed))?.text == record.mnemonic.revealed
     }
 
     var hasRequestedBalances: Bool {
@@ -291,7 +298,7 @@ private struct ComparedNetwork: ExistingNetwork {
         let purses = genesis.rules.economy.map { [Provision.purse.klay, (Provision.purse + $0.rangerBond).klay] } ?? []
         // A challenger's address is lost when its ranger is removed, so these accounts are recognized by their balance.
         let allocated = Set(((try? TestnetManifest(document: .object(last), file: ""))?.alloc ?? []).map(\.address))
-        let services: [Address] = (try? Provision.fundedServices(of: HDWallet(mnemonic: record.mnemonic))) ?? []
+        let services: [Address] = (try? Provision.fundedServices(of: HDWallet(record.mnemonic))) ?? []
         return genesis.accounts.allSatisfy { account in
             wanted[account.address] != nil || services.contains(account.address) || own.contains(account.address)
                 || purses.contains(account.balance)
@@ -332,7 +339,7 @@ extension NetworkFolder {
     package var manifestPath: String { "\(path)/manifest.json" }
 
     /// Empty in a network that was made without one, or before they were kept.
-    fileprivate var lastManifest: [String: JSONValue] {
+    var lastManifest: [String: JSONValue] {
         guard case .object(let members) = try? JSONValue(file: manifestPath) else { return [:] }
         return members.dictionary
     }

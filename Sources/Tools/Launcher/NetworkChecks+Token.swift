@@ -1,3 +1,4 @@
+internal import Configuration
 internal import Crypto
 package import Health
 internal import NodeAPI
@@ -20,6 +21,16 @@ extension NetworkChecks {
                     .tokenDiffers, .notice, subject: HealthFinding.subject(chain: network.record.chainID),
                     "the nodes run with \(inUse.count) different values of rpcToken",
                     advice: "Restart them with their current configuration."))
+        }
+        // A manifest that names the public mnemonic has accepted this.
+        if let local = network.local, local.record.mnemonic.isPublic,
+            [local.folder, local.folder.top].allSatisfy({ $0.namedMnemonic?.isPublic != true })
+        {
+            findings.append(
+                HealthFinding(
+                    .publicVoters, .notice, subject: HealthFinding.subject(chain: network.record.chainID),
+                    "the token does not protect the council or the funds, because their keys come from the public mnemonic",
+                    advice: "Create a new network, which gets a private mnemonic."))
         }
         return [HealthCheck("token", findings)]
     }
@@ -46,5 +57,6 @@ extension NetworkChecks {
 extension HealthFinding.Code {
     fileprivate static let tokenMissing: Self = .init("token.missing")
     fileprivate static let tokenDiffers: Self = .init("token.differs")
+    fileprivate static let publicVoters: Self = .init("token.publicVoters")
     fileprivate static let tokenUnchecked: Self = .init("token.unchecked")
 }

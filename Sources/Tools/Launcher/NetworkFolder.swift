@@ -4,6 +4,7 @@ internal import Platform
 internal import Waiting
 
 /// Where a network keeps what. All of it below one folder that can be moved while the network is stopped.
+/// NetworkFolder+Entries.swift has the complete list.
 ///
 ///     .testnet/network.json      what this network is, and the mark that the folder is ours
 ///     .testnet/.env              the same for shells: source it
@@ -40,7 +41,7 @@ public struct NetworkFolder: Hashable, Sendable {
     package static let lockName = ".firetower.lock"
     /// While it exists, `reset` has begun to delete the network, and any command may finish that.
     var deletionMarkerPath: String { "\(path)/\(Self.deletionMarkerName)" }
-    private static let deletionMarkerName: String = ".deleting"
+    static let deletionMarkerName: String = ".deleting"
 
     public func directory(of node: String) -> String { "\(path)/\(node)" }
     public func configPath(of node: String) -> String { "\(path)/\(node)/config.json" }
@@ -66,9 +67,12 @@ public struct NetworkFolder: Hashable, Sendable {
             return true
         }
         // Finder's notes do not make a folder somebody's.
-        guard isLocked || names.allSatisfy([".DS_Store", ChainReplacement.scratchName].contains) else {
+        let harmless: [String] = [".DS_Store", ChainReplacement.scratchName, GitIgnore.fileName, Self.snapshotsName]
+        guard isLocked || names.contains(Self.keptMarker) || enclosing != nil || names.allSatisfy(harmless.contains)
+        else {
             throw .notOurs(directory: path)
         }
+        try requireVacant()
         return false
     }
 
@@ -79,34 +83,6 @@ public struct NetworkFolder: Hashable, Sendable {
             let target = Syscall.target(ofLink: path) ?? "nowhere"
             throw .operation("cannot use \(path)", reason: "it is a symbolic link to \(target), which does not exist")
         }
-    }
-
-    /// Removes what an interrupted launcher left of a network that was never finished.
-    func removeRemains() throws(TestnetError) {
-        try requireNoUnmanaged(to: "delete the contents of \(path)")
-        if let strandedChain { throw strandedChain }
-        for name in System.names(in: path) where ![Self.lockName, Self.deletionMarkerName].contains(name) {
-            try System.removeTree("\(path)/\(name)")
-        }
-        try System.removeTree(deletionMarkerPath)
-    }
-
-    /// Removes all that is in the folder, and the folder unless it is a link, or another's to remove.
-    ///
-    /// The record goes first and the mark last: what an interruption leaves is an unfinished network.
-    /// - Returns: Whether the folder itself is gone.
-    func remove() throws(TestnetError) -> Bool {
-        try markForDeletion()
-        try removeRemains()
-        System.removeFile(lockPath)
-        return !System.isLink(path) && System.removeEmptyDirectory(path)
-    }
-
-    /// A rename needs no free space, and a full disk is a reason to delete a network.
-    private func markForDeletion() throws(TestnetError) {
-        guard System.exists(recordPath) else { return try System.makeDirectory(deletionMarkerPath) }
-        try System.removeTree(deletionMarkerPath)
-        try System.move(recordPath, to: deletionMarkerPath)
     }
 
     public func record() throws(TestnetError) -> NetworkRecord {
@@ -157,13 +133,7 @@ struct FolderLock: ~Copyable {
 
 extension NetworkFolder {
     var linksPath: String { "\(path)/links.json" }
-    package var impersonationPath: String { "\(path)/.impersonated" }
-
-    /// Injected link faults and impersonation last until the whole network stops.
-    func removeTransientState() throws(TestnetError) {
-        try System.removeTree(linksPath)
-        for name in System.names(in: impersonationPath) where name != EarlierChains.snapshotNumbersName {
-            try System.removeTree("\(impersonationPath)/\(name)")
-        }
-    }
+    package var impersonationPath: String { "\(path)/\(Self.impersonationName)" }
+    static let impersonationName: String = ".impersonated"
+    package static let replacedFaultsName: String = "replaced-faults"
 }

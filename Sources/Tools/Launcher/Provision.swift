@@ -13,7 +13,7 @@ public struct Provision: Sendable {
     public let manifest: TestnetManifest
     public let folder: NetworkFolder
     /// By which the network can be taken back; nil where nobody shall.
-    var decisionKey: Hash32?
+    var decisionKey: Secret<Hash32>?
     /// By node, of the accounts that nodes take care of, where there is an economy.
     var accountSecrets: [String: Hash32] = [:]
     /// The private keys of the relayers of a child chain, by node.
@@ -53,17 +53,16 @@ public struct Provision: Sendable {
         try Self.checkPruning(of: manifest)
         var checked = manifest
         checked.mnemonic = mnemonic
-        checked.rpcToken = try folder.rpcToken(requested: manifest.rpcToken)
         let start: UInt64 = manifest.startMilliseconds ?? timestampMilliseconds
         checked.clockOffset = Int64(start) - Int64(timestampMilliseconds)
         var provision = Provision(checked, in: folder)
-        if manifest.allowFaultInjection { provision.decisionKey = NodeKey().secret }
+        if manifest.allowFaultInjection { provision.decisionKey = Secret(NodeKey().secret) }
         // Every ranger relays, because it has no part in what the council does. Without one, the first validator does.
         let relayers = manifest.rangers > 0 ? manifest.council..<manifest.council + manifest.rangers : 0..<1
         for index in relayers where manifest.parentNode != nil {
             provision.relayKeys[manifest.nodeName(index)] = NodeKey().secret
         }
-        let wallet = HDWallet(mnemonic: mnemonic)
+        let wallet = HDWallet(mnemonic)
         for index in 0..<(manifest.economy == nil ? 0 : manifest.council + manifest.rangers) {
             let account = UInt32(index) + (index < manifest.council ? Self.purseAccountsFrom : Self.rewardAccountsFrom)
             provision.accountSecrets[manifest.nodeName(index)] = try Self.account(account, of: wallet).secret
@@ -72,9 +71,9 @@ public struct Provision: Sendable {
     }
 
     /// The words of a new network, as they should be written.
-    static func mnemonic(of manifest: TestnetManifest) throws(TestnetError) -> String {
+    static func mnemonic(of manifest: TestnetManifest) throws(TestnetError) -> Secret<String> {
         do throws(MnemonicError) {
-            return try Mnemonic(manifest.mnemonic).text
+            return Secret(try Mnemonic(manifest.mnemonic.revealed).text)
         } catch {
             throw .configuration(.senseless(file: "the manifest", reason: "mnemonic: \(error)"))
         }
@@ -122,6 +121,7 @@ public struct Provision: Sendable {
             genesis(wallet, keys, accounts, timestampMilliseconds))
         let nodes = try nodeRecords(wallet, keys)
 
+        for node in nodes { try folder.requireVacant(node.name) }
         try System.makeDirectory(folder.path)
         try folder.write(manifest.fork, manifest.pinned)
         if manifest.isForDevelopment { try folder.write(baseline) }
@@ -129,8 +129,9 @@ public struct Provision: Sendable {
         for (index, node) in nodes.enumerated() {
             try System.makeDirectory(folder.directory(of: node.name))
             try configured { () throws(ConfigurationError) in
-                try NodeKeyFile.write(keys[index], to: folder.keyPath(of: node.name))
+                // First, because it shows whose directory this is until there is a record.
                 try configuration(of: node, among: nodes).write(to: folder.configPath(of: node.name))
+                try NodeKeyFile.write(keys[index], to: folder.keyPath(of: node.name))
             }
             guard node.role == .council else { continue }
             let data = folder.directory(of: node.name) + "/data"
@@ -165,7 +166,8 @@ public struct Provision: Sendable {
         var accounts: [AccountRecord] = []
         for index in 0..<manifest.accounts {
             let key = try Self.account(UInt32(index), of: wallet)
-            accounts.append(AccountRecord(address: key.address, secret: key.secret, balance: manifest.accountBalance))
+            accounts.append(
+                AccountRecord(address: key.address, secret: Secret(key.secret), balance: manifest.accountBalance))
         }
         return accounts
     }
@@ -220,8 +222,8 @@ public struct Provision: Sendable {
         if manifest.hosts != nil { configuration.announce = node.listen }
         configuration.clockOffset = manifest.clockOffset
         configuration.decisionKey = decisionKey
-        configuration.account = accountSecrets[node.name]
-        configuration.relayKey = relayKeys[node.name]
+        configuration.account = accountSecrets[node.name].map(Secret.init)
+        configuration.relayKey = relayKeys[node.name].map(Secret.init)
         return configuration
     }
 
@@ -255,7 +257,7 @@ public struct Provision: Sendable {
         rules.economy = manifest.economy
         rules.hasKlaytnTransactions = manifest.klaytnTransactions
         rules.hasCourt = manifest.court
-        let recoveryKey = decisionKey.flatMap { try? NodeKey($0) }?.publicKey
+        let recoveryKey = decisionKey.flatMap { try? NodeKey($0.revealed) }?.publicKey
         rules.features = manifest.features + manifest.amendments(recoveryKey: recoveryKey) + manifest.options
         if let shards = try shardRules(wallet) { rules.features.append(shards.entry) }
         (rules.canHaveChildren, rules.parent) = (manifest.children, manifest.parent)

@@ -23,15 +23,29 @@ public enum Reports {
             + (shown.count < all.count ? ["\(network.folder.recordPath) lists all \(all.count) nodes"] : [])
     }
 
-    /// The funded accounts with their keys.
+    /// The funded accounts, with their keys if those are public.
     public static func accounts(_ network: LocalNetwork) -> [String] {
         guard let first = network.record.accounts.first else { return [] }
+        let wealth = first.balance.isZero ? "Accounts (no genesis balance)" : "\(first.balance.formattedKLAY) each"
+        guard network.record.mnemonic.isPublic else {
+            var table = Table("ACCOUNT", "ADDRESS")
+            for (index, account) in network.record.accounts.enumerated() {
+                table.add("\(index)", account.address.checksummed)
+            }
+            return ["\(wealth); the mnemonic and the private keys are in \(network.folder.environmentPath):"]
+                + table.lines
+        }
         var table = Table("ACCOUNT", "ADDRESS", "PRIVATE KEY")
         for (index, account) in network.record.accounts.enumerated() {
-            table.add("\(index)", account.address.checksummed, account.secret.hex)
+            table.add("\(index)", account.address.checksummed, account.secret.revealed.hex)
         }
-        let wealth = first.balance.isZero ? "Accounts (no genesis balance)" : "\(first.balance.formattedKLAY) each"
-        return ["\(wealth), mnemonic \"\(network.record.mnemonic)\":"] + table.lines
+        return ["\(wealth), mnemonic \"\(network.record.mnemonic.revealed)\":"] + table.lines
+    }
+
+    /// Where the token is, if the network has one.
+    package static func token(_ network: LocalNetwork) -> [String] {
+        guard network.access.token != nil else { return [] }
+        return ["control needs the token: \(RPCToken.variable) in \(network.folder.environmentPath)"]
     }
 
     /// Snapshots with their last blocks, and when they were saved in seconds since 1970.

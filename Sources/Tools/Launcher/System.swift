@@ -27,6 +27,7 @@ package enum System {
         try makeDirectory(path)
     }
 
+    /// Deletes a file of this program by its exact name, where a failure changes nothing for the caller.
     package static func removeFile(_ path: String) {
         _ = unsafe unlink(path)
     }
@@ -45,21 +46,15 @@ package enum System {
     }
 
     /// Answers whether the folder at `path` is gone: one with something in it stays, and a mounted one.
-    static func removeEmptyDirectory(_ path: String) -> Bool { unsafe rmdir(path) == 0 }
+    package static func removeEmptyDirectory(_ path: String) -> Bool { unsafe rmdir(path) == 0 }
 
     /// Whether `path` is itself a symbolic link.
     static func isLink(_ path: String) -> Bool { Syscall.target(ofLink: path) != nil }
 
-    /// Removes a folder and everything below it; follows no symbolic link.
-    package static func removeTree(_ path: String) throws(TestnetError) {
-        var status = stat()
-        guard unsafe lstat(path, &status) == 0 else { return }
-        if status.st_mode & mode_t(S_IFMT) == mode_t(S_IFDIR) {
-            for name in names(in: path) { try removeTree("\(path)/\(name)") }
-            guard unsafe rmdir(path) == 0 else { throw .operation("cannot remove \(path)", reason: systemReason()) }
-        } else {
-            guard unsafe unlink(path) == 0 else { throw .operation("cannot remove \(path)", reason: systemReason()) }
-        }
+    /// False for a symbolic link.
+    static func isDirectory(_ path: String) -> Bool {
+        var status: stat = .init()
+        return unsafe lstat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
     }
 
     /// `path` from the root, without links. Where there is nothing any more, the path that it had.

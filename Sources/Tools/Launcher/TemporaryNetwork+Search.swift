@@ -1,3 +1,4 @@
+internal import Configuration
 internal import Crypto
 internal import Platform
 internal import Primitives
@@ -19,6 +20,15 @@ extension TemporaryNetwork {
     private static func prefix(_ purpose: String, _ owner: ProcessIdentity) -> String {
         let tag: Hash32 = keccak256(Bytes("\(owner.started) \(System.absolute("."))".utf8))
         return "firetower-\(purpose)-\(owner.id)-\(tag.hex.suffix(tagLength))"
+    }
+
+    /// The directories that were kept because their owners have ended without saving to this state file.
+    package static func unsaved(for stateFile: String, purpose: String) -> [NetworkFolder] {
+        System.names(in: base).filter { name in
+            let owner: Int32? = name.split(separator: "-").dropFirst(2).first.flatMap { Int32($0) }
+            return name.hasPrefix("firetower-\(purpose)-") && owner.flatMap { ProcessIdentity(running: $0) } == nil
+                && (try? SettingsFile.read("\(base)/\(name)/\(NetworkFolder.unsavedMarker)")) == Bytes(stateFile.utf8)
+        }.map { NetworkFolder(System.absolute("\(base)/\($0)")) }
     }
 
     /// The networks whose owners this user has started in the working directory, and which still run.

@@ -96,18 +96,60 @@ package struct TemporaryNetwork: Sendable {
         if await Poll(every: Self.exitPollInterval).until({ owner.state == .stopped }) { try await remove() }
     }
 
-    /// Ends the nodes and deletes the directory, unless it is gone already.
-    package func remove() async throws(TestnetError) {
+    /// Ends the nodes and deletes the network, unless it is gone already or has a chain that is yet to be saved.
+    ///
+    /// - Returns: The names of the user's files and snapshots that remain in its directory.
+    @discardableResult
+    package func remove() async throws(TestnetError) -> [String] {
         guard System.exists(folder.path) else {
             try await folder.endStrays { _ in }
-            return
+            return []
+        }
+        guard !isUnsaved else {
+            try await awaitOtherCommands()
+            try await folder.down { _ in }
+            return []
         }
         // The data is deleted anyway, and the next test run may be waiting for the port.
         if try folder.holdsNetwork() {
-            let nodes = System.names(in: folder.path).map { NodeProcess($0, in: folder) }
-            _ = try await together(nodes) { node throws(TestnetError) in try await node.kill() }
+            _ = try await together(folder.members) { node throws(TestnetError) in try await node.kill() }
         }
+        try await awaitOtherCommands()
+        return try await folder.reset()
+    }
+
+    private func awaitOtherCommands() async throws(TestnetError) {
         _ = try await FolderLock.waiting(for: folder, within: Self.lockTimeout)
-        try await folder.reset()
+    }
+
+    // MARK: A chain that goes into a state file
+
+    private var unsavedPath: String { "\(folder.path)/\(NetworkFolder.unsavedMarker)" }
+
+    package var isUnsaved: Bool { System.exists(unsavedPath) }
+
+    /// Makes `remove` keep the directory until `markSaved`, also in the watchdog.
+    package func markUnsaved(for stateFile: String) throws(ConfigurationError) {
+        try SettingsFile.write(Bytes(stateFile.utf8), to: unsavedPath)
+    }
+
+    package func markSaved() throws(ConfigurationError) { try SettingsFile.remove(unsavedPath) }
+
+    /// Starts and resumes all nodes, because any of them may have the latest blocks.
+    ///
+    /// - Throws: After it has tried all of them.
+    package func wakeNodes(executable: String) async throws(TestnetError) {
+        guard try folder.holdsNetwork() else { throw .noNetwork(directory: folder.path) }
+        let lock: FolderLock = try await FolderLock.waiting(for: folder, within: Self.lockTimeout)
+        defer { _ = lock }
+        let network: LocalNetwork = try .init(folder)
+        var failure: TestnetError?
+        for node in network.record.nodes where !network.isLost(node) {
+            do throws(TestnetError) {
+                if network.process(node).state == .paused { try await network.process(node).setPaused(false) }
+                _ = try await network.startLocked(node, executable: executable) { _ in }
+            } catch { failure = failure ?? error }
+        }
+        if let failure { throw failure }
     }
 }

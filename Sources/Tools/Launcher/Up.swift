@@ -31,6 +31,8 @@ public struct Up: Sendable {
         package var options: SettingValues = .init()
         /// Whether an existing network gets further nodes if more validators or rangers are asked for.
         package var addsNodes: Bool = false
+        /// Whether the nodes are to run in a cluster, whose other pods can reach them.
+        package var isForCluster: Bool = false
 
         public init() {}
 
@@ -160,7 +162,7 @@ public struct Up: Sendable {
                     "cannot start the nodes",
                     reason: "the manifest assigns them to separate hosts; see `prepare --help`")
             }
-            _ = try Provision.mnemonic(of: wishes.merged)
+            _ = try Provision.mnemonic(of: folder.decidingAccess(wishes).merged)
             try Provision.checkFees(of: wishes.merged)
             try Provision.checkEmulation(of: wishes.merged)
             try Provision.checkShards(of: wishes.merged)
@@ -172,6 +174,7 @@ public struct Up: Sendable {
         defer { _ = lock }
         // Asked again: another launcher may have made it before the lock was ours.
         let isThere = try folder.holdsNetwork()
+        try folder.ignoreInGit()
         if isThere { try await takeOver(wishes, report) }
         if isThere, let fork = wishes.merged.fork { try await LocalNetwork(folder).requireOrigin(at: fork) }
         let (network, prefix): (LocalNetwork, BlockPrefix?) =
@@ -214,9 +217,10 @@ public struct Up: Sendable {
         try folder.make()
         let lock = try FolderLock(folder)
         defer { _ = lock }
+        try folder.ignoreInGit()
         if try folder.holdsNetwork() { return try LocalNetwork(folder).changed(to: wishes, report) }
         try folder.removeRemains()
-        return try create(wishes.merged, report)
+        return try create(folder.decidingAccess(wishes).merged, report)
     }
 
     /// Sees to it that a new network can have its ports, before anything of it is written.
@@ -235,7 +239,7 @@ public struct Up: Sendable {
     ) {
         // A fork that was pinned before may have its cache in this directory, and a state file its archive.
         if wishes.merged.pinned == nil, wishes.merged.continuation.start.stateFile == nil { try folder.removeRemains() }
-        let manifest: TestnetManifest = try await OriginPinning.pin(wishes.merged, in: folder)
+        let manifest: TestnetManifest = try await OriginPinning.pin(folder.decidingAccess(wishes).merged, in: folder)
         for line in manifest.pinned.map({ $0.notes + $0.warnings.map { "Warning: \($0)" } }) ?? [] { report(line) }
         return (try create(manifest, report), manifest.pinned?.prefix)
     }

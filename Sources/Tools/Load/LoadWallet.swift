@@ -45,7 +45,7 @@ struct LoadWallet {
     /// The next `count` keys of the wallet of which nothing waits behind a gap: such a leftover of an earlier load would
     /// take the place of a new transaction. Pools are finite, so there are that many.
     private func unhinderedKeys(_ count: Int, from first: UInt32) async throws(TestnetError) -> [AccountKey] {
-        let wallet = HDWallet(mnemonic: network.record.mnemonic)
+        let wallet = HDWallet(network.record.mnemonic)
         let isAnyQueued = try await onChain { () throws(ChainError) in
             try await chain.request(EthAPI.poolStatus()).queued > 0
         }

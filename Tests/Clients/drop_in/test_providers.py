@@ -368,17 +368,6 @@ class Providers(unittest.TestCase):
         with mock.patch.dict(os.environ, HTTPS_PROXY=proxy.url):
             self.assertIn("certificate", self.complaint("https://origin.invalid"))
 
-    def test_an_unsupported_proxy_is_ignored_with_a_warning(self):
-        # 127.1 resolves to 127.0.0.1, but is not among the spellings that are exempt from proxies.
-        url, proxy = self.provider().url.replace("127.0.0.1", "127.1"), self.provider()
-        for variable, scheme in (("HTTP_PROXY", "socks5"), ("http_proxy", "https"), ("ALL_PROXY", "socks5")):
-            with mock.patch.dict(os.environ, {variable: f"{scheme}://me:{SECRET}@127.0.0.1:{proxy.server_port}"}):
-                self.assertEqual([slot_of(rpc, 5) for rpc in (self.fork(url), self.gateway(url))], [15, 15])
-                self.assertEqual(self.complaint(f"{url}@99").count(f"Warning: {variable} is ignored"), 1)
-                with mock.patch.dict(os.environ, NO_PROXY="*"):
-                    self.assertNotIn(variable, self.complaint(f"{url}@99"))
-        self.assertEqual(proxy.seen, [])
-
     def test_an_alias_comes_from_foundry_toml(self):
         folder = temporary_folder(self.addCleanup)
         (folder / "foundry.toml").write_text('[rpc_endpoints]\nmainnet = "${ORIGIN_URL}"\n')

@@ -9,7 +9,7 @@ import unittest
 import zipfile
 
 from support.client import Client, mined, wait_until
-from support.constants import STRANGER
+from support.constants import MNEMONIC, STRANGER
 from support.network import Network
 
 OLD_TOKEN, TOKEN = "the-token-that-has-leaked", "the-token-that-replaces-it"
@@ -42,7 +42,7 @@ class WithNetwork(unittest.TestCase):
 
 class Access(WithNetwork):
     def test_a_restore_keeps_the_access_settings_and_names_the_others(self):
-        network = self.start(rpcOrigins=["*"], rpcHostNames=["*"], logLevel="debug")
+        network = self.start(rpcOrigins=["*"], rpcHostNames=["*"], logLevel="debug", mnemonic=MNEMONIC)
         network.run("snapshot", "save", "open")
         self.change(rpcToken=TOKEN, rpcOrigins=None, rpcHostNames=["node.test"], unlockAccounts=False, logLevel="info")
         self.assertEqual(network.json("snapshot", "restore", "open")["changedSettings"], ["logLevel"])
@@ -63,10 +63,11 @@ class Access(WithNetwork):
         live = [path for path in network.folder.rglob("*.json") if "snapshots" not in path.parts]
         self.assertEqual([path for path in live if OLD_TOKEN in path.read_text()], [])
 
-    def test_up_warns_only_when_it_removes_the_token(self):
-        self.start(rpcToken=OLD_TOKEN)
-        self.assertNotIn("Warning", self.change(rpcToken=TOKEN))
-        self.assertRegex(self.change(rpcToken=None), "Warning: .*rpcToken")
+    def test_only_false_removes_the_token(self):
+        network = self.start(rpcToken=OLD_TOKEN)
+        for setting, accepted in ((TOKEN, [TOKEN]), (None, [TOKEN]), (False, [None, OLD_TOKEN, TOKEN])):
+            self.change(rpcToken=setting)
+            self.assertEqual(accepted_tokens(network.url), accepted, setting)
 
     def test_a_snapshot_from_a_zip_file_gets_private_keys_and_writable_databases(self):
         network = self.start()
@@ -137,7 +138,7 @@ class Directories(WithNetwork):
     """The first tests leave a directory as version 0.3.0 did when it was interrupted."""
 
     def setUp(self):
-        self.folder = self.start(like="anvil", validators=2, rpcToken=TOKEN).folder
+        self.folder = self.start(like="anvil", validators=2, rpcToken=TOKEN, mnemonic=MNEMONIC).folder
         mined(self.rpc, self.rpc.pay())
         self.network.run("snapshot", "save", "kept")
         self.network.run("down")
@@ -219,7 +220,7 @@ class Directories(WithNetwork):
     def test_up_finishes_an_interrupted_reset(self):
         (self.folder / "network.json").rename(self.folder / ".deleting")
         self.network.run("up", "--validators", 1, "--rangers", 0, "--base-port", 0)
-        self.assertEqual([name for name in ("snapshots", "cn2", ".deleting") if (self.folder / name).exists()], [])
+        self.assertEqual([name for name in ("snapshots", "cn2", ".deleting") if (self.folder / name).exists()], ["snapshots"])
 
     def test_a_load_and_a_restore_follow_a_data_directory_that_was_moved(self):
         moved = (self.folder / "cn2/data").rename(self.network.directory / "elsewhere")

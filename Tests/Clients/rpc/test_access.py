@@ -208,13 +208,13 @@ class Token(Transports):
 
 
 class Hardened(Transports):
-    def test_only_a_node_without_both_settings_refuses_control(self):
+    def test_a_node_with_development_off_refuses_control(self):
         network = self.enterContext(Network(council=1, rangers=1, unlockAccounts=False))
         url, mint = network.nodes["rn1"].url, call("anvil_setBalance", STRANGER, "0x1")
         self.assertIsNone(code(self.http(url)(mint)))
-        restart_with(network, "rn1", allowFaultInjection=False)
+        restart_with(network, "rn1", allowFaultInjection=False, development=True)
         self.assertIsNone(code(self.http(url)(mint)))
-        restart_with(network, "rn1", remove=["allowFaultInjection"])
+        restart_with(network, "rn1", remove=["development"])
         names = [name for name in self.methods(network.url) if is_protected(name)]
         for send in (self.http(url), self.websocket(url, BEARER), self.relay(url, "cn1")):
             self.assert_refuses(send, names, names, UNKNOWN_METHOD)
@@ -223,7 +223,7 @@ class Hardened(Transports):
     def test_the_relay_grants_nothing_that_its_node_lacks(self):
         network = self.enterContext(Network(council=1, rangers=1))
         url, mint = network.nodes["rn1"].url, call("anvil_setBalance", STRANGER, "0x1")
-        restart_with(network, "rn1", allowFaultInjection=False)
+        restart_with(network, "rn1", allowFaultInjection=False, development=True)
         self.assertIsNone(code(self.http(url)(mint)))
         self.assertEqual(code(self.relay(url, "cn1")(call("testnet_callOff"))), UNKNOWN_METHOD)
         restart_with(network, "cn1", rpcToken=TOKEN)

@@ -46,7 +46,7 @@ class Network:
         return self
 
     def __exit__(self, *_):
-        self.exit_code("reset", "--force")
+        self.exit_code("reset", "--force", "--snapshots")
         self.scratch.cleanup()
 
     def prepare_directory(self):

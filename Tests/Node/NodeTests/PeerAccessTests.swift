@@ -12,7 +12,7 @@ import Testing
 /// What a node with an `rpcToken` accepts from its peers.
 @Suite struct PeerAccessTests {
     private static let token = "the-token-of-this-network"
-    private let key = TokenKey(token: token, genesis: .zero)
+    private let key = TokenKey(token: Secret(token), genesis: .zero)
     private let gift = Override(id: 5, .addedBalance(.zero, 1))
     private var gossip: PoolGossipTests
     private var node: Node<NodeLimitTests.AnySignature>
@@ -110,8 +110,8 @@ import Testing
     @Test mutating func `a proof counts only for its token, chain, sender and receiver`() {
         let (stranger, own, other) = (gossip.stranger.address, node.address, gossip.council.members[1].address)
         for wrong in [
-            TokenKey(token: Self.token + "2", genesis: .zero).proof(from: stranger, to: own),
-            TokenKey(token: Self.token, genesis: keccak256([1])).proof(from: stranger, to: own),
+            TokenKey(token: Secret(Self.token + "2"), genesis: .zero).proof(from: stranger, to: own),
+            TokenKey(token: Secret(Self.token), genesis: keccak256([1])).proof(from: stranger, to: own),
             key.proof(from: own, to: stranger), key.proof(from: other, to: own), key.proof(from: stranger, to: other),
         ] {
             hear(.tokenProof(wrong))

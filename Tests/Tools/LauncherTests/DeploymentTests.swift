@@ -145,9 +145,9 @@ struct `The files for a supervisor` {
         try prepare { $0.useContainers(in: folder) }
         let file: String = "\(temporary.path)/compose.yaml"
         try Deployment(folder).generate(file, for: .compose, image: nil, namespace: nil, isNew: true)
-        try Deployment.requireReplaceable(composeFile: file)
+        try Deployment(folder).requireReplaceable(file)
         try SettingsFile.write(Bytes("services: {}".utf8), to: file)
-        #expect(throws: TestnetError.self) { try Deployment.requireReplaceable(composeFile: file) }
+        #expect(throws: TestnetError.self) { try Deployment(folder).requireReplaceable(file) }
         try Deployment(folder).update()
         #expect(try PodFiles.text(of: file) == "services: {}")
     }

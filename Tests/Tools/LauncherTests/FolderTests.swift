@@ -64,7 +64,7 @@ struct `A network's folder` {
     func `says what was lost with a node's folder`() async throws {
         let place = NetworkFolder("\(folder.path)/net")
         _ = try await up(place.path)
-        try System.removeTree(place.directory(of: "cn1"))
+        try FileManager.default.removeItem(atPath: place.directory(of: "cn1"))
         let again = Up(place, executable: "/bin/false")
         let error = try await #require(throws: TestnetError.self) { try await again.run(.init()) { _ in } }
         #expect(error.description.contains("cn1 is missing, including the private key of cn1"))
@@ -89,7 +89,7 @@ struct `A network's folder` {
         func `ends its nodes also when it was deleted under them`(deleted: String) async throws {
             let (place, identity) = try running("\(folder.path)/net")
             try await started(identity)
-            try System.removeTree("\(folder.path)/\(deleted)")
+            try FileManager.default.removeItem(atPath: "\(folder.path)/\(deleted)")
             var lines: [String] = []
             try await place.reset { lines.append($0) }
             #expect(identity.state == .stopped, "\(lines)")
@@ -102,7 +102,7 @@ struct `A network's folder` {
         func `can be made anew at the same place, for nodes of a deleted one are ended`() async throws {
             let (place, identity) = try running("\(folder.path)/net")
             try await started(identity)
-            try System.removeTree(place.path)
+            try FileManager.default.removeItem(atPath: place.path)
             guard case .died = try await up(place.path) else {
                 Issue.record("no new network")
                 return

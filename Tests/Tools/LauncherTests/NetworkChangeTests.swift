@@ -151,7 +151,7 @@ struct `A network that exists` {
         try SettingsFile.write(Bytes(old.utf8), to: path)
         try FileManager.default.removeItem(atPath: folder.manifestPath)
         let words = try LocalNetwork(folder).record.mnemonic
-        #expect(try prepare("{\"accounts\": 3, \"mnemonic\": \"\(words)\"}").report == [])
+        #expect(try prepare("{\"accounts\": 3, \"mnemonic\": \"\(words.revealed)\"}").report == [])
         #expect(try prepare(nil).network.record.mnemonic == words)
     }
 

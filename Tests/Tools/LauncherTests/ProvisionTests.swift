@@ -27,7 +27,7 @@ struct `A new network` {
         for account in network.record.accounts {
             let balance = genesis.accounts.first { $0.address == account.address }?.balance
             #expect(balance?.description == "10000000000000000000000")
-            #expect(try AccountKey(account.secret).address == account.address)
+            #expect(try AccountKey(account.secret.revealed).address == account.address)
         }
     }
 
@@ -69,7 +69,7 @@ struct `A new network` {
         #expect(lines.contains("RPC_URL=http://127.0.0.1:8545"))
         #expect(lines.contains("CHAIN_ID=1337"))
         #expect(lines.contains("RN2_RPC_URL=http://127.0.0.1:8550"))
-        #expect(lines.contains("PRIVATE_KEY_0=\(network.record.accounts[0].secret.hex)"))
+        #expect(lines.contains("PRIVATE_KEY_0=\(network.record.accounts[0].secret.revealed.hex)"))
         let record = try JSONValue(parsing: Bytes(try folder.text("net/network.json").utf8), file: "network.json")
         #expect(record["firetower"]?.string == "testnet")
         #expect(record["nodes"]?.array?.count == 6)

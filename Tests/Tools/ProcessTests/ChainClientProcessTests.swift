@@ -17,7 +17,7 @@ extension Processes {
         private func connect(to network: TestNetwork) async throws -> (chain: ChainClient, key: AccountKey) {
             let chain = try await ChainClient([RPCAddress(network.record.nodes[0].rpc)])
             try await chain.discoverNodes()
-            return (chain, try AccountKey(network.record.accounts[0].secret))
+            return (chain, try AccountKey(network.record.accounts[0].secret.revealed))
         }
 
         @Test func `a payment arrives exactly once when the node in use is partitioned, paused or killed`() async throws

@@ -71,7 +71,7 @@ extension Processes {
         private func sum(_ child: TestNetwork, below parent: TestNetwork) async throws -> UInt256 {
             var sum: UInt256 = 0
             let settings = try NodeConfiguration(file: child.folder.configPath(of: "rn1"))
-            let relay = try AccountKey(#require(settings.relayKey)).address
+            let relay = try AccountKey(#require(settings.relayKey).revealed).address
             for account in child.record.accounts.map(\.address) + [relay] {
                 sum = sum + (try await balance(child, account))
             }
@@ -84,7 +84,7 @@ extension Processes {
         private func send(_ amount: UInt256, of index: Int, from network: TestNetwork, to other: TestNetwork)
             async throws
         {
-            let key = try AccountKey(network.record.accounts[index].secret)
+            let key = try AccountKey(network.record.accounts[index].secret.revealed)
             try await network.network.chainClient()
                 .send(.transfer(amount, to: key.address, on: other.record.chainID), from: key)
         }
@@ -157,7 +157,7 @@ extension Processes {
                 let ranger = try child.node("rn1")
                 _ = try await Links(child.network).partition([["cn1", "cn2", "cn3", "cn4"], ["rn1"]])
                 let before = try await child.head(of: ranger)
-                let key = try AccountKey(parent.record.accounts[0].secret)
+                let key = try AccountKey(parent.record.accounts[0].secret.revealed)
                 let chains = try await ChainLineage(
                     ancestors: [parent.network.chainClient()],
                     child: ChainClient([RPCAddress(child.record.nodes[0].rpc)]))
@@ -192,7 +192,7 @@ extension Processes {
         func `gets messages while the parent's node in its configuration is partitioned off`() async throws {
             try await family(council: 1) { chains in
                 let (parent, child) = (chains[0], chains[1])
-                let key = try AccountKey(parent.record.accounts[5].secret)
+                let key = try AccountKey(parent.record.accounts[5].secret.revealed)
                 try await wait(for: 1_000 * Self.klay, of: key.address, on: child)
                 _ = try await Links(parent.network).partition([["cn1"], ["cn2", "cn3", "cn4"]])
                 try await ChainClient([RPCAddress(parent.node("cn2").rpc)])
@@ -284,7 +284,7 @@ extension Processes {
                     try await client.registration(of: child.record.chainID)?.isFrozen == true
                 }
                 let before = try await balance(parent, accounts[9])
-                let payer = try AccountKey(parent.record.accounts[0].secret)
+                let payer = try AccountKey(parent.record.accounts[0].secret.revealed)
                 let exit = try await ForcedExit(parent: client, child: ChainClient([RPCAddress(child.node("rn1").rpc)]))
                 // Where the last good block is older than the letter that brought it, that comes back.
                 #expect(try await !exit.withdraw([accounts[9]], paidBy: payer).lines.isEmpty)

@@ -152,7 +152,7 @@ extension Processes {
         private func vote(
             _ signature: String, _ values: [ABIValue], nonce: UInt64, in network: TestNetwork
         ) async throws {
-            let wallet = HDWallet(mnemonic: network.record.mnemonic)
+            let wallet = HDWallet(network.record.mnemonic)
             for member in 0..<3 as Range<UInt32> {
                 let content = Transaction.Content(
                     chainID: network.record.chainID, nonce: nonce, maxPriorityFeePerGas: 1,

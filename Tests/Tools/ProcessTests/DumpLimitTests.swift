@@ -33,9 +33,8 @@ import Testing
         #expect(try versions() == [4, 5])
         for index in 2...limit { try await files[index].save([UInt8(index + 4)], isAsStarted: false) }
         #expect(try versions() == Array(4...UInt8(limit + 4)))
-        try await files[limit + 1].save([255], isAsStarted: false)
-        #expect(try versions().count == limit + 1)
-        #expect(try versions().suffix(2) == [UInt8(limit + 4), 255])
+        await #expect(throws: (any Error).self) { try await files[limit + 1].save([255], isAsStarted: false) }
+        #expect(try versions() == Array(4...UInt8(limit + 4)))
     }
 
     @Test func executedBlocksStayWithinTheirBytes() {

@@ -1,4 +1,5 @@
 import Chain
+import Commands
 import Configuration
 import Crypto
 import JSON
@@ -113,7 +114,9 @@ extension Processes {
                         Task { await insist(wallet, account: account, from: first, through: home, until: end) }
                     }
                     try await network.advance(1)
-                    _ = try await network.network.resync(home, executable: network.executable) { _ in }
+                    _ = try await network.network.resync(
+                        home, after: ChainCopies.requireCopy, executable: network.executable
+                    ) { _ in }
                     let accepted = try await senders.asyncMap { await $0.value }
                     try await until("\(accepted) transactions are in blocks", within: TestNetwork.blockDeadline) {
                         zip(try await counts(), accepted).allSatisfy { $0 >= $1 }

@@ -27,7 +27,7 @@ extension Processes {
         @Test
         func `hinders no load by what it has left behind a gap`() async throws {
             try await TestNetwork.run(council: 1, rangers: 0) { network in
-                let sender = try HDWallet(mnemonic: network.record.mnemonic).account(Provision.loadAccountsFrom)
+                let sender = try HDWallet(network.record.mnemonic).account(Provision.loadAccountsFrom)
                 _ = try await network.network.fund(sender.address, with: UInt256(1) << 64)
                 let leftover = Transaction.signed(
                     Transaction.Content(

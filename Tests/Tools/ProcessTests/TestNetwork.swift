@@ -1,7 +1,9 @@
 import Chain
 import ChainClient
+import Commands
 import Configuration
 import Crypto
+import DropInCommands
 import FaultCatalog
 import Fixtures
 import Foundation
@@ -54,6 +56,7 @@ struct TestNetwork: Sendable {
         _ place: NetworkFolder, _ manifest: TestnetManifest?, council: Int, rangers: Int, blockTime: Duration?
     ) async throws -> TestNetwork {
         let executable = try NodeProgram.path()
+        FeatureEntries.install([Feature.dropIn(forks: nil).files])
         var wishes = Up.Wishes()
         wishes.manifest = manifest
         if blockTime == nil {

@@ -13,7 +13,7 @@ struct TestAccounts {
 
     init(_ network: TestNetwork) throws {
         self.network = network
-        let wallet = HDWallet(mnemonic: network.record.mnemonic)
+        let wallet = HDWallet(network.record.mnemonic)
         keys = try network.record.accounts.indices.map { try wallet.account(UInt32($0)) }
     }
 

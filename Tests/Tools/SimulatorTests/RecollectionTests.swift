@@ -117,6 +117,19 @@ import Testing
         #expect(member.restored == [[]])
     }
 
+    @Test(arguments: [0, 3] as [Height])
+    func `a resynced validator does not vote below the height that the chain had`(target: Height) {
+        var memory = NodeMemory(tail: ChainHead(Loner.genesis.block(), certificate: nil), lacksVotes: true)
+        memory.resyncTarget = target
+        var member = Loner(0, memory: memory)
+        for other in 1..<Loner.council {
+            member.meet(other)
+            member.hear(.peers([]), from: other)
+        }
+        member.wait(.seconds(40), for: .maintenance)
+        #expect(member.restored == (target == 0 ? [[]] : []))
+    }
+
     /// A whole council was deleted: what it has sealed, a ranger still knows.
     @Test func `whoever has lost everything says nothing as long as there are blocks to fetch`() {
         var member = Loner(

@@ -26,6 +26,14 @@ enum AnswerRules {
         advice: "a missing number is not zero: declare it as `required` in the document's FieldTable",
         exemptModules: ["GatewayService"], acceptsReason: false)
 
+    /// The exempt modules rename and delete only the files of their own databases, and their temporary files.
+    static let deletions = Rule(
+        phrases: ["removeItem(", "unlink(", "rmdir(", "replaceItem", "options: .atomic"],
+        advice: "delete through a ListedEntry or SettingsFile.remove, and write a user's path through UserFile",
+        exemptModules: ["Platform", "Storage"], acceptsReason: false)
+    /// The files that implement those.
+    static let deletingFiles = ["ListedEntry.swift", "SettingsFile.swift", "Launcher/System.swift"]
+
     /// Consecutive lines share one reason.
     static func violations(of rule: Rule, in file: SourceFile) -> [Violation] {
         guard !rule.exemptModules.contains(file.module), rule.phrases.contains(where: file.source.contains) else {

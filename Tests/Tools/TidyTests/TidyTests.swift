@@ -74,6 +74,16 @@ struct `The repository` {
     }
 
     @Test
+    func `only listed files are deleted`() throws {
+        let files = try Self.files(in: "Sources").filter {
+            !AnswerRules.deletingFiles.contains(where: $0.path.hasSuffix)
+        }
+        expectNone(files.flatMap { AnswerRules.violations(of: AnswerRules.deletions, in: $0) })
+        let sample = SourceFile(path: "Sources/Tools/Load/A.swift", source: "try files.removeItem(atPath: path)")
+        #expect(AnswerRules.violations(of: AnswerRules.deletions, in: sample).count == 1)
+    }
+
+    @Test
     func `requests are typed`() throws {
         expectNone(try Self.files(in: "Sources").flatMap(AnswerRules.callsByName))
         #expect(

@@ -42,6 +42,8 @@ extension Feature {
             let contracts: ChannelContracts = try ChannelParties.contracts(ShippedFile.compiled)
             return { await Simulation.runChannels(seed: $0, contracts: contracts, keepsTrace: $1) }
         }
+        feature.files = .init(
+            services: NetworkFolder.service("channel-*", with: ListedEntry.database("channels.sqlite")))
         return feature
     }
 }

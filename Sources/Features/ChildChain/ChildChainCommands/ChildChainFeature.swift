@@ -67,6 +67,7 @@ extension Feature {
             let contracts: SimulatedContracts = try SimulatedContracts(compiled: ShippedFile.compiled)
             return { await Simulation.runCombined(seed: $0, contracts: contracts, keepsTrace: $1) }
         }
+        feature.files = .init(data: ListedEntry.files("parent-nodes.txt"))
         return feature
     }
 }

@@ -56,7 +56,7 @@ struct Farewell {
         (self.network, self.parent, self.isParentDeleted) = (network, parent, isParentDeleted)
         node = network.reachableNodes.last ?? network.record.nodes[0]
         child = ChainClient([RPCAddress(node.rpc)], chainID: network.record.chainID)
-        let wallet = HDWallet(mnemonic: network.record.mnemonic)
+        let wallet = HDWallet(network.record.mnemonic)
         // Who makes blocks has tips.
         let others =
             (0..<UInt32(network.record.nodes.count)).map { Provision.rewardAccountsFrom + $0 }

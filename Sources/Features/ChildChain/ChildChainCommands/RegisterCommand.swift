@@ -44,13 +44,14 @@ struct RegisterCommand: ResultCommand {
     func result() async throws -> JSONValue {
         let (chain, account) = (try GenesisFile(file: genesis).genesis, try NodeKeyFile.readAccount(key))
         let data = RegistryCall.register(chain, window: window, rangers: try rangers.map(Address.init(argument:)))
-        let client = try await ChainClient.forCommand(at: [RPCAddress(option: "parent", parent)])
+        let address: RPCAddress = try .init(option: "parent", parent)
+        let client = try await ChainClient.forCommand(at: [address])
         if !rangers.isEmpty, try await !client.genesis().rules.hasTreeRules {
             throw ChainError.failed(
                 "cannot register rangers", reason: "the parent chain was created without the chainTree amendment")
         }
         try await client.send(.registry(data, value: bond.peb), from: account)
-        say("registered chain \(chain.rules.chainID) as a child chain of the chain at \(parent)")
+        say("registered chain \(chain.rules.chainID) as a child chain of the chain at \(address)")
         return ["chainId": .integer(chain.rules.chainID), "parentChainId": .integer(client.chainID)]
     }
 }

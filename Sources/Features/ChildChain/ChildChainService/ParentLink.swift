@@ -83,7 +83,7 @@ package final class ParentLink: Sendable {
             spacing: node.chain.rules.shard != nil
                 ? shardSpacing : node.settings.relayKey == nil ? Self.interval : Relayer.stepSpacing)
         knownNodes = ParentNodeFile(in: node.settings.dataDirectory, configured: configured)
-        relayKey = try node.settings.relayKey.map { try AccountKey($0) }
+        relayKey = try node.settings.relayKey.map { try AccountKey($0.revealed) }
         monitor = Mutex(
             LinkMonitor(
                 chainID: chain.chainID, parentID: node.chain.rules.parent?.parentID ?? 0,

@@ -45,6 +45,7 @@ extension Feature {
             let code: Bytes = try ShippedTaskMarket().creationCode
             return { await Simulation.runCourt(seed: $0, marketCode: code, keepsTrace: $1) }
         }
+        feature.files = .init(network: ListedEntry.files("court.log"), data: ListedEntry.files("false-claims"))
         return feature
     }
 }

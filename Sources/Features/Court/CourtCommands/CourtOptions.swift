@@ -7,6 +7,7 @@ import Configuration
 import CourtAgents
 import CourtContracts
 import Crypto
+import JSON
 import Launcher
 import Primitives
 import Wasm
@@ -45,7 +46,7 @@ struct CourtPlaceOptions: ParsableArguments {
     /// A command line for the same chain.
     func command(_ arguments: String) -> String {
         guard let url = rpc.first else { return Invocation.testnet(arguments, in: folder.folder.path) }
-        return Invocation.alone("\(arguments) --rpc-url \(url)")
+        return Invocation.alone("\(arguments) --rpc-url \(url.withoutURLSecrets ?? url)")
     }
 
     /// - Throws: If no node responds, the chain has sealed an invalid block, or it has no court.
@@ -95,7 +96,7 @@ struct CourtAccountOptions: ParsableArguments {
 
     /// The source of the development accounts.
     func wallet() throws -> HDWallet {
-        HDWallet(mnemonic: place.rpc.isEmpty ? try place.folder.network().record.mnemonic : RemoteNetwork.mnemonic)
+        HDWallet(place.rpc.isEmpty ? try place.folder.network().record.mnemonic : RemoteNetwork.mnemonic)
     }
 
     func market() async throws -> MarketClient { try MarketClient(await place.client(), payer: payer(.giver)) }

@@ -48,7 +48,7 @@ struct TruebitDemo: Sendable {
         wishes.manifest = TestnetManifest()
         wishes.manifest?.rangersChallenge = .never
         let (network, _) = try await Up(folder, executable: executable).run(wishes) { _ in }
-        let giver = try Provision.account(0, of: HDWallet(mnemonic: network.record.mnemonic))
+        let giver = try Provision.account(0, of: HDWallet(network.record.mnemonic))
         market = try MarketClient(network.chainClient(), payer: giver)
         (self.network, self.executable, self.narrator) = (network, executable, narrator)
     }

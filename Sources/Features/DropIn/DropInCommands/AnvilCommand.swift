@@ -20,6 +20,7 @@ struct AnvilCommand: AsyncParsableCommand {
         commandName: name, abstract: "Run a temporary network in the foreground, with anvil's options.",
         discussion: """
             The nodes are stopped and their directory is deleted when this process ends, even if it is killed. \
+            With a state file, the directory is kept until the last save has succeeded. \
             A link to this program with the name anvil runs this command, so test frameworks start it in anvil's place.
             """,
         version: "anvil (Firetower \(RootCommand.fullVersion))")
@@ -47,12 +48,22 @@ struct AnvilCommand: AsyncParsableCommand {
         loading?.report("building a genesis of \((plan.state?.dump.accounts.count ?? 0).counted("account"))")
         options.genesis.warnOfHardfork()
         let signals = StopSignals()
-        if writer != nil { StopSignals.includeHangUp() }
+        if let writer {
+            StopSignals.includeHangUp()
+            for folder in TemporaryNetwork.unsaved(for: writer.file.path, purpose: Self.name) {
+                warn("an earlier run has ended without saving to \(writer.file.path). \(Self.advice(about: folder))")
+            }
+        }
         let temporary = try await TemporaryNetwork(executable: executable)
         var failure: (any Error)?
         do {
             let (network, initial): (LocalNetwork, ChainProgress) = try await interruptible { [plan] in
-                try await start(plan, in: temporary, executable: executable) { loading?.report($0) }
+                let started: StartedChain = try await start(plan, in: temporary, executable: executable) {
+                    loading?.report($0)
+                }
+                if let writer { try temporary.markUnsaved(for: writer.file.path) }
+                if !quiet { say(started.banner) }
+                return (started.network, started.initial)
             }
             plan = AnvilPlan()
             let periodic: Task<Void, Never> = Task { await writer?.writePeriodically(from: network, since: initial) }
@@ -65,13 +76,25 @@ struct AnvilCommand: AsyncParsableCommand {
             progress?.cancel()
             periodic.cancel()
             await periodic.value
-            try await writer?.write(from: LocalNetwork(network.folder), since: initial, showsProgress: !quiet)
+            try await writer?.writeLast(from: temporary, since: initial, executable: executable, showsProgress: !quiet)
         } catch {
             failure = error
         }
-        try await temporary.remove()
-        if failure == nil, let path = options.ipc { System.removeFile(path) }
-        if let failure { throw failure }
+        let kept: [String] = try await temporary.remove()
+        if !kept.isEmpty { warn("\(temporary.folder.path) still has \(kept.joined(separator: ", "))") }
+        if failure == nil, let path = options.ipc.map({ System.absolute($0) }), UserFile(path).isSocket {
+            System.removeFile(path)
+        }
+        guard let failure else { return }
+        guard temporary.isUnsaved else { throw failure }
+        throw TestnetError.operation(failure.readableDescription, reason: Self.advice(about: temporary.folder))
+    }
+
+    private typealias StartedChain = (network: LocalNetwork, initial: ChainProgress, banner: String)
+
+    private static func advice(about kept: NetworkFolder) -> String {
+        "The chain is kept in \(kept.path). To get its state, run `\(Invocation.testnet("up", in: kept.path))` and call "
+            + "anvil_dumpState. To delete it: \(Invocation.testnet("reset", in: kept.path))"
     }
 
     /// Clients can use a port before the step that opens it has ended. Interrupting it would lose their transactions.
@@ -85,7 +108,7 @@ struct AnvilCommand: AsyncParsableCommand {
         _ plan: AnvilPlan, in temporary: TemporaryNetwork, executable: String,
         report: @escaping @Sendable (String) -> Void
     ) async throws
-        -> (LocalNetwork, ChainProgress)
+        -> StartedChain
     {
         var (manifest, late): (TestnetManifest, [String]) = (
             try await plan.continuedManifest(in: temporary), options.hosts
@@ -115,10 +138,10 @@ struct AnvilCommand: AsyncParsableCommand {
             }
         }
         if let path = options.configOut {
-            try SettingsFile.write(try configuration(of: network, manifest).json(pretty: true), to: path, mode: 0o600)
+            if !network.record.mnemonic.isPublic { try GitIgnore.add(UserFile(path)) }
+            try UserFile(path).write(try configuration(of: network, manifest).json(pretty: true), isPrivate: true)
         }
-        if !quiet { say(try banner(of: network, port: port, fork: manifest.pinned)) }
-        return (network, initial)
+        return (network, initial, quiet ? "" : try banner(of: network, port: port, fork: manifest.pinned))
     }
 
     /// Prints a line for each interval in which the nodes of a fork have fetched something.
@@ -158,9 +181,9 @@ struct AnvilCommand: AsyncParsableCommand {
             .baseFeePerGas &+ (profile.suggestedTip ?? 0)
         return [
             "available_accounts": .texts(record.accounts.map(\.address.hex)),
-            "private_keys": .texts(record.accounts.map(\.secret.hex)),
+            "private_keys": .texts(record.accounts.map(\.secret.revealed.hex)),
             "wallet": [
-                "derivation_path": .string("\(record.wallet.path)/"), "mnemonic": .string(record.wallet.words),
+                "derivation_path": .string("\(record.wallet.path)/"), "mnemonic": .string(record.wallet.words.revealed),
             ],
             "base_fee": .string(genesis.baseFeePerGas.description), "gas_price": .string(price.description),
             "gas_limit": .string(String(genesis.gasLimit)),
@@ -178,9 +201,10 @@ struct AnvilCommand: AsyncParsableCommand {
         lines += section("Nodes", Reports.nodes(network))
         lines += ["To see their state: \(Invocation.testnet("status", in: network.folder.path))", ""]
         lines += section("Available Accounts", accounts.map { "(\($0)) \($1.address) (\($1.balance.formattedKLAY))" })
-        lines += section("Private Keys", accounts.map { "(\($0)) \($1.secret.hex)" })
+        lines += section("Private Keys", accounts.map { "(\($0)) \($1.secret.revealed.hex)" })
         lines += section(
-            "Wallet", ["Mnemonic:          \(record.wallet.words)", "Derivation path:   \(record.wallet.path)/"])
+            "Wallet",
+            ["Mnemonic:          \(record.wallet.words.revealed)", "Derivation path:   \(record.wallet.path)/"])
         if let fork { lines += section("Fork", ["Block number:   \(fork.origin.pin.number)"] + fork.notes) }
         lines += ["Chain ID: \(record.chainID)", ""]
         let genesis: Genesis = try network.genesis()

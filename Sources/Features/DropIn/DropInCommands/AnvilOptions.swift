@@ -223,9 +223,9 @@ struct AnvilOptions: ParsableArguments {
         }
         if let timeout { manifest.fork?.timeout = .milliseconds(timeout) }
         manifest.apply(try genesis.values())
-        if let mnemonicRandom { manifest.mnemonic = Mnemonic(randomWords: mnemonicRandom).text }
-        if let mnemonicSeedUnsafe { manifest.mnemonic = Mnemonic(unsafeSeed: mnemonicSeedUnsafe).text }
-        manifest.mnemonic = try walletPath().wallet(of: manifest.mnemonic)
+        if let mnemonicRandom { manifest.mnemonic = Secret(Mnemonic(randomWords: mnemonicRandom).text) }
+        if let mnemonicSeedUnsafe { manifest.mnemonic = Secret(Mnemonic(unsafeSeed: mnemonicSeedUnsafe).text) }
+        manifest.mnemonic = Secret(try walletPath().wallet(of: manifest.mnemonic.revealed))
         if let baseFee { manifest.choose(\.baseFeePerGas, UInt256(baseFee)) }
         if disableBlockGasLimit {
             // Clients read the limit as a JavaScript number, or give a transaction all of it.

@@ -39,7 +39,8 @@ struct AnvilStateOptions: ParsableArguments {
 
     /// A directory stands for the state.json in it. A link stands for its target, which a dump must not replace.
     private static func file(_ path: String) -> String {
-        System.absolute(System.exists(path + "/.") ? path + "/state.json" : path)
+        let file: String = System.exists(path + "/.") ? path + "/state.json" : path
+        return UserFile(file).isSpecial ? file : System.absolute(file)
     }
 
     /// Nil unless there is a large file to load.
@@ -76,12 +77,14 @@ struct AnvilStateOptions: ParsableArguments {
     /// Nil if no dump is wanted. Throws now if a dump could not be written.
     func writer(recentBlocks: UInt64?) throws -> AnvilStateWriter? {
         guard let path = (dumpState ?? state).map(Self.file) else { return nil }
-        Self.removeDrafts(of: path)
-        let probe: String = "\(path)\(SettingsFile.draftInfix)\(ProcessInfo.processInfo.processIdentifier)"
-        do throws(ConfigurationError) { try SettingsFile.write([], to: probe) } catch {
-            throw TestnetError.operation("cannot write \(path)", reason: error.description)
+        if !UserFile(path).isSpecial {
+            Self.removeDrafts(of: path)
+            let probe: String = "\(path)\(SettingsFile.draftInfix)\(ProcessInfo.processInfo.processIdentifier)"
+            do throws(ConfigurationError) { try SettingsFile.write([], to: probe) } catch {
+                throw TestnetError.operation("cannot write \(path)", reason: error.description)
+            }
+            System.removeFile(probe)
         }
-        System.removeFile(probe)
         return AnvilStateWriter(
             file: SharedStateFile(path), interval: .seconds(stateInterval), withStates: preserveHistoricalStates,
             recentBlocks: recentBlocks)
@@ -142,7 +145,24 @@ struct AnvilStateWriter: Sendable {
         }
     }
 
-    func write(from network: LocalNetwork, since initial: ChainProgress, showsProgress: Bool = false) async throws {
+    /// The network's directory is kept unless this succeeds with the data of all nodes.
+    func writeLast(
+        from temporary: TemporaryNetwork, since initial: ChainProgress, executable: String, showsProgress: Bool
+    )
+        async throws
+    {
+        var failure: TestnetError?
+        do { try await temporary.wakeNodes(executable: executable) } catch { failure = error }
+        try await write(from: LocalNetwork(temporary.folder), since: initial, showsProgress: showsProgress)
+        if let failure {
+            throw TestnetError.operation("\(path) may lack the latest blocks", reason: failure.description)
+        }
+        try temporary.markSaved()
+    }
+
+    private func write(from network: LocalNetwork, since initial: ChainProgress, showsProgress: Bool = false)
+        async throws
+    {
         let shown: StateFileProgress? = showsProgress ? .init("Saving \(path)") : nil
         for attempt in 1...Self.attemptsMax {
             var isDumped: Bool = false

@@ -22,6 +22,8 @@ extension Feature {
                 try FileManager.default.copyItem(atPath: "\(folder.path)/\(name)", toPath: "\(snapshot)/\(name)")
             }
         }
+        let files: [ListedEntry] = ListedEntry.files("load-notes", "instance-id")
+        feature.files = .init(network: files, data: files)
         return feature
     }
 }

@@ -26,6 +26,7 @@ actor SharedStateFile {
 
     /// - Parameter isAsStarted: Whether the chain is as it was before its first client.
     func save(_ text: Bytes, isAsStarted: Bool) async throws {
+        guard !UserFile(path).isSpecial else { return try UserFile(path).write(text) }
         let mode: UInt16 = SettingsFile.mode(path) ?? 0o644
         guard text.count <= bytesMax else {
             try SettingsFile.write(text, to: path + ".oversized", mode: mode)
@@ -67,11 +68,10 @@ actor SharedStateFile {
     /// Gives the file a second name, and returns that. The file itself must never be missing.
     private func keepDisplaced(_ version: FileVersion) throws -> String {
         if let side = sideFile(with: version) { return side }
-        func time(_ file: String) -> Date { FileVersion(of: file)?.modified ?? .distantPast }
-        let side: String = sideFile(with: nil) ?? sideFiles.sorted { time($0) < time($1) }[0]
-        if System.exists(side) {
-            warn("\(path) has \(Self.displacedMax) displaced versions, so the oldest, \(side), is deleted")
-            System.removeFile(side)
+        guard let side = sideFile(with: nil) else {
+            throw TestnetError.operation(
+                "another process has changed it, and \(Self.displacedMax) displaced versions are kept already",
+                reason: "delete some of \(path).displaced-*")
         }
         do { try FileManager.default.linkItem(atPath: path, toPath: side) } catch {
             // Some file systems have no hard links.

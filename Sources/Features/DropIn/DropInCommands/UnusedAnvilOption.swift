@@ -37,7 +37,8 @@ struct UnusedAnvilOption {
             if word.count > 1, word.hasPrefix("-"), word.dropFirst().allSatisfy({ $0 == "v" }) { continue }
             let name: String = String(word.prefix { $0 != "=" })
             guard let option = all.first(where: { $0.names.contains(name) }) else {
-                throw ValidationError("\(word.hasPrefix("-") ? "Unknown option" : "Unexpected argument") '\(name)'")
+                throw ValidationError(
+                    word.hasPrefix("-") ? "Unknown option '\(name)'" : "Unexpected argument '\(word)'")
             }
             // This network is the default.
             if name == "-n" || name == "--network",

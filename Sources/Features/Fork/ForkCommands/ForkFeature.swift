@@ -38,6 +38,11 @@ extension Feature {
                 return ["fork: \(error.readableDescription)"]
             }
         }
+        let locks: [ListedEntry] = ListedEntry.directory(".fork-locks", NetworkFolder.numberedLocks)
+        let caches: [ListedEntry] = ListedEntry.directory(
+            "0x%", ListedEntry.database("#-0x%.sqlite") + ListedEntry.database("index.sqlite") + locks)
+        feature.files = .init(
+            network: ListedEntry.files("development-origins.txt") + ListedEntry.directory("origin-caches", caches))
         return feature
     }
 }

@@ -28,7 +28,8 @@ package func forkExtension(in node: NodeContext) -> NodeExtension {
     }
     result.methods = { context in
         [statusMethod(origin, node.chain.genesis)]
-            + (node.chain.rules.isForDevelopment ? [urlMethod(origin, node), fixedBlockMethod(context)] : [])
+            + (node.chain.rules.isForDevelopment && node.settings.servesCheatCodes
+                ? [urlMethod(origin, node), fixedBlockMethod(context)] : [])
     }
     return result
 }

@@ -44,7 +44,7 @@ struct ChaosRun: Sendable {
             outcome = .failure(error)
         }
         // A task of its own, because this one may be cancelled.
-        try await Task { try await network.remove() }.value
+        _ = try await Task { try await network.remove() }.value
         try Task.checkCancellation()
         return try outcome.get()
     }

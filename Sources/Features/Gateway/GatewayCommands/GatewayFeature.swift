@@ -1,5 +1,6 @@
 package import Commands
 import GatewayService
+import Launcher
 import NodeHost
 
 extension Feature {
@@ -11,6 +12,7 @@ extension Feature {
                 FeatureCommand(GatewayCommand.self, in: "Provider"), FeatureCommand(ChaosCommand.self, in: "Provider"),
             ])
         feature.addDashboardFiles()
+        feature.files = .init(network: ListedEntry.files("gateway.json"))
         return feature
     }
 }

@@ -70,7 +70,7 @@ struct RunningGatewayOptions: ParsableArguments {
         }
         var options = RPCClientOptions()
         options.timeout = Self.timeout
-        let token: String? = url == nil ? service.folder.folder.rpcToken : try RPCToken.fromEnvironment()
+        let token: Secret<String>? = url == nil ? service.folder.folder.rpcToken : try RPCToken.fromEnvironment()
         return try await RPCClient(RPCAddress(parsing: found).authorized(by: token), options).call(request)
     }
 }
@@ -96,7 +96,7 @@ struct EntryPointOptions: ParsableArguments {
 extension Gateway.Settings {
     /// - Parameter entry: The upstream to use in place of the network's nodes.
     init(for network: LocalNetwork, through entry: EntryPoint?, listen: Endpoint) throws {
-        let token: String? = network.folder.rpcToken
+        let token: Secret<String>? = network.folder.rpcToken
         var upstreams: [Upstream] = (network.record.rangers + network.record.council).map {
             Upstream(name: $0.name, address: RPCAddress($0.rpc).authorized(by: token), isPreferred: $0.role == .ranger)
         }

@@ -21,7 +21,7 @@ package actor Gateway {
         package var hostNames: [String] = []
         package var origins: [String] = []
         /// The `rpcToken` that it requires of its clients.
-        package var token: String?
+        package var token: Secret<String>?
         /// How often it looks for new blocks.
         package var pollInterval: Duration = .milliseconds(50)
         /// The directory of the network, if it has one.

@@ -39,6 +39,7 @@ extension Feature {
             let contract: PlasmaContract = try PlasmaParties.contract(ShippedFile.compiled)
             return { await Simulation.runPlasma(seed: $0, contract: contract, keepsTrace: $1) }
         }
+        feature.files = .init(services: NetworkFolder.service("plasma-*", with: ListedEntry.database("plasma.sqlite")))
         return feature
     }
 }

@@ -32,7 +32,9 @@ struct LoadSenders {
 
     init(_ options: LoadOptions, in network: ShardNetwork, onlyShard: UInt8?) async throws {
         let rules: ShardRules = network.rules
-        var (keys, seed): ([AccountKey], Hash32) = ([], keccak256(Bytes(("load " + network.root.record.mnemonic).utf8)))
+        var (keys, seed): ([AccountKey], Hash32) = (
+            [], keccak256(Bytes(("load " + network.root.record.mnemonic.revealed).utf8))
+        )
         // The accounts after the senders only receive, so that every shard has somebody to pay.
         let busiest: Int = options.zipfExponent == nil ? 0 : max(1, options.senders / Self.busiestShare)
         while keys.count < options.senders + Int(rules.count) {

@@ -47,7 +47,7 @@ struct ReserveCommittee {
 
     /// A shard pays no rewards. The reward accounts are those with which validators vote.
     private func council(of keys: [NodeKey]) throws -> Council {
-        let wallet = HDWallet(mnemonic: network.root.record.mnemonic)
+        let wallet = HDWallet(network.root.record.mnemonic)
         let sorted: [NodeKey] = keys.sorted { $0.publicKey.address < $1.publicKey.address }
         return try Council(
             zip(sorted, Provision.rewardAccountsFrom...).map {

@@ -28,7 +28,8 @@ package func shardExtension(in node: NodeContext) throws -> NodeExtension {
     guard node.settings.role == .ranger, let secret = node.settings.relayKey, let url = node.settings.parentNode else {
         return result
     }
-    let ranger = ShardRanger(node, shard: shard, key: try AccountKey(secret), root: try RPCAddress(parsing: url))
+    let ranger = ShardRanger(
+        node, shard: shard, key: try AccountKey(secret.revealed), root: try RPCAddress(parsing: url))
     result.agents = [{ await ranger.run() }]
     result.healthChecks = { _ in [ranger.healthCheck] }
     return result

@@ -1,6 +1,5 @@
 import Platform
 import Primitives
-import Synchronization
 
 /// The proxy that the environment names for a provider.
 struct HTTPProxy: Hashable, Sendable {
@@ -9,11 +8,8 @@ struct HTTPProxy: Hashable, Sendable {
     let authorization: String?
     let secrets: [String]
 
-    /// The variables about which this process has warned.
-    private static let ignored: Mutex<Set<String>> = .init([])
-
-    /// Nil for a direct connection. A proxy that is not supported also leads to one, with a warning.
-    init?(for server: RPCAddress, environment: [String: String]) {
+    /// Nil for a direct connection.
+    init?(for server: RPCAddress, environment: [String: String]) throws(RPCAddressError) {
         func variable(_ name: String) -> (name: String, value: String)? {
             [name, name.uppercased()].map { ($0, environment[$0] ?? "") }.first { !$0.1.isEmpty }
         }
@@ -21,20 +17,10 @@ struct HTTPProxy: Hashable, Sendable {
         guard !server.isLoopback, !exceptions.contains(where: { Self.covers(String($0), server.endpoint) }),
             let (name, url) = variable(server.isSecure ? "https_proxy" : "http_proxy") ?? variable("all_proxy")
         else { return nil }
-        guard name.lowercased() != "all_proxy", let address = try? RPCAddress(parsing: url), !address.isSecure else {
-            Self.warn(ignoring: name)
-            return nil
+        guard let address = try? RPCAddress(parsing: url), !address.isSecure else {
+            throw .unsupportedProxy(variable: name)
         }
         (endpoint, authorization, secrets) = (address.endpoint, address.headers.first?.value, address.secrets)
-    }
-
-    /// The value may contain a password, so only the name is shown.
-    private static func warn(ignoring variable: String) {
-        guard ignored.withLock({ $0.insert(variable).inserted }) else { return }
-        let text: String =
-            "Warning: \(variable) is ignored, and the provider is contacted directly. Only a proxy such as "
-            + "http://host:3128 in HTTP_PROXY or HTTPS_PROXY is supported.\n"
-        _ = Syscall.writeAll(Bytes(text.utf8), to: STDERR_FILENO)
     }
 
     /// Whether an entry of `NO_PROXY` applies: `*`, a domain, an IP address or a network, with an optional port.

@@ -132,10 +132,12 @@ public final class SettingTable: Sendable {
             )
         })
 
-    public let development: NetworkSetting<Bool?> = .init(
-        "development", .optional(.bool), default: nil, shownAs: "same as `allowFaultInjection`",
-        "Enables [cheat codes](../guides/cheat-codes.md), including impersonation",
-        fixed: { compare("cheat codes", $0.isForDevelopment, $1.rules.isForDevelopment) })
+    public let development: NodeSetting<Bool?> = .init(
+        "development", .optional(.bool), default: nil, shownAs: "same as `allowFaultInjection`", traits: [.rootOnly],
+        """
+        Nodes serve [cheat codes](../guides/cheat-codes.md), including impersonation. On a chain that was created without \
+        it, no cheat code is ever valid
+        """)
 
     public let codeBytesMax: NetworkSetting<Int?> = .init(
         "codeBytesMax", .optional(.codeSize), default: nil, shownAs: "`\(ChainRules.codeBytesUsual)`",
@@ -246,9 +248,9 @@ public final class SettingTable: Sendable {
         optionFormat: .text("an amount of KLAY", parse: { UInt256(typedKLAY: $0) }, write: { $0.formattedKLAY }),
         fixed: { ($1.hasRequestedBalances, "different balances in its development accounts") })
 
-    public let mnemonic: NetworkSetting<String> = .init(
-        "mnemonic", .string, default: "test test test test test test test test test test test junk",
-        shownAs: "`test … junk`", traits: [.inheritedByShards],
+    public let mnemonic: NetworkSetting<Secret<String>> = .init(
+        "mnemonic", JSONFormat<String>.string.secret, default: Access.publicMnemonic,
+        shownAs: "`test … junk`; random with a token; the parent's on a child chain", traits: [.inheritedByShards],
         "The BIP-39 mnemonic of the development accounts, 12 to 24 English words",
         option: .init("m", "mnemonic", value: "words", group: .genesis, help: "The BIP-39 mnemonic of the accounts."),
         fixed: { ($1.hasRequestedMnemonic, "accounts from a different mnemonic") })
@@ -281,7 +283,7 @@ public final class SettingTable: Sendable {
 
     public let rpcHost: NetworkSetting<String> = .init(
         "rpcHost", .string, default: "127.0.0.1", traits: [.inheritedByShards],
-        "Address on which JSON-RPC listens. Any other address exposes the nodes to everyone who can reach it")
+        "Address on which JSON-RPC listens. With an address beyond loopback, the network gets an `rpcToken`")
 
     public let rpcHostNames: NodeSetting<[String]> = .init(
         "rpcHostNames", .array(.trimmed, max: NodeConfiguration.rpcNamesMax), default: [],
@@ -291,9 +293,12 @@ public final class SettingTable: Sendable {
         "rpcOrigins", .array(.trimmed, max: NodeConfiguration.rpcNamesMax), default: [],
         "Web origins that may call the nodes (CORS), besides loopback origins; `*` allows any")
 
-    public let rpcToken: NodeSetting<String?> = .init(
-        "rpcToken", .optional(RPCToken.format), default: nil,
-        "A secret that clients must send to [control the network or have nodes sign](../guides/access.md)")
+    public let rpcToken: NodeSetting<Secret<String>?> = .init(
+        "rpcToken", RPCToken.settingFormat, default: nil, shownAs: "random if other machines can reach the nodes",
+        """
+        A secret that clients must send to [control the network or have nodes sign](../guides/access.md). In a manifest, \
+        `true` generates one, and only `false` omits or removes it
+        """)
 
     public let allowFaultInjection: NodeSetting<Bool> = .init(
         "allowFaultInjection", .bool, default: true, nodeDefault: false, traits: [.alwaysWritten],
@@ -407,7 +412,7 @@ public final class SettingTable: Sendable {
         })
 
     public let parentNode: NodeSetting<String?> = .init(
-        "parentNode", .optional(.string), default: nil, traits: [.rootOnly],
+        "parentNode", .optional(.string.concealed), default: nil, traits: [.rootOnly],
         "JSON-RPC URL of a node of the [parent chain](../features/child-chains.md)",
         option: .init(
             "parent", value: "url", help: "Create a child chain of the chain whose JSON-RPC endpoint is at this URL."))

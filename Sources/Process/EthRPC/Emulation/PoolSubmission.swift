@@ -20,6 +20,7 @@ struct PoolSubmission {
     }
 
     private func submit(_ sent: SentTransaction, _ sidecar: BlobSidecar?) async throws(RPCError) -> Hash32 {
+        if !context.cheatCodes.areServed { try ClientAccess.hardened.check(sent) }
         try await context.checkAdmission(of: sent, as: tool)
         if let sidecar { try await context.keep(sidecar, of: sent.transaction) }
         await coalescer?.prepare(context.node, expectingMore: hasSuccessors)

@@ -180,7 +180,9 @@ extension RPCContext {
         do throws(RPCError) {
             let offered: CheckedSubmission = try checkedSubmission(arguments.data(0))
             let sent: SentTransaction = offered.sent
-            if case .own(let chain) = profile.rules, chain.rules.isForDevelopment { try arguments.access.check(sent) }
+            if case .own(let chain) = profile.rules, chain.rules.isForDevelopment {
+                try (cheatCodes.areServed ? arguments.access : .hardened).check(sent)
+            }
             if origin != nil {
                 try readOrigin(for: sent.transaction.content, from: sent.sender, feePayer: sent.transaction.feePayer)
             }

@@ -6,6 +6,8 @@ public import ToolProfiles
 
 /// What a node's configuration says about cheat codes.
 public struct CheatCodeSettings: Sendable {
+    /// False for a node that refuses the cheat codes of its chain.
+    package var areServed: Bool = true
     /// The tool that the node behaves like.
     public var tool: ToolProfile = .geth
     /// The mining mode until a cheat code sets one. A block time counts as an interval.

@@ -2,7 +2,7 @@ import Crypto
 package import JSON
 import NIOHTTP1
 import Platform
-import Primitives
+package import Primitives
 
 /// Decides which clients of a server may control the network or have it sign (docs/guides/access.md).
 package struct AccessPolicy: Sendable {
@@ -10,10 +10,10 @@ package struct AccessPolicy: Sendable {
     /// The access of a client that presents no token.
     let anonymous: ClientAccess
 
-    /// - Parameter isHardened: Whether the server refuses all control even if it has no token.
-    package init(token: String? = nil, isHardened: Bool = false) {
-        tokenHash = token.map { keccak256(Bytes($0.utf8)) }
-        anonymous = token != nil ? .tokenMissing : isHardened ? .hardened : .full
+    /// - Parameter refusesControl: Whether the server refuses all control even if it has no token.
+    package init(token: Secret<String>? = nil, refusesControl: Bool = false) {
+        tokenHash = token.map { keccak256(Bytes($0.revealed.utf8)) }
+        anonymous = token != nil ? .tokenMissing : refusesControl ? .hardened : .full
     }
 
     func access(presenting token: Bytes) -> ClientAccess {
@@ -56,7 +56,8 @@ package enum ClientAccess: Sendable {
         case .hardened:
             throw RPCError(
                 code: RPCError.methodNotFound(action).code,
-                message: "\(action) is not available: this node is hardened, or its chain has no cheat codes"
+                message:
+                    "\(action) is not available: this node has \"development\" off, or its chain has no cheat codes"
             )
         }
         throw RPCError(code: Self.unauthorizedCode, message: "\(action) requires the network's rpcToken: \(problem)")

@@ -49,9 +49,10 @@ actor FollowRun {
         _ options: FollowOptions, _ log: Logger
     ) throws {
         self.folder = FollowedFolder(folder, ofChain: subject.network.chainID).path
-        guard !FollowedFolder(self.folder).isTaken else {
+        if let name = FollowedFolder(self.folder).obstacle {
             throw TestnetError.operation(
-                "cannot store the chain in \(self.folder)", reason: "it contains a network; choose another --dir")
+                "cannot store the chain in \(self.folder)",
+                reason: "it contains \(name.hasSuffix(".json") ? "a network" : name); choose another --dir")
         }
         self.log = log
         let path = FollowedFolder(self.folder).chainPath
@@ -228,8 +229,7 @@ actor FollowRun {
                 board.withdraw(line)
                 earlierCount -= 1
                 try SettingsFile.write(board.told.flatMap { $0 + [UInt8(ascii: "\n")] }, to: findings.path)
-                let bundle = bundlePath(at: height)
-                if FileManager.default.fileExists(atPath: bundle) { try FileManager.default.removeItem(atPath: bundle) }
+                try SettingsFile.remove(bundlePath(at: height))
                 log.warning("block \(height) is valid under this genesis and profile: the earlier finding is withdrawn")
             }
         } catch {

@@ -22,10 +22,12 @@ struct FollowedFolder {
     /// Whether it is one of `node follow`.
     var isThere: Bool { FileManager.default.fileExists(atPath: settingsPath) }
 
-    /// Whether something else lives there: a network, or one of its nodes.
-    var isTaken: Bool {
-        !isThere
-            && ["network.json", "config.json"].contains { FileManager.default.fileExists(atPath: "\(path)/\($0)") }
+    /// A file of a network or a node, or one of the user that an audit would replace.
+    var obstacle: String? {
+        guard !isThere else { return nil }
+        return System.names(in: path).first {
+            ["network.json", "config.json", "running", Self.findingsName].contains($0) || $0.hasSuffix(".bundle")
+        }
     }
 
     /// The content of follow.json.
@@ -66,7 +68,7 @@ struct FollowedFolder {
     }
 
     func markEnded() throws {
-        if System.exists(runningPath) { try FileManager.default.removeItem(atPath: runningPath) }
+        try SettingsFile.remove(runningPath)
     }
 
     private func hasDied() throws(ConfigurationError) -> Bool {

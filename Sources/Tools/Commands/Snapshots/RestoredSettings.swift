@@ -12,7 +12,7 @@ struct RestoredSettings {
     /// The keys that a manifest and a node's configuration have in common.
     private static let sharedKeys: [String] = [
         SettingTable.key(\.rpcToken), SettingTable.key(\.rpcHostNames), SettingTable.key(\.rpcOrigins),
-        SettingTable.key(\.allowFaultInjection), SettingTable.key(\.autoImpersonate),
+        SettingTable.key(\.allowFaultInjection), SettingTable.key(\.development), SettingTable.key(\.autoImpersonate),
     ]
     private static let manifestKeys: [String] =
         sharedKeys + [SettingTable.key(\.rpcHost), SettingTable.key(\.unlockAccounts)]
@@ -20,6 +20,10 @@ struct RestoredSettings {
 
     init(of restored: NetworkFolder, replacing current: NetworkFolder) {
         (self.restored, self.current) = (restored, current)
+    }
+
+    static func token(of network: NetworkFolder) -> Secret<String>? {
+        Configured.all(in: network).compactMap(\.settings.rpcToken).first
     }
 
     /// Edits the restored files of the chain and its descendants.
@@ -87,7 +91,7 @@ struct RestoredSettings {
     }
 }
 
-/// A node's configuration, both as it is written and as it is understood. A key that is left out can harden a node.
+/// A node's configuration, both as it is written and as it is understood.
 private struct Configured {
     let document: JSONValue
     let settings: NodeConfiguration
@@ -96,7 +100,7 @@ private struct Configured {
     static func all(in network: NetworkFolder) -> [Configured] {
         // An interrupted restore has moved the current ones away.
         [network.interruptedRestore, network].compactMap(\.self).flatMap { folder in
-            System.names(in: folder.path).map(folder.configPath).compactMap {
+            folder.members.map { folder.configPath(of: $0.name) }.compactMap {
                 try? Configured(document: JSONValue(file: $0), settings: NodeConfiguration(file: $0))
             }
         }

@@ -5,8 +5,11 @@ import Launcher
 
 struct SnapshotCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "snapshot", abstract: "Save, list and restore snapshots of a whole network.",
-        subcommands: [SaveSnapshotCommand.self, ListSnapshotsCommand.self, RestoreSnapshotCommand.self])
+        commandName: "snapshot", abstract: "Save, list, restore and delete snapshots of a whole network.",
+        subcommands: [
+            SaveSnapshotCommand.self, ListSnapshotsCommand.self, RestoreSnapshotCommand.self,
+            DeleteSnapshotCommand.self,
+        ])
 }
 
 struct SaveSnapshotCommand: ResultCommand {
@@ -40,10 +43,29 @@ struct ListSnapshotsCommand: ResultCommand {
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        _ = try options.network()
+        try options.requireSelection()
+        // `reset` keeps the snapshots.
+        if Snapshots(options.folder).names().isEmpty { _ = try options.network() }
         let entries = try Snapshots(options.folder).list()
         for line in Reports.snapshots(entries.map { ($0.name, $0.height, $0.savedAt) }) { say(line) }
         return .array(entries.map(\.json))
+    }
+}
+
+struct DeleteSnapshotCommand: ResultCommand {
+    static let configuration: CommandConfiguration = .init(commandName: "delete", abstract: "Delete a snapshot.")
+
+    @Argument(help: "The name of the snapshot.")
+    var name: String
+    @OptionGroup var place: FolderOptions
+    @OptionGroup var format: FormatOptions
+
+    func result() async throws -> JSONValue {
+        try place.requireSelection()
+        let snapshots: Snapshots = .init(place.folder)
+        let hasRemains: Bool = try snapshots.delete(name)
+        say("deleted snapshot \(name)" + (hasRemains ? ", and kept your files in \(try snapshots.path(of: name))" : ""))
+        return ["name": .string(name), "state": "deleted"]
     }
 }
 
@@ -96,12 +118,13 @@ struct RestoreSnapshotCommand: ResultCommand {
             }
         } catch {
             // Where no node has started there is nothing to look at: the next try finds room.
-            if to != nil { try Snapshots(options.folder).forgetUnstarted(target) }
+            if to != nil { try await Snapshots(options.folder).forgetUnstarted(target) }
             throw error
         }
         for hook in Feature.installed.compactMap(\.afterUp) { try await hook(network, false) }
         try await ChildStarter(executable: try program.path(), movesPorts: to != nil).start(below: network, report: say)
         say("restored \(name) at block \(height): \(network.record.nodes.first?.url ?? "")")
+        for line in Reports.token(network) { say(line) }
         return [
             "name": .string(name), "height": .integer(height), "changedSettings": .texts(to == nil ? changed : []),
             "network": try network.overview(),

@@ -23,21 +23,22 @@ struct Snapshots {
         var height: Height = 0
         /// Seconds since 1970.
         var savedAt: UInt64 = 0
+        /// Whether the network had a token. The snapshot does not have it.
+        var hasToken: Bool = false
 
         /// The note in a snapshot's folder. The name is that of the folder.
         static let note: JSONFormat<Self> = .object("SnapshotNote", blank: .init()) { fields in
             fields.required("height", \.height, .integer)
             fields.required("savedAt", \.savedAt, .integer)
+            fields.sparse("hasToken", \.hasToken, .bool)
         }
 
         var json: JSONValue { Self.note.write(self).setting(["name": .string(name)]) }
     }
 
-    static let noteName = "snapshot.json"
-    /// The network's record under another name: nobody shall start what lies here, and sign the same heights again.
-    static let recordName = "record.json"
+    private static let noteName: String = NetworkFolder.snapshotNoteName
 
-    private var place: String { "\(folder.path)/\(NetworkFolder.snapshotsName)" }
+    private var place: String { folder.snapshotsPath }
 
     /// Where the snapshot of that name is, or would be.
     ///
@@ -54,18 +55,24 @@ struct Snapshots {
         let target = try path(of: name)
         guard !files.fileExists(atPath: target) else {
             throw TestnetError.operation(
-                "snapshot \(name) already exists", reason: "delete \(target) or choose another name")
+                "snapshot \(name) already exists",
+                reason: "choose another name, or run \(Invocation.testnet("snapshot delete \(name)", in: folder.path))")
         }
         for chain in [folder] + folder.descendants.map(\.folder) { try LocalNetwork(chain).requireNodeDirectories() }
-        let part = "\(place)/.\(name)"
-        try remove(part)
+        let partName: String = NetworkFolder.partialSnapshotPrefix + name
+        let part = "\(place)/\(partName)"
+        try folder.removeSnapshot(partName)
+        try folder.ignoreInGit()
         do {
+            try System.makeDirectory(place)
+            // It has the keys of the nodes and of the accounts.
+            try System.makeDirectory(part, mode: 0o700)
             let entry = try write(named: name, to: part)
             try files.moveItem(atPath: part, toPath: target)
             return entry
         } catch {
             // The usual cause is a full disk, which a partial copy would keep full.
-            try remove(part)
+            try folder.removeSnapshot(partName)
             throw error
         }
     }
@@ -77,7 +84,9 @@ struct Snapshots {
             Set(heads).count == 1
             ? max(heads[0], try LocalNetwork(folder).genesis().height)
             : try NewEra(of: folder.record().nodes, in: NetworkFolder(part)).lastBlock()
-        let entry = Entry(name: name, height: height, savedAt: WallClock.milliseconds / 1_000)
+        let entry = Entry(
+            name: name, height: height, savedAt: WallClock.milliseconds / 1_000,
+            hasToken: try LocalNetwork(folder).access.token != nil)
         let note: JSONValue = Entry.note.write(entry)
         try SettingsFile.write(note.json(pretty: true), to: "\(part)/\(Self.noteName)", mode: 0o600)
         return entry
@@ -90,11 +99,14 @@ struct Snapshots {
     private func copyTree(_ folder: NetworkFolder, to target: String) throws -> [Height] {
         try files.createDirectory(atPath: target, withIntermediateDirectories: true)
         let heights = try folder.record().nodes.map { try copy($0.name, of: folder, to: "\(target)/\($0.name)") }
-        for file in ["genesis.json", "manifest.json", ".env", NetworkFolder.deletedChainsName, ForkSettings.keyName]
+        for file in ["genesis.json", NetworkFolder.deletedChainsName, ForkSettings.keyName]
         where files.fileExists(atPath: "\(folder.path)/\(file)") {
             try files.copyItem(atPath: "\(folder.path)/\(file)", toPath: "\(target)/\(file)")
         }
-        try files.copyItem(atPath: folder.recordPath, toPath: "\(target)/\(Self.recordName)")
+        if System.exists(folder.manifestPath) {
+            try copySettings(folder.manifestPath, of: folder, to: "\(target)/manifest.json")
+        }
+        try files.copyItem(atPath: folder.recordPath, toPath: "\(target)/\(NetworkFolder.snapshotRecordName)")
         try copyServices(of: folder, to: target)
         for add in Feature.installed.compactMap(\.addToSnapshot) { try add(folder, target) }
         for (name, child) in folder.children where try Self.canRollBack(child) {
@@ -119,11 +131,12 @@ struct Snapshots {
             usleep(1_000)
         }
         for service in folder.services {
-            let (source, copy) = (folder.directory(of: service.name), "\(target)/\(service.name)")
+            let copy: String = "\(target)/\(service.name)"
+            let ofProcess: [String] = NetworkFolder.processEntries.found(in: folder.directory(of: service.name)).map(
+                \.name)
             try files.createDirectory(atPath: copy, withIntermediateDirectories: true)
-            for name in try files.contentsOfDirectory(atPath: source)
-            where !["pid", "log", "log" + LogRotation.previousSuffix].contains(name) {
-                try files.copyItem(atPath: "\(source)/\(name)", toPath: "\(copy)/\(name)")
+            for file in folder.files(of: service.name)?.contents ?? [] where !ofProcess.contains(file.name) {
+                try files.copyItem(atPath: file.path, toPath: "\(copy)/\(file.name)")
             }
         }
     }
@@ -145,7 +158,7 @@ struct Snapshots {
         let settings = try NodeConfiguration(file: folder.configPath(of: node))
         try files.createDirectory(atPath: "\(target)/data", withIntermediateDirectories: true)
         try files.copyItem(atPath: settings.keyPath, toPath: "\(target)/key")
-        try files.copyItem(atPath: folder.configPath(of: node), toPath: "\(target)/config.json")
+        try copySettings(folder.configPath(of: node), of: folder, to: "\(target)/config.json")
         // Before the chain: an override that is no longer in the file is then in one of its blocks.
         try copyDataFile(NodeConfiguration.overridesFile, of: settings, to: target)
         let height = try ChainStore.copy(
@@ -160,6 +173,17 @@ struct Snapshots {
         return height
     }
 
+    /// Copies a manifest or a node's configuration without the token, which may also be the password in a URL.
+    private func copySettings(_ source: String, of folder: NetworkFolder, to target: String) throws {
+        var fields: JSONObject = try JSONValue(file: source).object ?? JSONObject()
+        let (token, parent): (String, String) = (SettingTable.key(\.rpcToken), SettingTable.key(\.parentNode))
+        if fields[token]?.string != nil { fields[token] = nil }
+        if fields[parent]?.string?.contains("@") == true {
+            fields[parent] = try folder.enclosing?.record().nodes.first.map { .string($0.url) }
+        }
+        try SettingsFile.write(JSONValue.object(fields).json(pretty: true), to: target, mode: 0o600)
+    }
+
     /// Copies an optional file that the running node may replace at any time.
     private func copyDataFile(_ name: String, of settings: NodeConfiguration, to target: String) throws {
         let source: String = "\(settings.dataDirectory)/\(name)"
@@ -167,10 +191,27 @@ struct Snapshots {
         try SettingsFile.write(Bytes(try Data(contentsOf: URL(filePath: source))), to: "\(target)/data/\(name)")
     }
 
+    func names() -> [String] {
+        System.names(in: place).filter { !$0.hasPrefix(".") && System.exists("\(place)/\($0)/\(Self.noteName)") }
+    }
+
+    /// - Returns: Whether files of the user remain in its directory.
+    func delete(_ name: String) throws -> Bool {
+        let target: String = try path(of: name)
+        guard try folder.removeSnapshot(name) else { throw missing(name) }
+        return System.exists(target)
+    }
+
+    private func missing(_ name: String) -> TestnetError {
+        let known: String = names().joined(separator: ", ")
+        return .operation(
+            "there is no snapshot \(name)",
+            reason: known.isEmpty ? "no snapshot has been saved" : "the snapshots are \(known)")
+    }
+
     /// The oldest first.
     func list() throws -> [Entry] {
-        guard files.fileExists(atPath: place) else { return [] }
-        let entries = try files.contentsOfDirectory(atPath: place).filter { !$0.hasPrefix(".") }.map { name in
+        let entries = try names().map { name in
             var entry: Entry = try Entry.note.load(file: "\(place)/\(name)/\(Self.noteName)")
             entry.name = name
             return entry
@@ -186,24 +227,21 @@ struct Snapshots {
         for network in [folder, target] { try ChainReplacement.recover(at: network.path) }
         let source = name.contains("/") ? name : try path(of: name)
         guard files.fileExists(atPath: "\(source)/\(Self.noteName)") else {
-            let names = try list().map(\.name).joined(separator: ", ")
-            let isFolder = files.fileExists(atPath: "\(name)/\(Self.noteName)")
+            guard files.fileExists(atPath: "\(name)/\(Self.noteName)") else { throw missing(name) }
             throw TestnetError.operation(
-                "there is no snapshot \(name)",
-                reason: isFolder
-                    ? "to restore from that directory, use ./\(name)"
-                    : names.isEmpty ? "no snapshot has been saved" : "the snapshots are \(names)")
+                "there is no snapshot \(name)", reason: "to restore from that directory, use ./\(name)")
         }
         let isNetwork = files.fileExists(atPath: target.recordPath)
         guard !isNetwork || target == folder else {
             throw TestnetError.operation(
                 "cannot restore to \(target.path)", reason: "the directory contains another network")
         }
-        if target != folder, let found = try? files.contentsOfDirectory(atPath: target.path),
-            !found.allSatisfy([NetworkFolder.earlierRestoreName, NetworkFolder.lockName].contains)
+        if !isNetwork { _ = try target.holdsNetwork() }
+        if target != folder,
+            target.entries.found(in: target.path).contains(where: { $0.name != NetworkFolder.earlierRestoreName })
         {
             throw TestnetError.operation(
-                "cannot restore to \(target.path)", reason: "the directory is not empty; it was not changed")
+                "cannot restore to \(target.path)", reason: "the directory has parts of a network; it was not changed")
         }
         try Self.requireRoot(NetworkFolder(source))
         try target.requireNoUnmanaged(to: "restore the snapshot")
@@ -215,17 +253,16 @@ struct Snapshots {
         }
         // A second network from a snapshot of this one must not accept a token that this one has revoked.
         let isOwn: Bool = target == folder || System.absolute(source).hasPrefix("\(System.absolute(place))/")
-        return try await SnapshotRestore(source: source, target: target, current: isOwn ? folder : nil).run()
-    }
-
-    private func remove(_ path: String) throws {
-        if files.fileExists(atPath: path) { try files.removeItem(atPath: path) }
+        let hadToken: Bool = try Entry.note.load(file: "\(source)/\(Self.noteName)").hasToken
+        return try await SnapshotRestore(
+            source: source, hadToken: hadToken, target: target, current: isOwn ? folder : nil
+        ).run()
     }
 
     /// Removes the restored network in `target` if none of its nodes has ever run there.
-    func forgetUnstarted(_ target: NetworkFolder) throws {
+    func forgetUnstarted(_ target: NetworkFolder) async throws {
         let nodes = try target.record().nodes
         guard !nodes.contains(where: { files.fileExists(atPath: target.logPath(of: $0.name)) }) else { return }
-        try files.removeItem(atPath: target.path)
+        try await target.reset()
     }
 }

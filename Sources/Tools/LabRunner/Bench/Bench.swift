@@ -64,7 +64,11 @@ public struct Bench: Sendable {
             report("kept \(folder.path) for inspection")
             throw error
         }
-        try System.removeTree(folder.path)
+        for name in System.names(in: folder.path)
+        where System.exists(NetworkFolder("\(folder.path)/\(name)").recordPath) {
+            try await NetworkFolder("\(folder.path)/\(name)").reset()
+        }
+        _ = System.removeEmptyDirectory(folder.path)
     }
 
     private func up(
@@ -153,7 +157,7 @@ public struct Bench: Sendable {
         let data = try configured { () throws(ConfigurationError) in
             try NodeConfiguration(file: network.folder.configPath(of: ranger.name)).dataDirectory
         }
-        try System.removeTree(data)
+        try NetworkFolder.chainData.remove(in: data)
         let clock = ContinuousClock()
         let start = clock.now
         let identity = try network.process(ranger).start(executable: executable)

@@ -1,5 +1,6 @@
 internal import Configuration
 package import Crypto
+internal import Primitives
 
 // What the nodes' configurations say about the parent chain.
 extension LocalNetwork {
@@ -11,7 +12,7 @@ extension LocalNetwork {
     /// The nodes that relay messages and checkpoints, each with the key of the account that pays for that.
     package var relayers: [(node: NodeRecord, key: AccountKey)] {
         record.nodes.compactMap { node in
-            let secret = try? NodeConfiguration(file: folder.configPath(of: node.name)).relayKey
+            let secret = try? NodeConfiguration(file: folder.configPath(of: node.name)).relayKey?.revealed
             return secret.flatMap { try? AccountKey($0) }.map { (node, $0) }
         }
     }

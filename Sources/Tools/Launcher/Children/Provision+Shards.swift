@@ -99,7 +99,9 @@ extension Provision {
                 shard.alloc.append(GenesisAccount(address: proxy.address, nonce: 1, code: ShardRules.stubCode))
             }
             let place: NetworkFolder = try folder.shard(number)
-            try System.makeDirectories(place.path)
+            try place.requireVacant()
+            try place.make()
+            _ = try FolderLock(place)
             let record = try Provision(shard, in: place).write(timestampMilliseconds: root.timestampMilliseconds)
             listed.append(ShardNodes(shard: number, urls: record.nodes.map(\.url)).json)
         }
@@ -111,6 +113,7 @@ extension Provision {
             }
         }
         let router: String = folder.directory(of: NetworkFolder.routerName)
+        try folder.requireVacant(NetworkFolder.routerName)
         try System.makeDirectory(router)
         try configured { () throws(ConfigurationError) in
             try SettingsFile.write([], to: "\(router)/\(NetworkFolder.serviceMarker)")

@@ -93,7 +93,7 @@ struct PodFiles {
             if service.isDisabled { files["\(directory)/disabled"] = "" }
             // A client of a service looks for the token in the configurations beside the service's directory.
             if let token = folder.rpcToken {
-                let access: JSONValue = .object([SettingTable.key(\.rpcToken): JSONValue.string(token)])
+                let access: JSONValue = .object([SettingTable.key(\.rpcToken): JSONValue.string(token.revealed)])
                 files[folder.prefix(below: chain.folder) + "access/config.json"] = Self.text(access)
             }
         }

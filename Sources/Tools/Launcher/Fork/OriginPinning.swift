@@ -19,7 +19,7 @@ package enum OriginPinning {
         -> TestnetManifest
     {
         guard manifest.fork != nil, manifest.pinned == nil else { return manifest }
-        let wallet: HDWallet = HDWallet(mnemonic: try Provision.mnemonic(of: manifest))
+        let wallet: HDWallet = HDWallet(try Provision.mnemonic(of: manifest))
         let rewards: [UInt32] = (0..<UInt32(manifest.council)).map { Provision.rewardAccountsFrom + $0 }
         let indices: [UInt32] =
             Array(0..<UInt32(manifest.accounts)) + rewards + [Provision.pocFundAccount, Provision.kirFundAccount]
@@ -62,7 +62,7 @@ extension NetworkFolder {
         guard let pinned else { throw .operation("cannot fork", reason: "only `up` and `anvil` can start a fork") }
         try configured { () throws(ConfigurationError) in
             try SettingsFile.write(
-                Bytes("\(pinned.key.hex)\n".utf8), to: "\(path)/\(ForkSettings.keyName)", mode: 0o600)
+                Bytes("\(pinned.key.revealed.hex)\n".utf8), to: "\(path)/\(ForkSettings.keyName)", mode: 0o600)
             try settings.write(to: originPath)
         }
     }

@@ -201,7 +201,7 @@ struct Ballot: Sendable {
     /// accounts, whom somebody may have named.
     private func keys() throws(TestnetError) -> [Address: AccountKey] {
         var keys: [Address: AccountKey] = [:]
-        let wallet = HDWallet(mnemonic: network.record.mnemonic)
+        let wallet = HDWallet(network.record.mnemonic)
         for key in try network.rewardKeys(wallet) + network.developmentKeys() { keys[key.address] = key }
         guard !keys.isEmpty else {
             throw .operation(

@@ -40,8 +40,10 @@ extension LocalNetwork {
         let configuration = provision.configuration(of: node, among: record.nodes)
         try process(node).requireStopped()
         // What an interrupted command left of a node with this name.
-        try System.removeTree(folder.directory(of: node.name))
-        try System.makeDirectories(folder.directory(of: node.name) + "/data")
+        try folder.removeFiles(of: node.name)
+        try System.makeDirectory(folder.directory(of: node.name))
+        try folder.markUnlisted(node.name)
+        try System.makeDirectory(folder.directory(of: node.name) + "/data")
         try configured { () throws(ConfigurationError) in
             try NodeKeyFile.write(key, to: folder.keyPath(of: node.name))
             try configuration.write(to: folder.configPath(of: node.name))
@@ -53,6 +55,7 @@ extension LocalNetwork {
 
     func listing(_ node: NodeRecord) throws(TestnetError) -> LocalNetwork {
         let grown: LocalNetwork = try replacing(node)
+        try folder.markListed(node.name)
         for other in record.nodes where other.role == .ranger || node.role == .council {
             try setPeer(node.listen, of: other, isThere: true)
         }
@@ -63,10 +66,11 @@ extension LocalNetwork {
         try process(node).requireStopped()
         var record = record
         record.nodes.removeAll { $0.name == node.name }
+        if !isLost(node) { try folder.markUnlisted(node.name) }
         // The record first: a folder that nobody knows is no trouble, a node without its folder is.
         let rest: LocalNetwork = try written(record)
         for other in record.nodes { try setPeer(node.listen, of: other, isThere: false) }
-        try System.removeTree(folder.directory(of: node.name))
+        try folder.removeFiles(of: node.name)
         return rest
     }
 
@@ -103,7 +107,7 @@ extension NetworkRecord {
 extension LocalNetwork {
     /// An account of the network's mnemonic that no node is paid to.
     func freeRewardAddress() throws(TestnetError) -> Address {
-        let wallet = HDWallet(mnemonic: record.mnemonic)
+        let wallet = HDWallet(record.mnemonic)
         let taken = Set(record.nodes.compactMap(\.rewardAddress))
         for index in Provision.rewardAccountsFrom..<Provision.pocFundAccount {
             let address = try Provision.account(index, of: wallet).address
@@ -121,7 +125,10 @@ extension NodeRecord {
         let record = network.record
         let prefix = role == .council ? "cn" : "rn"
         let number =
-            (firstNumber...).first { number in !record.nodes.contains { $0.name == "\(prefix)\(number)" } } ?? 0
+            (firstNumber...).first { number in
+                !record.nodes.contains { $0.name == "\(prefix)\(number)" }
+                    && !network.folder.isForeign("\(prefix)\(number)")
+            } ?? 0
         guard let host = record.hosts.map({ $0.host(of: "\(prefix)\(number)") }) ?? Ports.host else {
             throw .operation("cannot add \(prefix)\(number)", reason: "\"hosts\" in the manifest has no host for it")
         }

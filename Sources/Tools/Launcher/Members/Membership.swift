@@ -100,7 +100,7 @@ public struct Membership: Sendable {
     ///
     /// - Parameter name: The node's, or the address of a member that runs elsewhere or nowhere.
     /// - Throws: After the vote, if a supervisor still runs the node.
-    public mutating func remove(_ name: String) async throws(TestnetError) {
+    package mutating func remove(_ name: String, after findCopy: LocalNetwork.CopySearch) async throws(TestnetError) {
         let lock = try FolderLock(network.folder)
         defer { _ = lock }
         network = try LocalNetwork(network.folder)
@@ -122,6 +122,7 @@ public struct Membership: Sendable {
             try await council(view).voteOut(name)
             await view.updateDisruptionBudget(report)
         }
+        let wasRunning: Bool = network.process(node).state != .stopped
         if view.launched != nil {
             report(try await network.process(node).stop().text(name))
         } else {
@@ -132,9 +133,15 @@ public struct Membership: Sendable {
                     "cannot delete \(name) until it has stopped", reason: "\(advice), and repeat this command")
             }
         }
+        do throws(TestnetError) { _ = try await findCopy(network, node) } catch {
+            if wasRunning { _ = try await network.startLocked(node, executable: executable, report: report) }
+            throw error
+        }
         for hook in hooks { try await hook.beforeRemoval?(node, view) }
         network = try network.forgetting(node)
-        report("removed \(network.folder.directory(of: name))")
+        let directory: String = network.folder.directory(of: name)
+        report(
+            System.exists(directory) ? "removed \(name), and kept your files in \(directory)" : "removed \(directory)")
         try publish(to: view.supervisor)
     }
 

@@ -9,7 +9,7 @@ extension NetworkView {
     }
 
     private func rewardAccount(_ address: Address) throws(TestnetError) -> (index: UInt32, key: AccountKey)? {
-        let wallet = HDWallet(mnemonic: record.mnemonic)
+        let wallet = HDWallet(record.mnemonic)
         for index in Provision.rewardAccountsFrom..<Provision.purseAccountsFrom {
             let key = try Provision.account(index, of: wallet)
             if key.address == address { return (index, key) }
@@ -22,6 +22,6 @@ extension NetworkView {
         guard let address = node.rewardAddress, let found = try rewardAccount(address) else { return nil }
         guard node.role == .council else { return found.key }
         let index = found.index - Provision.rewardAccountsFrom + Provision.purseAccountsFrom
-        return try Provision.account(index, of: HDWallet(mnemonic: record.mnemonic))
+        return try Provision.account(index, of: HDWallet(record.mnemonic))
     }
 }

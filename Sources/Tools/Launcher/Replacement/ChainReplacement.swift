@@ -14,6 +14,7 @@ package final class ChainReplacement: Sendable {
 
     /// A directory of this name holds the next files, and those that they have replaced.
     package static let scratchName: String = ".replacement"
+    static let scratch: [ListedEntry] = ListedEntry.scratch(scratchName)
     /// How long a command or a node waits while another process moves the files.
     private static let commitTimeout: Duration = .seconds(60)
     private static let pollMicroseconds: UInt32 = 2_000
@@ -34,7 +35,7 @@ package final class ChainReplacement: Sendable {
 
     /// Creates the draft of a node's data directory. It is inside that directory, which may be on another file system.
     func makeDraft(ofData directory: String) throws(TestnetError) -> String {
-        try System.removeTree("\(directory)/\(Self.scratchName)")
+        try Self.scratch.remove(in: directory)
         try System.makeDirectories("\(directory)/\(Self.scratchName)/next")
         return "\(directory)/\(Self.scratchName)/next"
     }
@@ -43,15 +44,16 @@ package final class ChainReplacement: Sendable {
     ///
     /// - Parameters:
     ///   - names: Paths in the network's directory. Each is replaced by that of the draft, or removed if the draft lacks it.
-    ///   - data: Directories whose whole contents are replaced by those of `makeDraft(ofData:)`.
+    ///   - data: Directories whose listed contents are replaced by those of `makeDraft(ofData:)`.
     /// - Throws: After it has put the old chain back.
     func commit(replacing names: [String], andContentsOf data: [String] = []) throws(TestnetError) {
         var journal: ReplacementJournal = .init(of: folder)
-        try journal.add(names, in: folder.path)
+        try journal.add(names, in: folder.path, listedBy: folder.entries)
         for directory in data {
             let found: [String] =
                 try System.contents(of: directory) + System.contents(of: "\(directory)/\(Self.scratchName)/next")
-            try journal.add(Set(found).subtracting([Self.scratchName]).sorted(), in: directory)
+            try journal.add(
+                Set(found).subtracting([Self.scratchName]).sorted(), in: directory, listedBy: NetworkFolder.dataEntries)
         }
         try journal.commit()
     }
@@ -65,9 +67,7 @@ package final class ChainReplacement: Sendable {
         defer { _ = lock }
         // Without a record, only the processes show what runs. Another command may also have started a node since.
         for chain in [folder] + folder.descendants.map(\.folder) {
-            for name in System.names(in: chain.path) where NodeProcess(name, in: chain).state != .stopped {
-                _ = try await NodeProcess(name, in: chain).stop()
-            }
+            for member in chain.members where member.state != .stopped { _ = try await member.stop() }
         }
         try commit(replacing: try names())
     }

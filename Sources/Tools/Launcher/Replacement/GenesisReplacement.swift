@@ -22,7 +22,7 @@ package struct GenesisReplacement: Sendable {
     private let keepEvidence: EvidenceKeeper
 
     /// The files that belong to one chain, besides the nodes' data.
-    package static let chainFiles: [String] = [
+    private static let chainFiles: [String] = [
         "genesis.json", ChainBaseline.fileName, StateArchive.fileName, ForkSettings.keyName,
         EarlierChains.snapshotsName,
     ]
@@ -196,7 +196,7 @@ package struct GenesisReplacement: Sendable {
         let genesis: Genesis = try GenesisFile(file: draft.genesisPath).genesis
         var record: NetworkRecord = try folder.record()
         record.adopt(genesis)
-        try record.write(to: draft)
+        try record.write(to: draft, configuredIn: folder)
         var names: [String] = Self.chainFiles + System.names(in: draft.path).filter { !Self.chainFiles.contains($0) }
         var data: [String] = []
         let clockOffset: Int64 = Int64(genesis.timestampMilliseconds) - Int64(System.wallMilliseconds())
@@ -243,13 +243,13 @@ package struct GenesisReplacement: Sendable {
         guard let kept, System.exists(kept) else {
             return try SettingsFile.write([], to: "\(directory)/\(NodeConfiguration.neverVotedMark)")
         }
-        try shareTree(kept, as: directory)
+        for file in NetworkFolder.dataEntries.found(in: kept) { try share(file, in: directory) }
     }
 
-    private func shareTree(_ source: String, as target: String) throws {
-        guard System.exists("\(source)/.") else { return try System.share(source, as: target) }
-        try System.makeDirectories(target)
-        for name in try System.contents(of: source) { try shareTree("\(source)/\(name)", as: "\(target)/\(name)") }
+    private func share(_ file: OwnFile, in directory: String) throws {
+        guard let contents = file.contents else { return try System.share(file.path, as: "\(directory)/\(file.name)") }
+        try System.makeDirectories("\(directory)/\(file.name)")
+        for inner in contents { try share(inner, in: "\(directory)/\(file.name)") }
     }
 
     /// Adds the running chain to the earlier ones of the draft, if it has snapshots.
@@ -264,8 +264,9 @@ package struct GenesisReplacement: Sendable {
             let data: String = try network.dataDirectory(of: node)
             try System.makeDirectories("\(target)/\(node.name)")
             // A node of an earlier release still holds its lock files.
-            for file in System.names(in: data) where file != ChainReplacement.scratchName && !file.hasSuffix(".lock") {
-                try shareTree("\(data)/\(file)", as: "\(target)/\(node.name)/\(file)")
+            for file in NetworkFolder.dataEntries.found(in: data)
+            where file.name != ChainReplacement.scratchName && !file.name.hasSuffix(".lock") {
+                try share(file, in: "\(target)/\(node.name)")
             }
         }
         try shareChainFiles(of: folder.path, with: target)

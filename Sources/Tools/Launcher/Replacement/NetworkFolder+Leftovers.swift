@@ -7,6 +7,8 @@ extension NetworkFolder {
     package static let earlierRestoreName: String = ".restored"
     /// The draft of their load or reset, in the directory of the node that was asked.
     static let earlierDraftName: String = "next-chain"
+    /// Where the files of their interrupted restore are kept after the next one.
+    package static let interruptedRestoreName: String = "interrupted-restore"
     package static let snapshotsName: String = "snapshots"
 
     /// The old network's files that an earlier version's restore has moved away. Nil unless it has stopped halfway.
@@ -22,7 +24,7 @@ extension NetworkFolder {
         func isEmptied(_ node: String) -> Bool {
             !System.exists("\(node)/chain.sqlite") && !System.exists("\(node)/\(NodeConfiguration.neverVotedMark)")
         }
-        let names: [String] = System.names(in: path).filter { System.exists(configPath(of: $0)) }
+        let names: [String] = members.map(\.name).filter { System.exists(configPath(of: $0)) }
         for chain in System.names(in: earlier) where System.exists("\(earlier)/\(chain)/genesis.json") {
             let kept: [String] = names.map { "\(earlier)/\(chain)/\($0)" }.filter(System.exists)
             if kept.contains(where: isEmptied) { return true }
@@ -46,9 +48,7 @@ extension NetworkFolder {
     /// Call it before a node's data is deleted. Beside the draft of a refused load, that would look like an interrupted one.
     func removeEarlierDrafts() throws(TestnetError) {
         try requireWholeChain()
-        for name in System.names(in: path) where System.exists(configPath(of: name)) {
-            try System.removeTree("\(directory(of: name))/\(Self.earlierDraftName)")
-        }
+        for member in members { try ListedEntry.scratch(Self.earlierDraftName).remove(in: directory(of: member.name)) }
     }
 
     private var mixedChains: TestnetError? {
@@ -63,20 +63,18 @@ extension NetworkFolder {
     /// Why this directory, which has no record, must not be used for a new network. Nil if it may.
     var strandedChain: TestnetError? {
         // `reset` was asked to delete it.
-        guard !System.exists(deletionMarkerPath), hasChainOrSnapshots else { return nil }
+        guard !System.exists(deletionMarkerPath), hasChain else { return nil }
         return mixedChains
             ?? .operation(
-                "\(path) has a chain or snapshots, but \(recordPath) is missing",
+                "\(path) has a chain, but \(recordPath) is missing",
                 reason: "nothing was deleted. Put that file back from a backup. \(waysOut)")
     }
 
-    private var hasChainOrSnapshots: Bool {
+    private var hasChain: Bool {
         let children: String = "\(path)/\(Self.childrenName)"
-        return [Self.snapshotsName, "\(Self.earlierRestoreName)/old"].contains {
-            !System.names(in: "\(path)/\($0)").isEmpty
-        }
-            || System.names(in: path).contains { System.exists("\(directory(of: $0))/data/chain.sqlite") }
-            || System.names(in: children).contains { NetworkFolder("\(children)/\($0)").hasChainOrSnapshots }
+        return !System.names(in: "\(path)/\(Self.earlierRestoreName)/old").isEmpty
+            || members.contains { System.exists("\(directory(of: $0.name))/data/chain.sqlite") }
+            || System.names(in: children).contains { NetworkFolder("\(children)/\($0)").hasChain }
     }
 
     private var waysOut: String {

@@ -45,13 +45,24 @@ struct ReplacementJournal: Sendable {
     private func resolved(_ path: String) -> String { path.hasPrefix("/") ? path : "\(folder.path)/\(path)" }
 
     /// Adds the steps that replace these paths in a directory by those of its scratch directory.
-    mutating func add(_ names: [String], in directory: String) throws(TestnetError) {
+    ///
+    /// - Parameter entries: Those of that directory. What they do not list stays where it is.
+    mutating func add(_ names: [String], in directory: String, listedBy entries: [ListedEntry]) throws(TestnetError) {
         let prefix: String = String(
             (System.absolute(directory) + "/").trimmingPrefix(System.absolute(folder.path) + "/"))
         let scratch: String = prefix + ChainReplacement.scratchName
         if !prefix.isEmpty { scratchDirectories.append(scratch) }
         try System.makeDirectory(resolved("\(scratch)/previous"))
-        for (index, name) in names.enumerated() {
+        let own: [OwnFile] = entries.found(in: directory)
+        var paths: [String] = []
+        for name in names.distinct {
+            let found: OwnFile? = name.split(separator: "/").reduce(OwnFile(containing: own)) { directory, part in
+                // All that is behind a link to one of the network's directories counts as the network's.
+                directory?.contents == nil ? directory : directory?.contents?.first { $0.name == part }
+            }
+            paths += try movedPaths(name, found, in: directory, drafted: resolved("\(scratch)/next"))
+        }
+        for (index, name) in paths.enumerated() {
             var step: Step = .init(target: prefix + name)
             if System.isPresent(resolved(step.target)) { step.previous = "\(scratch)/previous/\(index)" }
             if System.isPresent(resolved("\(scratch)/next/\(name)")) { step.next = "\(scratch)/next/\(name)" }
@@ -59,6 +70,25 @@ struct ReplacementJournal: Sendable {
             try System.makeDirectories(System.directory(of: resolved(step.target)))
             steps.append(step)
         }
+    }
+
+    /// The path itself, or the paths inside it if it is a directory that also has files of the user.
+    private func movedPaths(_ name: String, _ own: OwnFile?, in directory: String, drafted: String) throws(TestnetError)
+        -> [String]
+    {
+        let (target, next): (String, String) = ("\(directory)/\(name)", "\(drafted)/\(name)")
+        if own?.isWhole == true || !System.isPresent(target) { return [name] }
+        guard System.isDirectory(target), System.isDirectory(next) || !System.isPresent(next) else {
+            if System.isPresent(next) { throw .inTheWay(file: target, directory: directory) }
+            return []
+        }
+        let contents: [OwnFile] = own?.contents ?? []
+        var paths: [String] = []
+        for part in Set(contents.map(\.name) + System.names(in: next)).sorted() {
+            paths += try movedPaths(
+                "\(name)/\(part)", contents.first { $0.name == part }, in: directory, drafted: drafted)
+        }
+        return paths
     }
 
     /// - Throws: After it has rolled the steps back.
@@ -111,7 +141,7 @@ struct ReplacementJournal: Sendable {
         }
         guard let previous = step.previous.map(resolved), System.isPresent(previous) else { return }
         // A reader of a database creates such files.
-        try System.removeTree(target)
+        System.removeFile(target)
         try System.move(previous, to: target)
     }
 
@@ -123,13 +153,15 @@ struct ReplacementJournal: Sendable {
             // The process that has closed the journal may have died before that was durable.
             try System.sync(blank.scratch)
             let journal: Self = try .init(of: folder, file: blank.closedPath)
-            for directory in journal.scratchDirectories { try System.removeTree(journal.resolved(directory)) }
+            for directory in journal.scratchDirectories {
+                try ChainReplacement.scratch.remove(in: System.directory(of: journal.resolved(directory)))
+            }
         }
         // A journal knows only the data directories of a replacement that has got that far.
-        for name in System.names(in: folder.path) {
-            try System.removeTree("\(folder.directory(of: name))/data/\(ChainReplacement.scratchName)")
+        for member in folder.members {
+            try ChainReplacement.scratch.remove(in: "\(folder.directory(of: member.name))/data")
         }
-        try System.removeTree(blank.scratch)
+        try ChainReplacement.scratch.remove(in: folder.path)
     }
 
     /// Syncs each directory in which a step changes a name, and those that lead to the scratch directories.
@@ -139,5 +171,11 @@ struct ReplacementJournal: Sendable {
         for directory in Set((moved + scratches).map { System.directory(of: resolved($0)) }).sorted() {
             try System.sync(directory)
         }
+    }
+}
+
+extension OwnFile {
+    fileprivate init?(containing contents: [OwnFile]) {
+        self.init(name: "", path: "", contents: contents, isWhole: false)
     }
 }

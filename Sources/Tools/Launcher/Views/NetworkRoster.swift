@@ -63,7 +63,7 @@ package struct ChainRoster: JSONDocument {
     }
 
     private static let account: JSONFormat<AccountRecord> = JSONFormat<Address>.address.map {
-        AccountRecord(address: $0, secret: .zero, balance: 0)
+        AccountRecord(address: $0, secret: Secret(.zero), balance: 0)
     } back: {
         $0.address
     }

@@ -11,7 +11,7 @@ package final class OwnNetwork: Sendable {
     package let folder: NetworkFolder?
     /// Where it reaches itself, even if it listens only on its loopback or its name does not resolve.
     package let endpoint: Endpoint
-    private let token: String?
+    private let token: Secret<String>?
     private let rosterPath: String
     /// Every cheat code needs the members, and parsing their file takes far longer than reading it.
     private let parsed: Mutex<(file: Bytes, view: any NetworkView)>

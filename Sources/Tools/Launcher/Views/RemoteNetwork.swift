@@ -5,7 +5,7 @@ internal import Configuration
 package import Crypto
 internal import JSON
 internal import Platform
-internal import Primitives
+package import Primitives
 internal import Synchronization
 
 /// A network that is known from its roster, and whose processes cannot be seen from here.
@@ -23,7 +23,7 @@ package struct RemoteNetwork: NetworkView {
     private final class Latest: Sendable {
         let roster: Mutex<NetworkRoster>
         /// Set inside a node: its endpoint in the roster, the one to use instead, and its `rpcToken`.
-        let own: Mutex<(listed: Endpoint?, actual: Endpoint, token: String?)?> = .init(nil)
+        let own: Mutex<(listed: Endpoint?, actual: Endpoint, token: Secret<String>?)?> = .init(nil)
 
         init(_ roster: NetworkRoster) { self.roster = Mutex(roster) }
     }
@@ -37,8 +37,8 @@ package struct RemoteNetwork: NetworkView {
 
     /// The roster has no mnemonic. A network with another one than the default needs this variable.
     package static let mnemonicVariable: String = "FIRETOWER_MNEMONIC"
-    package static var mnemonic: String {
-        environmentValue(mnemonicVariable).flatMap { $0.isEmpty ? nil : $0 } ?? TestnetManifest().mnemonic
+    package static var mnemonic: Secret<String> {
+        environmentValue(mnemonicVariable).flatMap { $0.isEmpty ? nil : Secret($0) } ?? Access.publicMnemonic
     }
     /// The node probes the others before it responds.
     private static let rosterTimeout: Duration = PresenceProbe.timeout + .seconds(6)
@@ -54,7 +54,7 @@ package struct RemoteNetwork: NetworkView {
     {
         let roster: NetworkRoster = try await Self.roster(at: entry)
         // The token follows only once the server has turned out to be a node, and of the directory's network.
-        let token: String? = try configured { () throws(ConfigurationError) in
+        let token: Secret<String>? = try configured { () throws(ConfigurationError) in
             if let stored = local?.folder.rpcToken { return stored }
             return try RPCToken.fromEnvironment()
         }
@@ -116,7 +116,7 @@ package struct RemoteNetwork: NetworkView {
 
     package func address(of node: NodeRecord) -> RPCAddress {
         guard case .through(var entry) = route else {
-            let token: String? = local?.token(of: node)
+            let token: Secret<String>? = local?.token(of: node)
             guard let own = latest.own.withLock({ $0 }) else { return RPCAddress(node.rpc).authorized(by: token) }
             return RPCAddress(node.rpc == own.listed ? own.actual : node.rpc).authorized(by: token ?? own.token)
         }
@@ -125,7 +125,7 @@ package struct RemoteNetwork: NetworkView {
         return entry
     }
 
-    func act(as name: String, at endpoint: Endpoint, token: String?) {
+    func act(as name: String, at endpoint: Endpoint, token: Secret<String>?) {
         latest.own.withLock { $0 = (record.nodes.first { $0.name == name }?.rpc, endpoint, token) }
     }
 
@@ -162,7 +162,7 @@ package struct RemoteNetwork: NetworkView {
 
     package func developmentKeys() throws(TestnetError) -> [AccountKey] {
         if let local { return try local.developmentKeys() }
-        let wallet: HDWallet = .init(mnemonic: record.mnemonic)
+        let wallet: HDWallet = .init(record.mnemonic)
         let keys: [AccountKey] = try record.accounts.indices.map { index throws(TestnetError) in
             try Provision.account(UInt32(index), of: wallet)
         }

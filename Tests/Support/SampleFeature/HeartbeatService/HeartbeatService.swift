@@ -28,7 +28,7 @@ package func heartbeatService(_ node: NodeContext) throws -> NodeExtension {
     guard node.settings.role == .ranger, let wallet = node.settings.developmentAccounts else {
         return NodeExtension(methods: methods)
     }
-    let key = try HDWallet(mnemonic: wallet.mnemonic).account(0)
+    let key = try HDWallet(wallet.mnemonic).account(0)
     return NodeExtension(methods: methods, agents: [{ await run(Pacemaker(key: key), in: node) }])
 }
 

@@ -19,14 +19,14 @@ package final class ShardRouter: Sendable {
         package let listen: Endpoint
         package let hostNames: [String]
         package let origins: [String]
-        let token: String?
+        let token: Secret<String>?
         /// The accounts that it signs for.
         package let keys: [AccountKey]
         /// The file of the accepted transactions.
         package let poolPath: String
 
         package init(
-            rules: ShardRules, listen: Endpoint, hostNames: [String], origins: [String], token: String?,
+            rules: ShardRules, listen: Endpoint, hostNames: [String], origins: [String], token: Secret<String>?,
             keys: [AccountKey],
             poolPath: String
         ) {
