@@ -19,15 +19,15 @@ public struct JSONLimits: Sendable {
 
     public init() {}
 
-    /// For a local file, which may have any number of values.
-    package static var file: JSONLimits {
-        var limits = JSONLimits()
-        limits.valuesMax = .max
+    /// For a state file, a genesis or a trace, which may have any number of values.
+    package static var state: JSONLimits {
+        var limits: JSONLimits = .input
+        (limits.valuesMax, limits.treeBytesMax) = (.max, .max)
         return limits
     }
 
-    /// For what a client has sent.
-    package static var request: JSONLimits {
+    /// For a client's request, and for any other file.
+    package static var input: JSONLimits {
         var limits: JSONLimits = .init()
         (limits.treeBytesMax, limits.stackedMarksMax) = (64 << 20, 64)
         return limits
@@ -37,7 +37,7 @@ public struct JSONLimits: Sendable {
     ///
     /// The limit grows only for requests above the default 5 MiB, which the node's user must have allowed.
     package static func attachment(byteCount: Int) -> JSONLimits {
-        var limits: JSONLimits = .request
+        var limits: JSONLimits = .input
         (limits.valuesMax, limits.treeBytesMax) = (.max, max(512 << 20, 200 * byteCount))
         limits.countsText = true
         return limits

@@ -37,6 +37,9 @@ public struct JSONParser {
         static func text(_ byteCount: Int) -> Int { byteCount > 15 ? 48 : 0 }
     }
 
+    /// In the lenient mode, whose errors repeat keys.
+    private static let keyBytesMax: Int = 1_024
+
     private var isLenient: Bool { mode != .strict }
     private var lenientText: LenientText { LenientText(bytes: input) }
 
@@ -118,6 +121,9 @@ public struct JSONParser {
             guard isAt("\"") else { throw unexpected("a key in double quotes, or }") }
             let start = position
             let name = try string()
+            if isLenient, name.utf8.count > Self.keyBytesMax {
+                throw lenientText.failure("expected a key of at most \(Self.keyBytesMax.grouped) bytes", at: start)
+            }
             if names?.insert(name).inserted == false {
                 throw lenientText.failure("duplicate key \"\(name)\"", at: start)
             }
@@ -386,8 +392,8 @@ extension JSONParser {
 // The lenient mode.
 extension JSONParser {
     /// Reads a settings file, in which no object may have a key twice.
-    package static func parseLeniently(_ bytes: Bytes) throws(JSONError) -> JSONValue {
-        var parser = JSONParser(file: bytes, mode: .lenientWithUniqueKeys)
+    package static func parseLeniently(_ bytes: Bytes, limits: JSONLimits = .input) throws(JSONError) -> JSONValue {
+        var parser = JSONParser(TextEncoding.utf8(bytes), limits, mode: .lenientWithUniqueKeys)
         let value = try parser.document()
         try parser.expectEndOfFile()
         return value
@@ -395,7 +401,7 @@ extension JSONParser {
 
     /// Reads a value and any objects that follow it, as other programs write them.
     package static func parseSequenceLeniently(_ bytes: Bytes) throws(JSONError) -> [JSONValue] {
-        var parser = JSONParser(file: bytes, mode: .lenient)
+        var parser = JSONParser(TextEncoding.utf8(bytes), .state, mode: .lenient)
         var documents: [JSONValue] = []
         repeat {
             documents.append(try parser.document())
@@ -406,21 +412,17 @@ extension JSONParser {
 
     /// The line and column of the key or element at `keyPath` (`limits.hosts[1]`) in the first document of `bytes`.
     package static func place(of keyPath: String, in bytes: Bytes) -> (line: Int, column: Int)? {
-        var parser = JSONParser(file: bytes, mode: .lenient)
-        parser.search = Search(wanted: "." + keyPath)
+        var parser = JSONParser(TextEncoding.utf8(bytes), .state, mode: .lenient)
+        parser.search = Search(rest: Bytes(("." + keyPath).utf8)[...])
         // A syntax error after the key does not change where the key is.
         _ = try? parser.document()
         return parser.search?.found.map(parser.lenientText.place)
     }
 
     private struct Search {
-        let wanted: String
-        var path = ""
+        /// What the wanted path has beyond the current one. Nil outside of it.
+        var rest: ArraySlice<UInt8>?
         var found: Int?
-    }
-
-    private init(file bytes: Bytes, mode: Mode) {
-        self.init(TextEncoding.utf8(bytes), .file, mode: mode)
     }
 
     private func expectEndOfFile() throws(JSONError) {
@@ -436,21 +438,23 @@ extension JSONParser {
     private mutating func lenientValue(
         at step: @autoclosure () -> String, from start: Int, depth: Int
     ) throws(JSONError) -> JSONValue {
-        let outer = search?.path
-        search?.path += step()
-        if search?.path == search?.wanted { search?.found = start }
+        let outer: ArraySlice<UInt8>? = search?.rest
+        if let outer, case let step = step().utf8 {
+            search?.rest = outer.starts(with: step) ? outer.dropFirst(step.count) : nil
+            if search?.rest?.isEmpty == true { search?.found = start }
+        }
         guard depth <= limits.depthMax else {
             throw lenientText.failure(JSONError.tooDeep(limit: limits.depthMax).description, at: position)
         }
         try skipSpace()
         let value = try value(depth: depth)
-        if let outer { search?.path = outer }
+        search?.rest = outer
         return value
     }
 
     @inline(never)
     private mutating func lenientNumber() throws(JSONError) -> String {
-        let digits = try lenientText.number(at: position)
+        let digits = try lenientText.number(at: position, bytesMax: limits.numberBytesMax)
         position += digits.utf8.count
         // This mode accepts a few numbers that are not JSON, such as `1.e3`.
         return JSONValue.canonical(number: digits)

@@ -1,21 +1,31 @@
 import Primitives
 
 extension JSONValue {
+    private static let pathValuesMax: Int = 32_768
+    private static let pathBytesMax: Int = 128
+
     /// Each value as text under its key path, such as "items.0.name". Nulls and empty containers are left out.
-    package var valuesByPath: [String: String] {
-        var values: [String: String] = [:]
-        func visit(_ value: JSONValue, at path: [String]) {
+    ///
+    /// - Throws: Past its limits. Every path repeats the keys above it, so the result can be far larger than the document.
+    package func valuesByPath() throws(JSONMismatch) -> [String: String] {
+        var (values, room): ([String: String], Int) = ([:], Self.pathValuesMax)
+        func visit(_ value: JSONValue, at path: String) throws(JSONMismatch) {
+            room -= value.array?.count ?? value.object?.members.count ?? 0
+            guard room >= 0 else { throw JSONMismatch("expected at most \(Self.pathValuesMax.grouped) values") }
+            guard path.utf8.count <= Self.pathBytesMax else {
+                throw JSONMismatch("expected key paths of at most \(Self.pathBytesMax) bytes")
+            }
+            let prefix: String = path.isEmpty ? "" : path + "."
             switch value {
             case .null: break
-            case .array(let items): for (index, item) in items.enumerated() { visit(item, at: path + ["\(index)"]) }
-            case .object(let fields):
-                for (key, field) in fields.sortedFields { visit(field, at: path + [key]) }
+            case .array(let items): for (index, item) in items.enumerated() { try visit(item, at: "\(prefix)\(index)") }
+            case .object(let fields): for member in fields.members { try visit(member.value, at: prefix + member.name) }
             default:
-                values[path.joined(separator: ".")] =
+                values[path] =
                     value.string ?? value.wideInteger?.quantity ?? String(decoding: value.json(), as: UTF8.self)
             }
         }
-        visit(self, at: [])
+        try visit(self, at: "")
         return values
     }
 

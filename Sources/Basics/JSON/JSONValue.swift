@@ -112,5 +112,8 @@ public enum JSONValue: Hashable, Sendable {
         }
     }
 
-    private static func shortened(_ text: String) -> String { text.count > 80 ? text.prefix(77) + "..." : text }
+    private static func shortened(_ text: String) -> String {
+        // One character can have any number of scalars.
+        text.unicodeScalars.dropFirst(80).isEmpty ? text : String(text.unicodeScalars.prefix(77)) + "..."
+    }
 }

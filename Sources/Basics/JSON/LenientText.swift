@@ -46,8 +46,13 @@ struct LenientText {
     }
 
     /// The number that begins at `start`. Leading zeros are refused, because some programs read 010 as octal.
-    func number(at start: Int) throws(JSONError) -> String {
-        let digits = String(decoding: bytes[start...].prefix(while: "0123456789+-.eE".utf8.contains), as: UTF8.self)
+    func number(at start: Int, bytesMax: Int) throws(JSONError) -> String {
+        let text: ArraySlice<UInt8> = bytes[start...].prefix(bytesMax + 1).prefix(
+            while: "0123456789+-.eE".utf8.contains)
+        guard text.count <= bytesMax else {
+            throw failure(JSONError.numberTooLong(limit: bytesMax).description, at: start)
+        }
+        let digits = String(decoding: text, as: UTF8.self)
         let whole = digits.drop { $0 == "-" }.prefix { $0.isNumber }
         let isPlain = !whole.isEmpty && (whole.first != "0" || whole.count == 1) && digits.last != "."
         guard isPlain, Double(digits)?.isFinite == true else {

@@ -24,10 +24,18 @@ public struct Endpoint: Hashable, Comparable, Sendable {
         } else if host.contains(":") {
             throw .unbracketedAddress(text)
         }
-        guard !host.isEmpty, host.utf8.count <= Self.hostBytesMax,
-            host.utf8.allSatisfy({ (33...126).contains($0) && !"[]/".utf8.contains($0) })
-        else { throw .badHost(text) }
+        guard Self.isHost(String(host)) else { throw .badHost(text) }
         self.init(host: String(host), port: port)
+    }
+
+    /// Whether it is written like a host name or an IP address, without brackets or a port.
+    public static func isHost(_ text: String) -> Bool {
+        // Container names have underscores, and an IPv6 address may name its zone after a percent sign.
+        let colons: Int = text.utf8.count { $0 == UInt8(ascii: ":") }
+        return (1...hostBytesMax).contains(text.utf8.count) && colons != 1
+            && text.allSatisfy {
+                $0.isASCII && ($0.isLetter || $0.isNumber || (colons > 0 ? "-._:%" : "-._").contains($0))
+            }
     }
 
     /// The longest name that the domain name system allows (RFC 1035).
@@ -53,7 +61,7 @@ public enum EndpointError: Error, Equatable, Sendable, CustomStringConvertible {
         switch self {
         case .missingPort(let text): "expected host:port, found '\(text.prefix(80))'"
         case .badPort(let text): "the port must be a number from 0 to 65535, found '\(text.prefix(80))'"
-        case .badHost(let text): "expected a host before the port, found '\(text.prefix(80))'"
+        case .badHost(let text): "expected a host name or an IP address before the port, found '\(text.prefix(80))'"
         case .unbracketedAddress(let text): "an IPv6 address needs brackets, [::1]:8545, found '\(text.prefix(80))'"
         }
     }

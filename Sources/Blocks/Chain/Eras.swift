@@ -65,11 +65,12 @@ public struct Eras: Hashable, Sendable {
     ///
     /// - Parameter decidedAt: In milliseconds since 1970.
     public func next(
-        from height: Height, _ block: Hash32, _ council: Council, decidedAt: UInt64, keepsTransactions: Bool
+        from height: Height, _ block: Hash32, _ council: Council, decidedAt: UInt64, keepsTransactions: Bool,
+        invalidHeight: Height? = nil
     ) -> RecoveryRecord {
         RecoveryRecord(
             era: (latest?.era ?? 0) + 1, height: height, block: block, council: council, decidedAt: decidedAt,
-            keepsTransactions: keepsTransactions, previous: identity.genesis)
+            keepsTransactions: keepsTransactions, previous: identity.genesis, invalidHeight: invalidHeight)
     }
 
     /// The chain goes on by `decision`: what was decided about later blocks is forgotten with them.

@@ -14,41 +14,46 @@ public struct RecoveryRecord: Hashable, Sendable {
     public let block: Hash32
     /// Who seals from the next height on.
     public let council: Council
-    /// `decidedAt` and `rootEra` in one word, because the released chain rules fix the record's encoding.
+    /// `decidedAt` and either `rootEra` or `invalidHeight` in one word, because the released chain rules fix the record's encoding.
     private let stamp: UInt64
     /// Whether transactions of the blocks that are left out wait for a block again.
     public let keepsTransactions: Bool
     /// What votes were signed for when this was decided: the identity of the era before.
     public let previous: Hash32
 
-    /// With this bit, the stamp has the time in its low `timeBits` and the root's era above them.
-    private static let rootEraFlag: UInt64 = 1 << 63
+    /// With this bit, the stamp has the time in its low `timeBits` and a detail above them.
+    private static let detailFlag: UInt64 = 1 << 63
     private static let timeBits: UInt64 = 44
     private static let timeMask: UInt64 = 1 << timeBits - 1
-    private static let rootEraMax = (rootEraFlag - 1) >> timeBits
+    private static let detailMax: UInt64 = (detailFlag - 1) >> timeBits
 
-    /// - Parameter rootEra: Only for a record that keeps no transactions.
+    /// - Parameters:
+    ///   - rootEra: Only for a record that keeps no transactions.
+    ///   - invalidHeight: It counts only for a record that keeps them.
     public init(
         era: UInt64, height: Height, block: Hash32, council: Council, decidedAt: UInt64, keepsTransactions: Bool,
-        previous: Hash32, rootEra: UInt64? = nil
+        previous: Hash32, rootEra: UInt64? = nil, invalidHeight: Height? = nil
     ) {
         precondition(rootEra == nil || !keepsTransactions, "kept transactions would deliver the discarded messages")
         (self.era, self.height, self.block, self.council) = (era, height, block, council)
         (self.keepsTransactions, self.previous) = (keepsTransactions, previous)
-        guard let rootEra else {
+        guard let detail = keepsTransactions ? invalidHeight.map({ max($0, height + 1) - height }) : rootEra else {
             stamp = decidedAt
             return
         }
-        stamp = Self.rootEraFlag | min(rootEra, Self.rootEraMax) << Self.timeBits | min(decidedAt, Self.timeMask)
+        stamp = Self.detailFlag | min(detail, Self.detailMax) << Self.timeBits | min(decidedAt, Self.timeMask)
     }
 
     /// Milliseconds since 1970, by the clock of whoever decided: two decisions are never the same.
-    public var decidedAt: UInt64 { rootEra == nil ? stamp : stamp & Self.timeMask }
+    public var decidedAt: UInt64 { detail == nil ? stamp : stamp & Self.timeMask }
 
     /// The era of the root chain whose rollback a child chain follows with this record. Nil for any other record.
-    public var rootEra: UInt64? {
-        keepsTransactions || stamp < Self.rootEraFlag ? nil : (stamp - Self.rootEraFlag) >> Self.timeBits
-    }
+    public var rootEra: UInt64? { keepsTransactions ? nil : detail }
+
+    /// Of the first discarded block that is not known to be valid. Nil if none was invalid, or if nothing is kept.
+    public var invalidHeight: Height? { keepsTransactions ? detail.map { height + min($0, .max - height) } : nil }
+
+    private var detail: UInt64? { stamp < Self.detailFlag ? nil : (stamp - Self.detailFlag) >> Self.timeBits }
 
     /// What votes of its era are signed for, on the chain with this genesis.
     public func identity(of chain: ChainIdentity) -> ChainIdentity {

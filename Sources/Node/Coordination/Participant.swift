@@ -66,7 +66,7 @@ struct Attendance: Sendable {
     var responding: [Int] { nodes.filter { entries[$0].report?.node != nil && entries[$0].excuse == nil } }
 
     /// The nodes that no injected fault or ban separates from the coordinator.
-    var reachable: [Int] { component { !$0.cut.contains($1.address) && !$1.cut.contains($0.address) } }
+    var reachable: [Int] { component { $0.mayConnect(to: $1) } }
 
     /// The nodes to which a path of open connections leads.
     var connected: [Int] { component { $0.peers.contains($1.address) && $1.peers.contains($0.address) } }
@@ -83,25 +83,32 @@ struct Attendance: Sendable {
         guard let own = entries[index].report?.node else { return [] }
         return reachable.filter { other in
             guard other != index, let facts = entries[other].report?.node else { return false }
-            return !own.cut.contains(facts.address) && !facts.cut.contains(own.address)
+            return own.mayConnect(to: facts)
         }.compactMap { entries[$0].participant.endpoint }
     }
 
-    /// Those that are stopped, paused, blocked, partitioned or syncing.
+    /// Those that are stopped, paused, blocked, partitioned, banned or syncing.
     var absent: [Absence] {
-        let partitioned: Set<Int> = Set(responding).subtracting(reachable)
+        let separated: [Int: String] = separated
         return entries.indices.compactMap { index in
             let reason: String? =
-                entries[index].excuse
-                ?? (partitioned.contains(index) ? "partitioned" : syncing.contains(index) ? "syncing" : nil)
+                entries[index].excuse ?? separated[index] ?? (syncing.contains(index) ? "syncing" : nil)
             return reason.map { Absence(entries[index].participant.name, reason: $0) }
         }
     }
 
+    /// The nodes that respond but are not reachable, each with the reason.
+    private var separated: [Int: String] {
+        let unreachable: Set<Int> = Set(responding).subtracting(reachable)
+        let uncut: [Int] = unreachable.isEmpty ? [] : component { !$0.isCut(from: $1) }
+        return Dictionary(uniqueKeysWithValues: unreachable.map { ($0, uncut.contains($0) ? "banned" : "partitioned") })
+    }
+
     mutating func excuseAgentsBehindPartition() {
-        let cutOff: Set<Address> = addresses(of: responding).subtracting(addresses(of: reachable))
-        for index in entries.indices where entries[index].participant.host.map(cutOff.contains) == true {
-            entries[index].excuse = "partitioned"
+        for (node, reason) in separated {
+            for index in entries.indices where entries[index].participant.host == entries[node].participant.address {
+                entries[index].excuse = reason
+            }
         }
     }
 

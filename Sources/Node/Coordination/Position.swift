@@ -107,13 +107,20 @@ package struct NodeFacts: Hashable, Sendable {
     /// Its recent pace, while it is in a long sync.
     package var syncTimePerBlock: Duration?
     package var peers: [Address] = []
-    /// The nodes that it has banned, or that an injected fault separates from it.
+    /// The nodes that an injected fault separates from it.
     package var cut: [Address] = []
+    package var banned: [Address] = []
     /// The addresses of the keys whose recovery records it accepts. Earlier releases do not report them.
     package var deciders: [Address]?
 
     package init(_ address: Address, headHash: Hash32, council: VotingSet) {
         (self.address, self.headHash, self.council) = (address, headHash, council)
+    }
+
+    func isCut(from other: NodeFacts) -> Bool { cut.contains(other.address) || other.cut.contains(address) }
+
+    func mayConnect(to other: NodeFacts) -> Bool {
+        !isCut(from: other) && !banned.contains(other.address) && !other.banned.contains(address)
     }
 }
 

@@ -5,7 +5,7 @@ public import Primitives
 public struct InjectionOutcome: Sendable, Hashable {
     public typealias Miss = (node: Address, reason: String, cause: InjectionRecord.MissCause)
 
-    /// Any record of the turn, for what all of them have in common.
+    /// The record of a culprit, or else one of the latest era. A node that lags has taken the order in an earlier one.
     public let injection: InjectionRecord
     /// The records of the first turn in which the fault occurred, or else of the latest turn.
     private let turn: [InjectionRecord]
@@ -21,7 +21,8 @@ public struct InjectionOutcome: Sendable, Hashable {
     private init?(_ records: [InjectionRecord], isUnattributed: Bool) {
         let turns: [[InjectionRecord]] = Self.turns(in: records)
         let turn: [InjectionRecord] = turns.first(where: Self.hasOccurred) ?? turns.last ?? []
-        guard let first = turn.first else { return nil }
+        guard let first = turn.first(where: \.hasMisbehaved) ?? turn.max(by: { $0.era ?? 0 < $1.era ?? 0 })
+        else { return nil }
         (injection, self.turn, self.records, self.isUnattributed) = (first, turn, records, isUnattributed)
     }
 
@@ -67,7 +68,7 @@ public struct InjectionOutcome: Sendable, Hashable {
     /// Whether a culprit says so.
     public var hasOccurred: Bool { Self.hasOccurred(in: turn) }
     public var isHarmless: Bool { turn.contains(where: \.isHarmless) }
-    public var isDiscarded: Bool { turn.contains(where: \.isDiscarded) }
+    public var isDiscarded: Bool { turn.contains { $0.isDiscarded && $0.era == injection.era } }
     /// Whether its height is final. Until then, it may move to a later one.
     public var isPlaced: Bool { injection.id == 0 || miss != nil || turn.contains { $0.culprits != nil } }
     /// The blocks that its culprits have signed and sent.

@@ -39,7 +39,7 @@ package struct InjectionSummary: Sendable {
     package var name: String { injection.name ?? injection.fault }
 
     package var text: String {
-        let (verdict, outcome): (InjectionVerdict, InjectionOutcome) = (judgment.verdict, judgment.outcome)
+        let verdict: InjectionVerdict = judgment.verdict
         let rules: String = judgment.proofs.map(\.proof.rule).distinct.enumeration
         let state: String =
             switch verdict {
@@ -55,7 +55,7 @@ package struct InjectionSummary: Sendable {
             }
         if verdict != .unavailable, !nodesLackingBlobs.isEmpty { return "\(state); blob unavailable" }
         if judgment.needsRecovery { return "\(state); not recovered" }
-        if judgment.hasOccurred, outcome.isDiscarded { return "\(state); rolled back" }
+        if judgment.hasOccurred, judgment.isDiscarded { return "\(state); rolled back" }
         let later: [String] = judgment.occurrences.dropFirst().map { "\($0.injection.height)" }
         return state + (later.isEmpty || injection.isCensorship ? "" : "; again at \(later.enumeration)")
             + (injection.repeats && judgment.isArmed ? "; repeats" : "")

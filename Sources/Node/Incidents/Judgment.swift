@@ -108,9 +108,11 @@ public struct Judgment: Sendable {
     /// Whether it can still occur, for the first time or again.
     public var isArmed: Bool { outcome.injection.repeats ? outcome.isWaiting : verdict == .armed }
 
-    public var needsRecovery: Bool {
-        outcome.injection.level?.haltsChain == true && hasOccurred && verdict != .harmless && !outcome.isDiscarded
-    }
+    /// Whether a rollback has discarded the era of its culprits or of its proof.
+    public var isDiscarded: Bool { outcome.isDiscarded || proofs.contains(where: \.proof.isDiscarded) }
+
+    /// Whether a proof of it halts the chain. What was ordered says nothing about that, because colluders can fail.
+    public var needsRecovery: Bool { !isDiscarded && proofs.contains(where: \.proof.isSealed) }
 
     /// The initiator first.
     public var culprits: [Address] {

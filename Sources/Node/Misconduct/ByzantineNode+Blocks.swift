@@ -143,7 +143,7 @@ extension ByzantineNode {
     private mutating func propose(_ block: Block, for fault: FaultKind, because reasons: Justification) {
         guard let order = part(in: fault), order.height == block.number else { return }
         propose(block, round: order.round, because: reasons, to: nil)
-        settle(order, .applied(height: order.height, round: order.round))
+        settle(order, sentTo: councilNumbers(nil))
     }
 
     /// None, or a quorum of them with signatures that were made for something else; by the seed.

@@ -83,7 +83,7 @@ extension ByzantineNode {
             let block = node.consensus.body(of: prepare.block)
         {
             pushUnsealed(block, round: prepare.round)
-            settle(order, .applied(height: prepare.height, round: prepare.round))
+            settle(order, sentTo: rangerNumbers)
         }
         prepareFork(prepare)
     }

@@ -230,6 +230,16 @@ extension ByzantineNode {
         if case .missed = status { report(order, status) } else { activeRules[index].isLastPart = true }
     }
 
+    /// A message that has reached nobody is no fault yet. A peer that has banned this node closes the link before its hello.
+    mutating func settle(_ order: Injection, sentTo recipients: [PeerNumber]) {
+        let hasReached: Bool = recipients.contains { peer($0)?.hello != nil }
+        settle(
+            order,
+            hasReached
+                ? .applied(height: order.height, round: order.round)
+                : .missed("none of the nodes that should get its block was connected to it"))
+    }
+
     mutating func report(
         _ order: Injection, _ status: InjectionReport.Status, cause: InjectionRecord.MissCause = .timing
     ) {

@@ -178,6 +178,9 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
         case .send(let message, let numbers): say(message, to: numbers)
         case .serveBlocks(let from, let count, let number): serve(from: from, count: count, to: number)
         case .append(let block):
+            if stage?.spoiled.contains(block.hash) == true, let storing = node.beginStoringRequests() {
+                perform(storing)
+            }
             perform(action)
             remember(block)
             node.excusedSidecars = []

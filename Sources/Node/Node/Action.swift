@@ -64,6 +64,8 @@ public enum Action: Sendable {
     /// Go back on disk to the last block that the chain shares with these decisions, and begin the vote log anew; answer
     /// with `.rolledBack`. Whatever was asked before needs no answer.
     case rollBack(by: Eras)
+    /// Replace the stored `Event.requested` of this era, before the next block is appended.
+    indirect case storeRequests([Hash32])
     indirect case sidecar(SidecarAction)
     /// Replace the timer of this kind.
     case setTimer(NodeTimer, after: Duration)

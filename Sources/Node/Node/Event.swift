@@ -54,6 +54,8 @@ public enum Event: Sendable {
     indirect case rolledBack(ChainHead, ProvenCouncils)
     /// What a rollback has kept, directly after `rolledBack` or at the start.
     indirect case replay(ReplayQueue)
+    /// At the start: what `Action.storeRequests` has stored in this era, if it has.
+    indirect case requested([Hash32])
     /// Asks all peers for a response, which follows everything that they have sent before: see `Node.silentPeers`.
     case survey
     /// A barrier has found this node behind. On an idle chain, nothing else repeats a lost announcement.

@@ -237,6 +237,7 @@ extension Node {
             let sealed: SealedBlock = try .init(validated, seals: seals)
             includeSidecars(of: validated.block, sealedBy: certificate)
             checkInclusion(in: validated, round: certificate.round)
+            rememberRequests(in: validated)
             emit(.append(sealed))
         } catch {
             return halt(because: "a commit certificate does not match its block: \(error)")

@@ -1,4 +1,4 @@
-import Chain
+package import Chain
 import FaultProofs
 import Primitives
 import Ranger
@@ -43,16 +43,26 @@ extension Node {
 
     /// Call this before the pending overrides learn that the block is sealed.
     mutating func checkOverrides(of block: Block) {
-        guard !isSettled(block.number),
-            let entry = block.extension.cheats.overrides.first(where: { !$0.isMining && !overrides.isPending($0.id) })
-        else { return }
+        guard !isSettled(block.number), let entry = unknownOverrides(of: block).first else { return }
         if isRanger {
             overrideReports.suspect(
                 entry, in: block, sealedBy: committee(at: block.number, parent: block.header.parentHash))
             noteUnrequestedOverrides()
         } else if buffer.executedBlock(block.hash) != nil || buffer.proposal(of: block.hash) != nil {
-            send(.evidence(.unannouncedOverride(block: block.hash)), to: table.rangerNumbers)
+            send(.evidence(.unannouncedOverride(block: block.hash)), to: table.numbers)
         }
+    }
+
+    private func unknownOverrides(of block: Block) -> [Override] {
+        block.extension.cheats.overrides.filter { !$0.isMining && !overrides.contains($0) }
+    }
+
+    /// The overrides of a block that this node has refused, and that no client has requested.
+    ///
+    /// - Returns: Nil until a validator confirms that it had not received one either. This node may have been away.
+    package func forgedOverrides(of block: Block) -> [Override]? {
+        let unknown: [Override] = unknownOverrides(of: block)
+        return unknown.isEmpty || overrideReports.isReported(block.hash) ? unknown : nil
     }
 
     private mutating func noteUnrequestedOverrides() {

@@ -41,7 +41,7 @@ extension Node {
         var facts: NodeFacts = NodeFacts(address, headHash: tail.hash, council: VotingSet(council(at: tail.height + 1)))
         (facts.hasProvenFault, facts.hasPendingTransactions) = (isFrozen, pool.pendingCount + pool.queuedCount > 0)
         facts.hasCommittedNext = takesPart && consensus.height == tail.height + 1 && consensus.prepared != nil
-        (facts.peers, facts.cut) = (table.peers.filter { $0.hello != nil }.map(\.address), cut + banned)
+        (facts.peers, facts.cut, facts.banned) = (table.peers.filter { $0.hello != nil }.map(\.address), cut, banned)
         (facts.syncTimePerBlock, facts.deciders) = (syncTimePerBlock, settings.deciders.map(\.address))
         var report: PositionReport = PositionReport(progress(towards: request), at: position)
         report.node = facts

@@ -43,6 +43,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     var suspects: SuspectProposals = SuspectProposals()
     var previousEra: PreviousEra?
     var overrideReports: OverrideReports = OverrideReports()
+    var clientRequests: ClientRequests = .init()
     /// What a validator without its vote log knows again; nil where the log is whole.
     var recollection: Recollection?
     var runState = RunState()
@@ -129,6 +130,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .found(let block): take(block)
         case .decided(let decision, let changes): decided(decision, restoring: changes)
         case .replay(let queue): beginReplay(queue)
+        case .requested(let hashes): clientRequests = ClientRequests(stored: hashes)
         case .survey: askForPeers(table.numbers)
         // Each response ends with the peer's head.
         case .foundBehind: if sync.request == nil, !isCatchingUp { send(.getDecisions, to: table.numbers) }
@@ -161,7 +163,8 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         next.ranger = RangerState(
             desk: ranger.desk, seals: RecentSeals(ranger.seals.headers.filter { $0.height <= memory.tail.height }))
         next.ranger.desk.stopWaiting()
-        next.faultyHeights = faultyHeights
+        (next.faultyHeights, next.clientRequests) = (faultyHeights, clientRequests)
+        next.clientRequests.isStored = false
         // They explain the failed rounds of the heights that are kept.
         for entry in badBlocks.entries { next.investigations.record(entry) }
         next.ranger.archive = ranger.archive

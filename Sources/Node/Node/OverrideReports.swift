@@ -17,6 +17,8 @@ struct OverrideReports: Sendable {
         reports[validator] = reports[validator, default: []].suffix(Self.blocksMax - 1) + [block]
     }
 
+    func isReported(_ block: Hash32) -> Bool { reports.values.contains { $0.contains(block) } }
+
     mutating func takeConfirmed() -> [(height: Height, entry: Override)] {
         let confirmed: [Hash32] = suspects.filter { suspect in
             suspect.committee.members.count { reports[$0.address]?.contains(suspect.block) == true }

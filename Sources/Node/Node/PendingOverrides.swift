@@ -34,6 +34,16 @@ struct PendingOverrides: Sendable {
 
     func isPending(_ id: UInt64) -> Bool { serials[id] != nil }
 
+    /// Whether it is pending with this very change.
+    func contains(_ entry: Override) -> Bool {
+        var (low, high): (Int, Int) = (0, all.count)
+        while low < high {
+            let middle: Int = (low + high) / 2
+            if all[middle].id < entry.id { low = middle + 1 } else { high = middle }
+        }
+        return low < all.count && all[low] == entry
+    }
+
     /// The height of the block that applied it. Nil if it is pending or forgotten.
     func height(of id: UInt64) -> Height? { applied[id] }
 

@@ -44,11 +44,12 @@ public struct GenesisFile: Sendable {
         let text: Bytes = try SettingsFile.read(file, bytesMax: Self.bytesMax)
         // After an error the file is read as a whole, so that the message has the right line.
         if let (accounts, rest) = AllocationLines.read(text),
-            let found = try? Self(document: JSONValue(settings: rest, file: file), adding: accounts, file: file)
+            let found = try? Self(
+                document: JSONValue(settings: rest, file: file, limits: .state), adding: accounts, file: file)
         {
             self = found
         } else {
-            let document: JSONValue = try .init(settings: text, file: file)
+            let document: JSONValue = try .init(settings: text, file: file, limits: .state)
             do { self = try Self(document: document, file: file) } catch {
                 throw error.placed { JSONParser.place(of: $0, in: text) }
             }

@@ -4,7 +4,7 @@ public import Primitives
 extension JSONValue {
     /// Reads the file of settings at `path`.
     public init(file path: String) throws(ConfigurationError) {
-        self = try Self(settings: try SettingsFile.read(path), file: path)
+        self = try Self(settings: try SettingsFile.read(path, bytesMax: SettingsFile.jsonBytesMax), file: path)
     }
 
     /// Reads the documents in a file of another program, such as a genesis or a state dump, with the parser of settings.
@@ -23,9 +23,9 @@ extension JSONValue {
 
     /// Reads the file of settings at `path` and makes a value of it. An error about a key says where that stands.
     package static func reading<Value>(
-        _ path: String, bytesMax: Int = SettingsFile.bytesMax, _ make: (JSONValue) throws(ConfigurationError) -> Value
+        _ path: String, _ make: (JSONValue) throws(ConfigurationError) -> Value
     ) throws(ConfigurationError) -> Value {
-        let bytes = try SettingsFile.read(path, bytesMax: bytesMax)
+        let bytes = try SettingsFile.read(path, bytesMax: SettingsFile.jsonBytesMax)
         let document = try Self(settings: bytes, file: path)
         do throws(ConfigurationError) {
             return try make(document)
@@ -37,15 +37,15 @@ extension JSONValue {
     /// Reads a whole document that a program wrote. `file` only names it in the error.
     public init(parsing bytes: Bytes, file: String) throws(ConfigurationError) {
         do {
-            self = try JSONParser.parse(TextEncoding.utf8(bytes), limits: .file)
+            self = try JSONParser.parse(TextEncoding.utf8(bytes), limits: .input)
         } catch {
             throw ConfigurationError(error, file: file)
         }
     }
 
-    package init(settings bytes: Bytes, file: String) throws(ConfigurationError) {
+    package init(settings bytes: Bytes, file: String, limits: JSONLimits = .input) throws(ConfigurationError) {
         do {
-            self = try JSONParser.parseLeniently(bytes)
+            self = try JSONParser.parseLeniently(bytes, limits: limits)
         } catch {
             throw ConfigurationError(error, file: file)
         }

@@ -34,14 +34,9 @@ public enum NodeHosts: Hashable, Sendable {
     }
 
     private static let expectedHost: String = "a host name or an IP address, without a port"
-    private static let namedFormat: JSONFormat<[String: String]> = .dictionary(
-        .string, .trimmed.requiring(expectedHost, isHost))
+    static let hostFormat: JSONFormat<String> = .trimmed.requiring(expectedHost, Endpoint.isHost)
+    private static let namedFormat: JSONFormat<[String: String]> = .dictionary(.string, hostFormat)
     private static let patternFormat: JSONFormat<String> = .trimmed.requiring(
         "\(expectedHost); \(placeholder) is replaced by the node's name"
-    ) { isHost($0.replacing(placeholder, with: "node")) }
-
-    private static func isHost(_ text: String) -> Bool {
-        let endpoint: Endpoint? = try? Endpoint(parsing: text.contains(":") ? "[\(text)]:1" : "\(text):1")
-        return endpoint?.host == text && !text.contains("{") && text.filter({ $0 == ":" }).count != 1
-    }
+    ) { $0.utf8.count <= 2 * bytesMax && Endpoint.isHost($0.replacing(placeholder, with: "node")) }
 }

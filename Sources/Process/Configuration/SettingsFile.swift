@@ -6,6 +6,9 @@ public enum SettingsFile {
     /// No file of settings is larger; a genesis with ten thousand accounts fits.
     public static let bytesMax = 64 << 20
 
+    /// Of a JSON file other than a genesis or a state file. The largest fault file fits.
+    package static let jsonBytesMax: Int = 32 << 20
+
     /// `write` appends this and its process id to the name of a file that is not complete yet.
     package static let draftInfix: String = ".draft-"
 

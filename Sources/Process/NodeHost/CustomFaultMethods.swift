@@ -28,7 +28,9 @@ extension Coordinator {
             .asking(TestnetAPI.proposeBlock) { block, level, recipients throws(RPCError) in
                 var request: FaultRequest = block
                 request.level = level ?? block.level
-                request.edits.merge(JSONValue.object(["recipients": recipients ?? .null]).valuesByPath) { $1 }
+                do throws(JSONMismatch) {
+                    request.edits.merge(try JSONValue.object(["recipients": recipients ?? .null]).valuesByPath()) { $1 }
+                } catch { throw .invalidArgument(2, error.description) }
                 return try await self.propose(request, at: block.height.resolved(head: context.chain.headHeight)).result
             },
         ]

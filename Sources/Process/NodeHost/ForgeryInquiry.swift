@@ -102,8 +102,9 @@ final class ForgeryInquiry: Sendable {
             (node.badBlocks.entries.first { $0.hash == fault.block }?.block, node.accessList(of: fault.block))
         }.answer
         let spec: ChainSpec = host.board.chain.inEra(of: fault.recovery)
+        let signed: Block = try await read { try $0.invalidBlock(of: proofs, orElse: rejected) }
+        let block: Block = signed.without(await forgedOverrides(of: signed), keeping: signed.transactions)
         let (correct, parent): (CorrectState, Height) = try await read { view in
-            let block: Block = try view.invalidBlock(of: proofs, orElse: rejected)
             guard let parent = try view.head(endingAt: fault.height - 1), parent.hash == block.header.parentHash,
                 case let chain = spec.inForce(after: parent.extension), chain.allowsExecutionProof(of: block)
             else { throw Obstacle(description: "this node lacks its parent, or its gas limit is too high") }
@@ -133,6 +134,15 @@ final class ForgeryInquiry: Sendable {
             }
             return result
         }
+    }
+
+    /// A validator's report on them may come a moment after the block.
+    private func forgedOverrides(of block: Block) async -> [Override] {
+        let poll: Poll = .init(every: Self.retryInterval, atMost: Self.answerTimeout / 4)
+        repeat {
+            if let forged = await host.moment({ $0.forgedOverrides(of: block) }).answer { return forged }
+        } while await poll.next()
+        return []
     }
 
     /// Nil if the signer has not answered in time, and empty if its answer is an error, too large, or that it lacks the block.

@@ -28,16 +28,24 @@ extension Host {
         }
     }
 
-    /// Carries out `Action.rollBack`.
-    func rollBack(by eras: Eras) {
-        guard let journal, eras.latest?.keepsTransactions != true else { return rollBackStore(by: eras) }
-        // The journal still has mined transactions. After a crash, it would bring back those that the rollback discards.
-        rewriteJournal()
-        journal.loop.execute { self.rollBackStore(by: eras) }
+    /// Carries out `Action.storeRequests`.
+    func store(requests: [Hash32]) {
+        do { try replayFile.write(requests: requests, era: node.eras.identity.genesis) } catch {
+            post(.storageFailed(error.readableDescription))
+        }
     }
 
-    private nonisolated func rollBackStore(by eras: Eras) {
-        ledger.rollBack(by: eras) { result in
+    /// Carries out `Action.rollBack`.
+    func rollBack(by eras: Eras) {
+        let filter: ReplayFilter = node.replayFilter(for: eras)
+        guard let journal, eras.latest?.keepsTransactions != true else { return rollBackStore(by: eras, filter) }
+        // The journal still has mined transactions. After a crash, it would bring back those that the rollback discards.
+        rewriteJournal()
+        journal.loop.execute { self.rollBackStore(by: eras, filter) }
+    }
+
+    private nonisolated func rollBackStore(by eras: Eras, _ filter: ReplayFilter) {
+        ledger.rollBack(by: eras, filter) { result in
             switch result {
             case .failure(let failure): self.post(.storageFailed("the rollback failed: \(failure)"))
             case .success(let end): self.beginVotes(of: eras, after: end)
@@ -93,7 +101,10 @@ struct RolledBackChain: Sendable {
 
     init(head: ChainHead, councils: ProvenCouncils) { (self.head, self.councils) = (head, councils) }
 
-    mutating func keep(_ discarded: ChainStore.DiscardedBlocks, sender: (Transaction) -> Address?) {
+    mutating func keep(_ all: ChainStore.DiscardedBlocks, _ filter: ReplayFilter, sender: (Transaction) -> Address?) {
+        var discarded: ChainStore.DiscardedBlocks = all
+        discarded.blocks = all.blocks.map { filter.repeatable(of: $0, sender: sender) }
+        discarded.followed = all.followed.map { filter.repeatable(of: $0, sender: sender) }
         transactions = Array(discarded.blocks.lazy.flatMap(\.transactions).prefix(ReplayQueue.transactionsMax))
         contracts = discarded.contracts
         blocksWithBlobs = (discarded.blocks + discarded.followed).filter { $0.header.blobGasUsed > 0 }

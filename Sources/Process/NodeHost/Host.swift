@@ -242,6 +242,7 @@ actor Host {
                 { try $0.setRecord(record?.rlp, ofHeight: key.height, inEra: key.era) }, orElse: { self.report($0) })
         case .sidecar(let action): perform(action)
         case .rollBack(let eras): rollBack(by: eras)
+        case .storeRequests(let hashes): store(requests: hashes)
         case .setTimer(let timer, let after): set(timer, after: after)
         case .cancelTimer(let timer): timers.cancel(timer)
         case .note(let note):

@@ -28,7 +28,7 @@ struct HostTestnet: TestnetService {
         Result {
             try ShippedFile.all.filter { $0.directory == "faults" }.map { file in
                 let settings: FaultSettings = try JSONValue(settings: Bytes(file.text.utf8), file: file.name)
-                    .valuesByPath
+                    .valuesByPath()
                 return FaultDescription(name: file.name, row: try FaultDefinition(settings).row(named: file.name))
             }
         }.mapError { FaultRefusal($0.readableDescription) }

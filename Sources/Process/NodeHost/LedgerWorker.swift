@@ -151,12 +151,13 @@ actor LedgerWorker {
 
     /// Goes back to the last block that the chain shares with `eras`.
     nonisolated func rollBack(
-        by eras: Eras, then answer: @escaping @Sendable (Result<RolledBackChain, StorageError>) -> Void
+        by eras: Eras, _ filter: ReplayFilter,
+        then answer: @escaping @Sendable (Result<RolledBackChain, StorageError>) -> Void
     ) {
-        enqueue { answer($0.rolledBack(by: eras)) }
+        enqueue { answer($0.rolledBack(by: eras, filter)) }
     }
 
-    private func rolledBack(by eras: Eras) -> Result<RolledBackChain, StorageError> {
+    private func rolledBack(by eras: Eras, _ filter: ReplayFilter) -> Result<RolledBackChain, StorageError> {
         console?.drain()
         do throws(StorageError) {
             let left = try board.rollingBack { () throws(StorageError) in
@@ -173,7 +174,7 @@ actor LedgerWorker {
                 head: store.head, councils: try store.councils(since: board.chain.genesis))
             if eras.latest?.keepsTransactions == true {
                 let rules: ChainRules = board.chain.inForce(after: store.head.extension).rules
-                end.keep(left) { try? $0.sender(under: rules, knowing: board.signers) }
+                end.keep(left, filter) { try? $0.sender(under: rules, knowing: board.signers) }
             }
             return .success(end)
         } catch {

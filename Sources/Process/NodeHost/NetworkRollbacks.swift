@@ -81,8 +81,12 @@ struct NetworkRollbacks: RollbackService {
             guard isRecovery else { throw .server("a rollback to block \(request.height) \(reason)") }
             host.log.warning("the recovery \(reason)")
         }
-        let (council, eras, peers) = await host.moment {
-            ($0.council(at: request.height + 1), $0.eras, $0.peers.map(\.address))
+        let signedHeight: Height? = await host.firstInvalidHeight
+        let (council, eras, peers, invalidHeight) = await host.moment {
+            (
+                $0.council(at: request.height + 1), $0.eras, $0.peers.map(\.address),
+                signedHeight ?? $0.invalidHeight(above: request.height, isRecovery: isRecovery)
+            )
         }.answer
         // The launcher may have deleted validators of that time, and the chain would wait for their votes.
         // A copy of the roster may only be out of date.
@@ -96,7 +100,7 @@ struct NetworkRollbacks: RollbackService {
         }
         let record: RecoveryRecord = eras.next(
             from: request.height, request.block, next, decidedAt: request.decidedAt ?? WallClock.milliseconds,
-            keepsTransactions: request.keepsTransactions)
+            keepsTransactions: request.keepsTransactions, invalidHeight: invalidHeight)
         return RollbackPlan(
             Decision(record, of: eras.genesis, by: [key]), of: eras.genesis, restoring: request.restoring,
             removing: request.without)

@@ -99,11 +99,13 @@ package struct RunningNode: Sendable {
         let (readers, rpcReaders) = (try pool(), try pool())
         let injections = try InjectionFile(in: settings.dataDirectory)
             .pending(in: chain.eras.identity.genesis, above: disk.store.head.height)
-        let replay: ReplayQueue = try ReplayFile(in: settings.dataDirectory).read(
-            era: chain.eras.identity.genesis, on: disk.store.view)
+        let replayFile: ReplayFile = .init(in: settings.dataDirectory)
+        let replay: ReplayQueue = try replayFile.read(era: chain.eras.identity.genesis, on: disk.store.view)
+        let requests: [Hash32]? = try replayFile.requests(era: chain.eras.identity.genesis)
         var process = assemble(settings, chain, key, disk, board, readers, origin, neighbours, log)
         // The host holds these back until it has started.
         if !replay.isEmpty { await process.host.handle(.replay(replay)) }
+        if let requests { await process.host.handle(.requested(requests)) }
         if let pending = disk.overrides?.pending, !pending.isEmpty { await process.host.handle(.overridden(pending)) }
         if settings.allowFaultInjection { await process.host.resume(injections) }
         do {

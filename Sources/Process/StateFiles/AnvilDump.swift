@@ -53,7 +53,7 @@ package struct AnvilDump: Sendable {
     }
 
     /// Like anvil, it takes the JSON with or without gzip.
-    package init(_ data: Bytes, bytesMax: Int = Self.fileBytesMax, limits: JSONLimits = .file) throws(JSONMismatch) {
+    package init(_ data: Bytes, bytesMax: Int = Self.fileBytesMax, limits: JSONLimits = .state) throws(JSONMismatch) {
         let text: Bytes
         do { text = TextEncoding.utf8(isGzip(data) ? try gunzipped(data, limit: bytesMax) : data) } catch {
             throw JSONMismatch("expected a state dump: \(error)")
@@ -182,7 +182,7 @@ extension JSONWriter {
 
 extension JSONValue {
     /// A syntax error names its line.
-    init(dumpText text: Bytes, limits: JSONLimits = .file) throws(JSONMismatch) {
+    init(dumpText text: Bytes, limits: JSONLimits = .state) throws(JSONMismatch) {
         do { self = try JSONParser.parse(text, limits: limits) } catch {
             let offset: Int
             switch error {

@@ -2,6 +2,7 @@ import ArgumentParser
 import Chain
 import Configuration
 import Crypto
+import FaultProofs
 import JSON
 import Launcher
 import Node
@@ -113,8 +114,12 @@ struct ContinueCommand: ResultCommand {
         guard let next = try? Council(staying, committeeSize: council.committeeSize) else {
             throw ValidationError("--exclude: no validator would be left in the council")
         }
+        let refuted: [Height] = disk.memory.faults.map(\.fault).filter {
+            $0.isSealed && $0.kind.refutesBlock && $0.recovery == disk.chain.eras.recovery(at: $0.height)
+        }.map(\.height)
         return disk.chain.eras.next(
-            from: height, head.hash, next, decidedAt: WallClock.milliseconds, keepsTransactions: true)
+            from: height, head.hash, next, decidedAt: WallClock.milliseconds, keepsTransactions: true,
+            invalidHeight: refuted.min() ?? disk.memory.frozen?.height)
     }
 
     private func take(_ decision: Decision, on disk: NodeDisk, of genesis: Genesis) throws {

@@ -1,5 +1,6 @@
 import Launcher
 import Misconduct
+import Primitives
 
 extension FaultDefinition {
     /// Dropping, holding or repeating a message leaves no proof, because a network could do the same.
@@ -7,18 +8,23 @@ extension FaultDefinition {
         expectedRule.map { $0 != "none" } ?? (editsBlock || messages.contains(where: \.isForgery))
     }
 
+    private static let shownEditsMax: Int = 8
+
     /// Describes a fault without a summary, such as a random one, by its edits and rules. Nil if it has none to show.
     func derivedSummary(valueLengthMax: Int) -> String? {
         var edits: [String] = []
         var rules: [Int: [String: String]] = [:]
         for (path, value) in settings.sorted(by: { $0.key < $1.key }) {
             let keys: [Substring] = path.lowercased().split(separator: ".", maxSplits: 2)
-            let text: String = WatchFrame.cut(value, valueLengthMax)
+            let text: String = WatchFrame.cut(String(value.prefix(valueLengthMax + 1)), valueLengthMax)
             if keys.count == 3, keys[0] == "messages", let index = Int(keys[1]) {
                 rules[index, default: [:]][String(keys[2])] = text
             } else if keys.count > 1, keys[0] != "expect" {
                 edits.append("\(path)=\(text)")
             }
+        }
+        if edits.count > Self.shownEditsMax {
+            edits = edits.prefix(Self.shownEditsMax) + ["and \((edits.count - Self.shownEditsMax).grouped) more"]
         }
         var parts: [String] = edits.isEmpty ? [] : [edits.joined(separator: " ")]
         parts += rules.sorted { $0.key < $1.key }.map { Self.summary(ofRule: $0.value) }

@@ -38,7 +38,7 @@ struct RunScenarioCommand: AsyncParsableCommand {
     func run() async throws {
         if json { Console.reserveOutput() }
         let scenario = try Scenario(at: file, vocabulary: Feature.scenarioVocabulary)
-        if !json { say("\(scenario.name): \(scenario.summary)") }
+        if !json { say("\(scenario.name): \(scenario.summary)".escapingControls()) }
         var session: LabSession = .init([scenario], executable: try program.path(), keeps: keep)
         if let url { session.network = try await NetworkOptions.open(RPCAddress(option: "rpc-url", url)) }
         let isQuiet = json

@@ -66,13 +66,12 @@ struct RecoverCommand: ResultCommand {
                 : outcome.rollbackText)
         outcome.tellOfTransactions()
         await network.updateDisruptionBudget { say($0) }
-        let known: [NodeRecord] = guilty.filter(network.record.nodes.contains)
+        let lost: [NodeRecord] = try network.local?.forgetLost(among: guilty) ?? []
+        if !lost.isEmpty { say("took \(lost.map(\.name).enumeration) off the list of nodes, for lack of a directory") }
+        let known: [NodeRecord] = guilty.filter { network.record.nodes.contains($0) && !lost.contains($0) }
         if known.count > Self.advicesMax { say("the following applies to each of \(known.map(\.name).enumeration)") }
         for node in known.prefix(known.count > Self.advicesMax ? 1 : Self.advicesMax) {
-            say(
-                network.local?.isLost(node) == true
-                    ? "to take \(node.name) off the list of nodes: \(network.command("remove \(node.name)"))"
-                    : "to add \(node.name) to the council again: \(network.command("add validator \(node.name)"))")
+            say("to add \(node.name) to the council again: \(network.command("add validator \(node.name)"))")
         }
         return .object(outcome.fields.merging(["recovered": true, "removed": removed]) { $1 })
     }

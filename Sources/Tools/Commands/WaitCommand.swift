@@ -10,7 +10,7 @@ struct WaitCommand: AsyncParsableCommand {
         commandName: "wait", abstract: "Wait until every reachable node and service has caught up.",
         discussion: """
             Afterwards they all show every block, cheat code and rollback that any node had when the command began. \
-            Stopped, paused and partitioned ones are named. If another one is late, the exit code is 1.
+            Stopped, paused, partitioned and banned ones are named. If another one is late, the exit code is 1.
             """)
 
     @Option(

@@ -130,7 +130,13 @@ public struct LabReport: Sendable {
 
     /// For a README.
     public var markdown: [String] {
-        func line(_ cells: [String]) -> String { "| \(cells.joined(separator: " | ")) |" }
+        func escaped(_ cell: String) -> String {
+            cell.escapingControls().unicodeScalars.map {
+                "\\|`*_[<&~$".unicodeScalars.contains($0) ? "\\\($0)" : "\($0)"
+            }
+            .joined()
+        }
+        func line(_ cells: [String]) -> String { "| \(cells.map(escaped).joined(separator: " | ")) |" }
         let titles = Self.titles.map { $0.prefix(1) + $0.dropFirst().lowercased() }.map { String($0) }
         return [line(titles), line(titles.map { _ in "---" })] + rows.map { line(cells($0)) }
     }

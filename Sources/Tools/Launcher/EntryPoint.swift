@@ -30,8 +30,11 @@ package struct EntryPoint: Sendable {
     /// Of its variables in `.env`.
     package var prefix: String { name.uppercased() + "_" }
 
-    var assignments: [String] {
-        ["\(prefix)RPC_URL=\(url)", "\(prefix)WS_URL=ws://\(endpoint)", "\(prefix)CHAIN_ID=\(chainID)"]
+    var variables: [EnvironmentVariable] {
+        [
+            .init("\(prefix)RPC_URL", url), .init("\(prefix)WS_URL", "ws://\(endpoint)"),
+            .init("\(prefix)CHAIN_ID", chainID),
+        ]
     }
 }
 
@@ -59,11 +62,11 @@ extension LocalNetwork {
     func completeEnvironment() throws(ConfigurationError) {
         guard System.exists(folder.environmentPath) else { return }
         let text: String = String(decoding: try SettingsFile.read(folder.environmentPath), as: UTF8.self)
-        let missing: [String] = ((try ownEntryPoint()?.assignments ?? []) + record.secretAssignments(in: folder))
-            .filter { !text.contains($0.prefix { $0 != "=" } + "=") }
+        let missing: [String] = ((try ownEntryPoint()?.variables ?? []) + record.secretVariables(in: folder))
+            .filter { !text.contains($0.name + "=") }.map(\.line)
         guard !missing.isEmpty else { return }
         try SettingsFile.write(
-            Array(([text] + missing + [""]).joined(separator: "\n").utf8), to: folder.environmentPath, mode: 0o600)
+            Array((text + "\n" + missing.joined()).utf8), to: folder.environmentPath, mode: 0o600)
     }
 
     /// What `up --json` prints: network.json, with the entry point and the descendants.

@@ -11,7 +11,9 @@ package struct FaultFile: Sendable {
 
     package static let shipped: [ShippedFile] = ShippedFile.all.filter { $0.directory == "faults" }
 
-    package init(path: String) throws(ConfigurationError) { try self.init(name: path, bytes: SettingsFile.read(path)) }
+    package init(path: String) throws(ConfigurationError) {
+        try self.init(name: path, bytes: SettingsFile.read(path, bytesMax: SettingsFile.jsonBytesMax))
+    }
 
     package init(_ file: ShippedFile) throws(ConfigurationError) {
         try self.init(name: file.name, bytes: Bytes(file.text.utf8))
@@ -25,7 +27,8 @@ package struct FaultFile: Sendable {
                 file: name,
                 reason: "this is a scenario for `run-scenario`, not a fault file; `inject NAME --print` prints one")
         }
-        (self.name, self.bytes, settings) = (name, bytes, document.valuesByPath)
+        (self.name, self.bytes) = (name, bytes)
+        do { settings = try document.valuesByPath() } catch { throw .senseless(file: name, reason: error.description) }
     }
 
     /// The error with the line and column of its key. Nil if the file does not have that.

@@ -135,8 +135,9 @@ extension ScenarioOutline {
     }
 
     private func faultDefinition(_ json: JSONValue) throws(JSONMismatch) -> FaultDefinition {
+        let settings: FaultSettings = try json.valuesByPath()
         do throws(FaultFileError) {
-            let definition: FaultDefinition = try .init(json.valuesByPath)
+            let definition: FaultDefinition = try .init(settings)
             // The nodes have no addresses yet, so this only checks the names.
             _ = try definition.resolved(
                 among: (validators + rangers).map { ($0, .zero, validators.contains($0), .zero) })

@@ -32,6 +32,8 @@ extension Scenario {
         }
     }
 
+    private static let nameBytesMax: Int = 256
+
     /// Reads `file`, whose name must be the scenario's.
     package init(file: String, vocabulary: ScenarioVocabulary = .init()) throws(ConfigurationError) {
         self = try JSONValue.reading(file) { (document) throws(ConfigurationError) in
@@ -48,11 +50,10 @@ extension Scenario {
             if let problem = scenario.problem {
                 throw .senseless(file: try Self.place(of: problem.keyPath, in: file), reason: problem.description)
             }
-            // It becomes part of a directory's name.
-            guard !scenario.name.isEmpty, !scenario.name.contains("/") else {
+            guard (1...Self.nameBytesMax).contains(scenario.name.utf8.count) else {
                 throw .wrong(
-                    file: file, keyPath: "name", expected: "a name without a slash",
-                    found: scenario.name.debugDescription)
+                    file: file, keyPath: "name", expected: "a name of 1 to \(Self.nameBytesMax) bytes",
+                    found: scenario.name.utf8.count.counted("byte"))
             }
             return scenario
         }

@@ -147,7 +147,7 @@ struct LabRun {
             seen.trouble("the network did not start within \(Self.startPatience.milliseconds.grouped) ms")
             return assess(scenario, seen)
         }
-        perform()
+        performSteps()
         if let violation = world.oracle.violation { seen.trouble("\(violation)") }
         var assessment: Assessment = assess(scenario, seen)
         if !assessment.isGreen { assessment.explanation = explanation(of: assessment.heightInQuestion(seen)).lines }
@@ -167,13 +167,15 @@ struct LabRun {
         return false
     }
 
-    private mutating func perform() {
+    /// - Parameter afterStep: Gets the index of each step that has been carried out.
+    mutating func performSteps(afterStep: (inout LabRun, Int) -> Void = { _, _ in }) {
         for (step, wanted) in scenario.steps.enumerated() {
             let begin = seen.now
             guard wait(until: { wanted.isDue(in: $0, waitingSince: begin) }) else { return }
             let due = seen.now
             guard wait(until: { !wanted.awaitsConfirmation(in: $0, dueSince: due) }) else { return }
             act(step)
+            afterStep(&self, step)
             // What was refused shows nothing, and what would follow it even less.
             guard seen.act(of: step)?.refusal == nil else { break }
             let scenario = self.scenario

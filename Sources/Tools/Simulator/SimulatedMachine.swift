@@ -46,6 +46,7 @@ public struct SimulatedMachine: Sendable {
         var overrides: [Override] = []
         /// What the latest rollback has kept, until blocks include it.
         var replay: ReplayQueue = ReplayQueue()
+        var requests: [Hash32]?
         /// The durable injections of this era that an operator has ordered.
         package var injections: [Injection] = []
         /// Heights whose blocks have changed on the medium.

@@ -65,6 +65,7 @@ extension World {
         case .storeRecord(let key, let record): machines[index].disk.heightRecords[key] = record
         case .sidecar(let action): perform(action, of: index)
         case .rollBack(let eras): rollBack(by: eras, at: index)
+        case .storeRequests(let hashes): machines[index].disk.requests = hashes
         case .setTimer(let timer, let after): set(timer, after: after, at: index)
         case .cancelTimer(let timer): machines[index].timers[timer] = nil
         case .note(let note): take(note, of: index)
@@ -237,7 +238,8 @@ extension World {
     /// Decodes a transaction and recovers its sender, once a run.
     package mutating func recover(_ envelope: Bytes) -> SentTransaction? {
         if let known = recovered[envelope] { return known }
-        guard let transaction = try? Transaction(envelope: envelope), let sender = try? transaction.recoverSender()
+        guard let transaction = try? Transaction(envelope: envelope),
+            let sender = try? transaction.sender(under: origin.spec.rules)
         else { return nil }
         if recovered.count >= Self.recoveredMax { recovered = [:] }
         let new = SentTransaction(transaction, from: sender)

@@ -22,6 +22,7 @@ extension World {
         if !disk.replay.isEmpty, let stored = try? ReplayQueue(rlp: disk.replay.rlp) {
             plan(.replay(stored), for: index, at: now)
         }
+        if let requests = disk.requests { plan(.requested(requests), for: index, at: now) }
         if !disk.overrides.isEmpty {
             let applied: Set<UInt64> = Set(disk.blocks.flatMap(\.block.extension.cheats.overrides).map(\.id))
             plan(.overridden(disk.overrides.filter { !applied.contains($0.id) }), for: index, at: now)

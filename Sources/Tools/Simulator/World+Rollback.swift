@@ -61,10 +61,12 @@ extension World {
         let old = council(at: height + 1, of: index)
         let staying = old.members.filter { !guilty.contains($0.address) }
         guard let council = try? Council(staying, committeeSize: old.committeeSize) else { return nil }
+        let isRecovery: Bool = machines.contains { $0.node?.eras == node.eras && $0.node?.isFrozen == true }
         return signed(
             node.eras.next(
                 from: height, hash(at: height, of: index), council, decidedAt: wallClock,
-                keepsTransactions: keepsTransactions), by: key)
+                keepsTransactions: keepsTransactions,
+                invalidHeight: node.invalidHeight(above: height, isRecovery: isRecovery)), by: key)
     }
 
     package func hash(at height: Height, of index: Int) -> Hash32 {
@@ -92,7 +94,10 @@ extension World {
         }
         oracle.heed(eras)
         let keepsTransactions = eras.latest?.keepsTransactions ?? true
-        let left: [Block] = keepsTransactions ? blocks[Int(height)...].map(\.block) : []
+        let filter: ReplayFilter = machines[index].node?.replayFilter(for: eras) ?? .none
+        let left: [Block] = (keepsTransactions ? blocks[Int(height)...] : []).map { sealed in
+            filter.repeatable(of: sealed.block) { recover($0.envelope)?.sender }
+        }
         if !keepsTransactions { machines[index].disk.journal = [] }
         let kept =
             left.flatMap(\.transactions) + (machines[index].node?.pool.content.flatMap { $0.pending + $0.queued } ?? [])
@@ -172,7 +177,7 @@ extension SimulatedMachine.Disk {
         (self.store, self.eras) = (store, eras)
         blocks.removeSubrange(store.blockCount...)
         (followed, votes, safe, silentThrough) = ([], [], [(now, store)], nil)
-        (injections, overrides, replay) = ([], [], ReplayQueue())
+        (injections, overrides, replay, requests) = ([], [], ReplayQueue(), nil)
         archive.removeAll { $0.vote.height > store.tail.height }
     }
 }

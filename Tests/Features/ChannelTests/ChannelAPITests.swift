@@ -48,9 +48,10 @@ struct ChannelAPITests {
         #expect(refusal?.status == .notFound && refusal?.code == "notFound")
     }
 
-    @Test func `the OpenAPI document refers to exactly its released schemas`() {
+    @Test func `the OpenAPI document refers to exactly its released schemas`() throws {
         let names: [String] = ["Channel", "Error", "Event", "Invoice", "Payment", "Status"]
-        let references: Set<String> = Set(ChannelAPI.openAPI.valuesByPath.filter { $0.key.hasSuffix("$ref") }.values)
+        let references: Set<String> = Set(
+            try ChannelAPI.openAPI.valuesByPath().filter { $0.key.hasSuffix("$ref") }.values)
         #expect(references.sorted() == names.map { "#/components/schemas/\($0)" })
         #expect(ChannelAPI.openAPI["components"]?["schemas"]?.object?.members.map(\.name) == names)
         #expect(ChannelAPI.openAPI["paths"]?.object?.members.count == 12)

@@ -105,10 +105,10 @@ import Testing
         func text(marks: Int, letters: Int) -> Bytes {
             Bytes("\"\(String(repeating: "a" + String(repeating: mark, count: marks), count: letters))\"".utf8)
         }
-        _ = try JSONParser.parse(text(marks: 4, letters: 100), limits: .request)
-        _ = try JSONParser.parse(text(marks: 68, letters: 1), limits: .request)
+        _ = try JSONParser.parse(text(marks: 4, letters: 100), limits: .input)
+        _ = try JSONParser.parse(text(marks: 68, letters: 1), limits: .input)
         for tall in [text(marks: 69, letters: 1), text(marks: 5, letters: 65)] {
-            #expect(throws: JSONError.tooManyMarks(limit: 64)) { try JSONParser.parse(tall, limits: .request) }
+            #expect(throws: JSONError.tooManyMarks(limit: 64)) { try JSONParser.parse(tall, limits: .input) }
             _ = try JSONParser.parse(tall)
         }
     }

@@ -90,10 +90,7 @@ struct ChaosRun: Sendable {
     }
 
     private func networkVariables() throws -> [String: String] {
-        let text = String(decoding: try SettingsFile.read(network.folder.environmentPath), as: UTF8.self)
-        return text.split(separator: "\n").reduce(into: [:]) { variables, line in
-            guard !line.hasPrefix("#"), let sign = line.firstIndex(of: "=") else { return }
-            variables[String(line[..<sign])] = line[sign...].dropFirst().filter { $0 != "\"" }
-        }
+        let variables: [EnvironmentVariable] = try network.folder.record().environment(in: network.folder)
+        return Dictionary(variables.map { ($0.name, $0.value) }) { $1 }
     }
 }

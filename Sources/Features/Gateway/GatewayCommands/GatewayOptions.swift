@@ -43,7 +43,9 @@ struct ProviderFaultOptions: ParsableArguments {
             let names: String = GatewayProfile.builtIn.map(\.key).joined(separator: ", ")
             throw ValidationError("--profile: expected \(names) or a file, found \(path)")
         }
-        let text = String(decoding: TextEncoding.utf8(try SettingsFile.read(path)), as: UTF8.self)
+        let text = String(
+            decoding: TextEncoding.utf8(try SettingsFile.read(path, bytesMax: GatewayProfile.fileBytesMax)),
+            as: UTF8.self)
         do { return try GatewayProfile.rules(in: text) } catch { throw ValidationError("\(path): \(error)") }
     }
 

@@ -39,15 +39,15 @@ struct EditContext: Sendable {
             extensionEdits["timestampMilliseconds"] = .set(UInt256(request.timestampMilliseconds))
         }
         let state: BlockState<Ledger> = honest.parentState(in: ledger, on: chain)
-        for edit in definition.conduct.state where edit.record == .override {
-            for change in try edit.changes(
-                account: state.account(edit.address), storage: { try state.storage(edit.address, $0) })
-            {
-                request.overrides.insert(
-                    Override(id: injection.height << 16 &+ UInt64(request.overrides.count), change),
-                    at: request.overrides.count { !$0.isMining })
-            }
+        let invented: [Override.Change] = try definition.conduct.state.filter { $0.record == .override }.flatMap {
+            edit in
+            try edit.changes(account: state.account(edit.address), storage: { try state.storage(edit.address, $0) })
         }
+        request.overrides.insert(
+            contentsOf: zip(honest.overrides.count..., invented).map {
+                Override(id: injection.height << 16 &+ UInt64($0), $1)
+            },
+            at: honest.overrides.count { !$0.isMining })
         let forced: Set<Int> = try editTransactions(of: &request, reading: ledger, on: chain)
         let built: ValidatedBlock = try definition.conduct.build(
             request, forcing: forced, evenIfUnrunnable: injection.level != .sealed, reading: ledger, on: chain)
@@ -110,8 +110,11 @@ struct EditContext: Sendable {
                 ? [] : [(try edit.changed(list[position].sent.transaction, under: rules), true)]
         }
         // Colluders waive the gas limits, so nothing else would end a loop.
-        guard list.allSatisfy({ !$0.isForced || $0.sent.transaction.gasLimit <= BlockBounds.gasMax }) else {
-            throw FaultFileError("transactions", "expected at most \(BlockBounds.gasMax.grouped) gas")
+        let gas: Gas = list.filter(\.isForced).reduce(0) {
+            $0 + min($1.sent.transaction.gasLimit, BlockBounds.gasMax + 1)
+        }
+        guard gas <= BlockBounds.gasMax else {
+            throw FaultFileError("transactions", "expected at most \(BlockBounds.gasMax.grouped) gas in all")
         }
         request.candidates = list.map(\.sent)
         return Set(list.indices.filter { list[$0].isForced })

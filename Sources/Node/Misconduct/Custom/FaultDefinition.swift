@@ -37,7 +37,7 @@ public struct FaultDefinition: Hashable, Sendable {
 
     public init(_ settings: FaultSettings) throws(FaultFileError) {
         var reader: FaultReader = try FaultReader(settings)
-        (self.settings, name, summary) = (settings, reader.text("name"), reader.text("summary"))
+        (self.settings, name, summary) = try (settings, reader.text("name"), reader.text("summary"))
         chosenLevel = try reader.value("level", "one of sealed, proposal, conduct, S, P, C") {
             FaultLevel(named: $0, among: [.sealed, .proposal, .conduct])
         }
@@ -45,22 +45,26 @@ public struct FaultDefinition: Hashable, Sendable {
         expectedRule = try reader.choice("expect.rule", among: (["none"] + ProvenFault.rules).map { ($0, $0) })
         let guilty: FaultLevel? = try reader.choice(
             "expect.guilty", among: [("sealers", .sealed), ("proposer", .proposal)])
-        (recipients, signers) = (
+        (recipients, signers) = try (
             reader.names("recipients").map(NodePattern.init), reader.names("signers").map(NodePattern.init)
         )
         height = try reader.value("height", "a block number, or +N for the Nth block from now") {
             UInt64($0) ?? 0 > 0 ? $0 : nil
         }
         // Only `testnet_proposeBlock` checks it, so that a saved block can be injected again.
-        _ = reader.text(FaultPreview.baseKey)
+        _ = try reader.text(FaultPreview.baseKey)
         usesPool = try reader.flag("pool") ?? true
         (header, blockExtension) = try (
             reader.edits("header", of: Header.self), reader.edits("extension", of: BlockExtension.self)
         )
-        for path in reader.items("transactions") { transactions.append(try TransactionEdit(path, &reader)) }
-        for path in reader.items("state") { conduct.state.append(try StateEdit(path, &reader)) }
-        for path in reader.items("messages") { messages.append(try MessageRule(path, &reader)) }
-        for path in reader.items("receipts") {
+        for path in try reader.items("transactions") { transactions.append(try TransactionEdit(path, &reader)) }
+        for path in try reader.items("state") { conduct.state.append(try StateEdit(path, &reader)) }
+        let rules: [String] = try reader.items("messages")
+        guard rules.count <= Self.rulesMax else {
+            throw FaultFileError("messages", "expected at most \(Self.rulesMax) rules")
+        }
+        for path in rules { messages.append(try MessageRule(path, &reader)) }
+        for path in try reader.items("receipts") {
             let index: Int = try reader.count("\(path).index", max: TransactionEdit.positionMax) ?? 0
             receipts[index, default: [:]].merge(try reader.edits("\(path).set", of: Receipt.self)) { $1 }
         }
@@ -74,9 +78,6 @@ public struct FaultDefinition: Hashable, Sendable {
         namedAccounts = reader.namedAccounts
         guard editsBlock || !messages.isEmpty else {
             throw FaultFileError("", "the fault has no edit and no message rule")
-        }
-        guard messages.count <= Self.rulesMax else {
-            throw FaultFileError("messages", "expected at most \(Self.rulesMax) rules")
         }
         if let reason = refusal(of: level) { throw FaultFileError("level", reason) }
         guard guilty ?? level == level else {

@@ -12,8 +12,6 @@ public enum ValueEdit: Hashable, Sendable {
     case previous
     case bytes(Bytes)
 
-    static let bytesMax: Int = 12 << 20
-
     init?(_ text: String, bits: Int) {
         if let word = ["hash": ValueEdit.hash, "previous": .previous][text.lowercased()] {
             self = word
@@ -27,18 +25,6 @@ public enum ValueEdit: Hashable, Sendable {
             bits == 256 || number >> bits == 0
         else { return nil }
         self = sign == nil ? .set(number) : sign == "^" ? .xor(number) : .add(sign == "+" ? number : 0 &- number)
-    }
-
-    /// "0x6001", or "100*0x00" for a repetition.
-    init?(data text: String, countMax: Int) {
-        let parts: [Substring] = text.lowercased().split(separator: "*", maxSplits: 1)
-        guard let last = parts.last, let unit = try? Bytes(hex: String(last)),
-            let times = parts.count == 2 ? Int(parts[0]) : 1, (0...countMax).contains(times),
-            times * unit.count <= countMax
-        else { return nil }
-        self = .bytes(
-            unit.count == 1
-                ? Bytes(repeating: unit[0], count: times) : Array(repeatElement(unit, count: times).joined()))
     }
 
     func applied(to value: UInt256, previous: UInt256? = nil) -> UInt256 {
@@ -84,7 +70,7 @@ enum EditableField<Subject> {
     }
 
     static func of(_ path: WritableKeyPath<Subject, Bytes>) -> Self {
-        .data(countMax: ValueEdit.bytesMax) { $0[keyPath: path] = $1 }
+        .data(countMax: FaultBudget.Resource.bytes.limit) { $0[keyPath: path] = $1 }
     }
 }
 
@@ -126,20 +112,36 @@ extension FaultReader {
         }
     }
 
-    mutating func data(_ path: String, countMax: Int) throws(FaultFileError) -> ValueEdit? {
-        try value(path, "at most \(countMax.grouped) bytes, such as 0x6001 or 100*0x00") {
-            ValueEdit(data: $0, countMax: countMax)
+    /// Reads "0x6001", or "100*0x00" for a repetition.
+    ///
+    /// - Parameter copies: How often the block will have it.
+    mutating func data(_ path: String, countMax: Int, copies: Int = 1) throws(FaultFileError) -> ValueEdit? {
+        let pattern: (unit: Bytes, times: Int)? = try value(
+            path, "at most \(countMax.grouped) bytes, such as 0x6001 or 100*0x00", isData: true
+        ) { text in
+            let parts: [Substring.UTF8View] = text[...].utf8.split(separator: UInt8(ascii: "*"), maxSplits: 1)
+            guard let last = parts.last, let unit = try? Bytes(hex: String(Substring(last)).lowercased()),
+                let times = parts.count == 2 ? Int(Substring(parts[0])) : 1, (0...countMax).contains(times),
+                times * unit.count <= countMax
+            else { return nil }
+            return (unit, unit.isEmpty ? 0 : times)
         }
+        guard let (unit, times) = pattern else { return nil }
+        try budget.spend(unit.count * times * max(1, copies), of: .bytes, at: path)
+        var bytes: Bytes = unit
+        while bytes.count < unit.count * times { bytes += bytes }
+        return .bytes(Bytes(bytes.prefix(unit.count * times)))
     }
 
-    mutating func edits<Subject: Editable>(_ path: String, of subject: Subject.Type) throws(FaultFileError)
+    mutating func edits<Subject: Editable>(_ path: String, of subject: Subject.Type, copies: Int = 1)
+        throws(FaultFileError)
         -> FieldEdits
     {
         var edits: FieldEdits = [:]
         for (name, field) in Subject.editableFields {
             switch field {
             case .number(let bits, _, _): edits[name] = try edit("\(path).\(name)", bits: bits)
-            case .data(let countMax, _): edits[name] = try data("\(path).\(name)", countMax: countMax)
+            case .data(let countMax, _): edits[name] = try data("\(path).\(name)", countMax: countMax, copies: copies)
             }
         }
         return edits

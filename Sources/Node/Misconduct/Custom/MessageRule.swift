@@ -29,7 +29,7 @@ public struct MessageRule: Hashable, Sendable {
 
     init(_ path: String, _ reader: inout FaultReader) throws(FaultFileError) {
         self.path = path
-        (nodes, recipients) = (
+        (nodes, recipients) = try (
             reader.names("\(path).node").map(NodePattern.init),
             reader.names("\(path).when.to").map(NodePattern.init)
         )

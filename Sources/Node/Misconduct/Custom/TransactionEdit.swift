@@ -44,9 +44,10 @@ struct TransactionEdit: Hashable, Sendable {
 
     init(_ path: String, _ reader: inout FaultReader) throws(FaultFileError) {
         let inserted: Operation? = try reader.value(
-            "\(path).insert", "a signed transaction or one of " + Self.templates.map(\.0).joined(separator: ", ")
+            "\(path).insert", "a signed transaction or one of " + Self.templates.map(\.0).joined(separator: ", "),
+            isData: true
         ) { text in
-            Self.templates.first { $0.0.lowercased() == text.lowercased() }?.1
+            Self.templates.first { $0.0.utf8.count == text.utf8.count && $0.0.lowercased() == text.lowercased() }?.1
                 ?? (try? .signed(Transaction(envelope: Bytes(hex: text))))
         }
         let (changed, removed): (Int?, Int?) = try (
@@ -58,18 +59,19 @@ struct TransactionEdit: Hashable, Sendable {
         operation = inserted ?? (changed == nil ? .remove : .change)
         position = inserted == nil ? changed ?? removed : try reader.count("\(path).at", max: Self.positionMax)
         copies = inserted == nil ? 1 : try reader.count("\(path).copies", max: Self.copiesMax) ?? 1
-        fields = removed == nil ? try reader.edits("\(path).set", of: Transaction.Content.self) : [:]
-        if case .bytes(let input) = fields["input"], input.count * copies > ValueEdit.bytesMax {
-            throw FaultFileError(path, "the copies have more than \(ValueEdit.bytesMax.grouped) bytes")
+        try reader.budget.spend(max(1, copies), of: .transactions, at: path)
+        if case .signed(let transaction) = operation {
+            try reader.budget.spend(transaction.envelope.count * max(1, copies), of: .bytes, at: path)
         }
+        fields = removed == nil ? try reader.edits("\(path).set", of: Transaction.Content.self, copies: copies) : [:]
         if case .klaytn = operation {
             (hasHighS, feeRatio) = (false, try reader.count("\(path).feeRatio", max: 255))
             for role in ["from", "signer", "feePayer", "feePayerSigner", "newKey"] {
-                accounts[role] = reader.text("\(path).\(role)")
+                accounts[role] = try reader.text("\(path).\(role)")
             }
         } else {
             (hasHighS, feeRatio) = (try reader.flag("\(path).highS") ?? false, nil)
-            if case .ethereum = operation { accounts["from"] = reader.text("\(path).from") }
+            if case .ethereum = operation { accounts["from"] = try reader.text("\(path).from") }
         }
         guard operation == .ethereum(.blob) else { return }
         blobCount = try reader.count("\(path).blobs", max: Self.blobsMax) ?? 0

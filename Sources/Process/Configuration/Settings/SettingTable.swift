@@ -282,7 +282,7 @@ public final class SettingTable: Sendable {
         """)
 
     public let rpcHost: NetworkSetting<String> = .init(
-        "rpcHost", .string, default: "127.0.0.1", traits: [.inheritedByShards],
+        "rpcHost", NodeHosts.hostFormat, default: "127.0.0.1", traits: [.inheritedByShards],
         "Address on which JSON-RPC listens. With an address beyond loopback, the network gets an `rpcToken`")
 
     public let rpcHostNames: NodeSetting<[String]> = .init(

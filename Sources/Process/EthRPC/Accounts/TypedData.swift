@@ -48,7 +48,7 @@ struct TypedData {
     init(_ argument: JSONValue) throws(JSONMismatch) {
         var object = argument
         if let text = argument.string {
-            do { object = try JSONParser.parse(Bytes(text.utf8), limits: .request) } catch {
+            do { object = try JSONParser.parse(Bytes(text.utf8), limits: .input) } catch {
                 throw JSONMismatch("expected typed data, found a string that is not valid JSON: \(error)")
             }
         }

@@ -21,7 +21,7 @@ package enum CoordinationAPI {
     package static let wait: MethodDeclaration<(Duration?, Bool?, [String]?), BarrierReceipt> = .init(
         NetworkMethod.testnet_wait,
         "Returns once every reachable node and service has all that any node had at the call. The result names those that are "
-            + "stopped, paused or partitioned. The timeout is at most 25 s. With a list of names, it waits for a long "
+            + "stopped, paused, partitioned or banned. The timeout is at most 25 s. With a list of names, it waits for a long "
             + "sync of only these nodes.",
         timeout, .optional("nodesOnly", .flagArgument),
         .optional("syncing", JSONFormat<[String]>.array(.string).described(as: "array of node names")),

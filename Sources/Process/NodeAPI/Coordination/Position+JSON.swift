@@ -67,6 +67,7 @@ extension NodeFacts {
         fields.required("quorum", \.council.quorum, .quantity)
         fields.defaulted("peers", \.peers, .array(.address))
         fields.defaulted("cut", \.cut, .array(.address))
+        fields.defaulted("banned", \.banned, .array(.address))
         fields.optional("deciders", \.deciders, .array(.address))
         fields.defaulted("hasProvenFault", \.hasProvenFault, .bool)
         fields.defaulted("hasCommittedNext", \.hasCommittedNext, .bool)

@@ -80,7 +80,7 @@ extension InjectionSummary: JSONDocument {
         fields.derived("round", .integer) { $0.injection.round }
         fields.derived("verdict", .choice) { $0.judgment.verdict }
         fields.derived("armed", .bool) { $0.judgment.isArmed }
-        fields.derived("discarded", .bool) { $0.judgment.outcome.isDiscarded }
+        fields.derived("discarded", .bool) { $0.judgment.isDiscarded }
         fields.derived("culprits", .array(.string)) { $0.culprits }
         fields.derived("blocks", .array(.hash)) {
             ($0.judgment.outcome.blocks + $0.judgment.occurrences.flatMap(\.blocks)).distinct

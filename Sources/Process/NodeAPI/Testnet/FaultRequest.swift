@@ -65,7 +65,7 @@ extension FaultRequest: JSONDocument {
             "For censorship: the validators. Defaults to node, or else to all.")
         fields.inline(.dictionary(.string, .string)) { $0.edits }
         fields.check { [keys = fields.keys] request, reader throws(JSONMismatch) in
-            request.edits = JSONValue.object(reader.fields).valuesByPath.filter {
+            request.edits = try JSONValue.object(reader.fields).valuesByPath().filter {
                 !keys.contains($0.key) && !$0.key.hasPrefix(absentKey + ".")
             }
             if request.fault != custom { try reader.rejectKeys(otherThan: keys) }

@@ -67,7 +67,8 @@ package enum TestnetAPI {
 
     /// The settings of a custom fault by key path.
     private static let faultFile: JSONFormat<[String: String]> = .init(
-        "a fault file", schema: JSONSchema.object, read: { $0.valuesByPath }, write: { JSONValue(valuesByPath: $0) })
+        "a fault file", schema: JSONSchema.object, read: { json throws(JSONMismatch) in try json.valuesByPath() },
+        write: { JSONValue(valuesByPath: $0) })
 
     /// The recipients become a setting of the fault file, whose reader checks them.
     /// The node refuses the other levels, with the reason.

@@ -40,7 +40,7 @@ public struct RPCLimits: Sendable {
     /// Header fields of one request.
     public var headerFieldsMax = 100
     /// Size and depth of a body's JSON.
-    public var json: JSONLimits = .request
+    public var json: JSONLimits = .input
     /// Blocks that eth_feeHistory looks back.
     public var feeHistoryBlocksMax = 1_024
     /// Blocks that eth_feeHistory looks back where rewards are asked for, which reads every transaction.

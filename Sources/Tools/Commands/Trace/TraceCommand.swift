@@ -112,7 +112,7 @@ struct TraceCommand: AsyncParsableCommand {
         let request: JSONValue = [
             "jsonrpc": "2.0", "id": 1, "method": .string(call.method), "params": .array(call.parameters),
         ]
-        var limits = JSONLimits.file
+        var limits = JSONLimits.state
         limits.depthMax = Self.depthMax
         let response = try JSONParser.parse(await RPCClient(node).post(request.json()), limits: limits)
         guard let result = response["result"] else {

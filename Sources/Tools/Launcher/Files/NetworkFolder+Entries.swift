@@ -64,7 +64,8 @@ extension NetworkFolder {
             ListedEntry.database("chain.sqlite"), ListedEntry.database("blobs.sqlite"),
             ListedEntry.files(journals.flatMap { [$0, "\($0).new", "\($0).lock"] }),
             ListedEntry.files(
-                NodeConfiguration.neverVotedMark, "progress", "replay.rlp", "injections.rlp", "gas-price"),
+                NodeConfiguration.neverVotedMark, "progress", "replay.rlp", "requests.rlp", "injections.rlp",
+                "gas-price"),
             ListedEntry.directory("snapshots", ListedEntry.files("%")), features.data)
     }
 

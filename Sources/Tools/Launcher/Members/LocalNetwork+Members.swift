@@ -74,6 +74,17 @@ extension LocalNetwork {
         return rest
     }
 
+    /// Takes those of these former validators off the list of nodes whose directories are gone, and returns them.
+    package func forgetLost(among removed: [NodeRecord]) throws(TestnetError) -> [NodeRecord] {
+        guard removed.contains(where: isLost) else { return [] }
+        let lock: FolderLock = try .init(folder)
+        defer { _ = lock }
+        var network: LocalNetwork = try .init(folder)
+        let lost: [NodeRecord] = network.record.nodes.filter { removed.contains($0) && isLost($0) }
+        for node in lost { network = try network.forgetting(node) }
+        return lost
+    }
+
     func replacing(_ node: NodeRecord) throws(TestnetError) -> LocalNetwork {
         var record = record
         record.nodes.removeAll { $0.name == node.name }

@@ -32,6 +32,8 @@ struct VerdictPlan: CustomStringConvertible {
     let level: FaultLevel
     let strictValidators: [String]
     let recovers: Bool
+    /// Whether a ranger misses a rollback, and takes the order in the era before.
+    let hasLaggingBystander: Bool
     /// Its last step is the injection.
     private(set) var scenario: Scenario
 
@@ -45,6 +47,7 @@ struct VerdictPlan: CustomStringConvertible {
             rangers: 2,
             blockTime: .milliseconds(500), seed: seed.value, steps: [], patience: .seconds(300))
         scenario.traffic = .transfers
+        hasLaggingBystander = seed.value.isMultiple(of: 4)
         let (validators, culprit): ([String], String) = (scenario.councilNames, generator.oneOf(scenario.councilNames))
         strictValidators = validators.filter { $0 != culprit && generator.chance(15) }.suffix(validators.count - 3)
         func add(_ disruption: Disruption, repeats: Bool = false, to scenario: inout Scenario) {
@@ -56,6 +59,11 @@ struct VerdictPlan: CustomStringConvertible {
             let links: Disruption.Links = generator.oneOf([.all, .of("rn2")])
             let delay: Duration = .milliseconds(generator.pick(10...(links == .all ? 100 : 600)))
             add(.delay(links, by: delay, jitter: .milliseconds(10)), to: &scenario)
+        }
+        // A colluder that is this slow can make the fault fail.
+        if level.haltsChain, generator.chance(30) {
+            let slow: String = generator.oneOf(validators.filter { $0 != culprit })
+            add(.delay(.of(slow), by: .milliseconds(generator.pick(500...2_500)), jitter: .zero), to: &scenario)
         }
         // Its proofs must not count for the other fault.
         if level == .proposal || !fault.isProvable && !level.needsQuorum, generator.chance(30) {
@@ -73,7 +81,8 @@ struct VerdictPlan: CustomStringConvertible {
 
     var description: String {
         (scenario.steps.map { "\($0.disruption)\($0.repeats ? " repeatedly" : "")" }
-            + strictValidators.map { "\($0) has a strict pool" }).joined(separator: "; ")
+            + strictValidators.map { "\($0) has a strict pool" } + (hasLaggingBystander ? ["rn2 lags by an era"] : []))
+            .joined(separator: "; ")
     }
 }
 
@@ -110,9 +119,22 @@ private struct VerdictSimulation {
 
     private var status: Judgment? { lab.injections.map(\.judgment).first { $0.outcome.injection.id == step + 1 } }
 
+    private mutating func runSteps() {
+        guard plan.hasLaggingBystander else { return _ = lab.runSteps() }
+        let others: [String] = plan.scenario.nodeNames.filter { $0 != "rn2" }
+        var act: Observations.Act = .init(step: step + 1, at: lab.seen.now, effect: nil)
+        guard lab.begin() else { return fail("the network did not start") }
+        _ = lab.perform(.init(.afterwards(), .partition([["rn2"], others]), expecting: []), &act)
+        lab.world.decide(at: lab.index(of: "rn1"), back: 0)
+        // The link returns as soon as the order has reached every node.
+        lab.performSteps { [step] lab, done in
+            if done == step { _ = lab.perform(.init(.afterwards(), .heal, expecting: []), &act) }
+        }
+    }
+
     /// Nil if the run has failed.
     mutating func run() -> InjectionVerdict? {
-        _ = lab.runSteps()
+        runSteps()
         guard let act = lab.seen.act(of: step), act.refusal == nil else {
             fail("the injection was refused: \(lab.seen.acts.last?.refusal ?? lab.seen.troubles.joined())")
             return nil
@@ -127,6 +149,7 @@ private struct VerdictSimulation {
         }
         if waited.verdict != listed.verdict { fail("--wait says \(waited.verdict), and --status \(listed.verdict)") }
         compareWithTruth(listed)
+        compareWithChain(listed)
         guard listed.hasOccurred else { return listed.verdict }
         if listed.needsRecovery, plan.recovers {
             var recovery: Observations.Act = .init(step: step + 1, at: lab.seen.now, effect: nil)
@@ -142,6 +165,15 @@ private struct VerdictSimulation {
             fail("the verdict was \(listed.verdict), and is \(later.verdict) without its culprits")
         }
         return listed.verdict
+    }
+
+    /// Nothing has been rolled back since the injection.
+    private mutating func compareWithChain(_ judgment: Judgment) {
+        let hasHalted: Bool = lab.world.machines.contains { $0.node?.standstill != nil }
+        if judgment.needsRecovery != hasHalted {
+            fail(hasHalted ? "a node has halted, but no recovery is due" : "a recovery is due, but no node has halted")
+        }
+        if judgment.isDiscarded { fail("it is called rolled back") }
     }
 
     /// The simulator runs the culprits itself, so their records are true.
@@ -176,7 +208,7 @@ private struct VerdictSimulation {
     /// Runs the same network without the fault, and judges the other run's order by it, as if its culprits were stopped.
     mutating func objection(toOrderOf real: VerdictSimulation) -> String? {
         let order: [InjectionRecord] = real.lab.seen.records.filter { $0.id == step + 1 && $0.status == .bystander }
-        _ = lab.runSteps()
+        runSteps()
         let last: Height = min(order.map(\.height).max() ?? 0, real.lab.head) + 3
         pass(atMost: VerdictPlan.patience) { $0.head >= last }
         if let violation = lab.world.oracle.violation { return "\(violation)" }

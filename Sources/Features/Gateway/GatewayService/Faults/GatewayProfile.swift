@@ -1,4 +1,5 @@
 package import GatewayAgents
+import Primitives
 
 /// Profiles are text with one rule per line. A `#` starts a comment.
 package enum GatewayProfile {
@@ -37,10 +38,16 @@ package enum GatewayProfile {
         builtIn.first { $0.key == name.lowercased() }?.value
     }
 
+    package static let fileBytesMax: Int = 1 << 20
+    private static let lineBytesMax: Int = 4_096
+
     package static func rules(in text: String) throws(ProfileError) -> [GatewayRule] {
         var rules: [GatewayRule] = []
         for (number, line) in zip(1..., text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)) {
-            let content: Substring = line.prefix { $0 != "#" }
+            let content: Substring = Substring(line.utf8.prefix { $0 != UInt8(ascii: "#") })
+            guard content.utf8.count <= lineBytesMax else {
+                throw ProfileError("a fault has at most \(lineBytesMax.grouped) bytes", line: number)
+            }
             guard !content.allSatisfy(\.isWhitespace) else { continue }
             guard rules.count < rulesMax else { throw ProfileError("more than \(rulesMax) faults", line: number) }
             do { rules.append(try GatewayRule(content)) } catch { throw error.at(line: number) }
