@@ -108,6 +108,15 @@ public struct InjectionOutcome: Sendable, Hashable {
             .distinct
     }
 
+    /// The chosen culprits that have had no part in a fault that has occurred, and never will.
+    func idleCulprits(isHalted: (Address) -> Bool) -> [Address] {
+        guard hasOccurred else { return [] }
+        return culprits.filter { node in
+            let own: [InjectionRecord] = records.filter { $0.node == node }
+            return !own.isEmpty && !own.contains { $0.hasMisbehaved || ($0.status == .waiting && !isHalted(node)) }
+        }
+    }
+
     /// Why it has not occurred and never will. Nil if it has, or still may.
     public var miss: Miss? {
         guard !hasOccurred else { return nil }

@@ -15,7 +15,10 @@ package struct InjectionSummary: Sendable {
     package let nodesLackingBlobs: [String]
 
     package init(_ judgment: Judgment, _ views: [HeightView]) {
-        (self.judgment, culprits) = (judgment, judgment.culprits.map(views.name))
+        let idle: [Address] = judgment.outcome.idleCulprits { node in
+            views.contains { $0.address == node && $0.halt != nil }
+        }
+        (self.judgment, culprits) = (judgment, judgment.culprits.filter { !idle.contains($0) }.map(views.name))
         silenced = (judgment.occurrences + [judgment.outcome]).flatMap(\.silenced).distinct.map(views.name)
         reason = judgment.miss.map { views.naming("\(views.name(of: $0.node)): \($0.reason)") }
         holders = judgment.proofs.map(\.holder).distinct.map(views.name)

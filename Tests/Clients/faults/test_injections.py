@@ -30,6 +30,14 @@ class Case(unittest.TestCase):
 
 
 class Verdicts(Case):
+    def test_a_halted_validator_that_was_chosen_to_collude_is_no_culprit(self):
+        self.network = self.enterContext(Network(rangers=0))
+        signers = self.inject("hidden-mint", "--node", "cn2")["convicted"]
+        self.assertEqual(signers, ["cn2", "cn3", "cn4"])
+        self.network.run("inject", "hidden-mint", "--node", "cn4")
+        wait_until("the second fault has occurred", lambda: all(one["blocks"] for one in self.status()))
+        self.assertEqual([set(one["culprits"]) - set(signers) for one in self.status()], [set(), set()])
+
     def test_the_second_experiment_is_reported_first(self):
         self.start()
         self.cn1.pay()
