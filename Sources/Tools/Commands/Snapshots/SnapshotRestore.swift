@@ -49,8 +49,10 @@ struct SnapshotRestore {
         var saved: Access = try LocalNetwork(draft).access
         if hadToken { saved.token = RPCToken.random() }
         var request: Access.Request = .init()
-        if let current, System.exists(current.recordPath) || current.interruptedRestore != nil {
-            request.token = RestoredSettings.token(of: current).map { .given($0) } ?? .omitted
+        // The nodes may have a token although the record is lost.
+        let token: Secret<String>? = current.flatMap(RestoredSettings.token)
+        if let current, token != nil || System.exists(current.recordPath) || current.interruptedRestore != nil {
+            request.token = token.map { .given($0) } ?? .omitted
             // A damaged record is a reason to restore a snapshot of the same chain.
             request.mnemonic = (try? current.record())?.mnemonic ?? saved.mnemonic
         }
