@@ -111,7 +111,7 @@ class Audit(Workspace):
         for launch in self.launches.read_text(errors="replace").splitlines():
             parent, _, words = launch.partition(" ")
             # `chaos` passes its own --fork-url on to the `up` that it starts.
-            if int(parent) != os.getpid() and " --base-port 0 --validators " not in words:
+            if int(parent) != os.getpid() and "/firetower-chaos-" not in words:
                 self.search(f"command line {self.label(words)}", words)
         report = [f"{place}: {', '.join(sorted(names))}" for place, names in self.leaks.items()]
         if report:

@@ -53,12 +53,21 @@ import Testing
         }
     }
 
-    @Test func `a commit replaces, adds and removes files`() throws {
-        let replacement = try prepare()
-        try replacement.commit(replacing: ["a", "b", "c"])
+    @Test func `a commit replaces, adds and removes the network's files`() throws {
+        let replacement = try ChainReplacement(of: folder)
+        for name in ["genesis.json", "links.json"] { try write("old", to: name) }
+        for name in ["genesis.json", "manifest.json"] { try write("new", to: ".replacement/next/\(name)") }
+        try replacement.commit(replacing: ["genesis.json", "manifest.json", "links.json"])
         replacement.end()
-        #expect(try files() == ["a new", "b new"])
-        #expect(System.names(in: folder.path) == ["a", "b"])
+        #expect(try files() == ["a old", "c old", "genesis.json new", "manifest.json new"])
+        #expect(!System.exists("\(folder.path)/.replacement"))
+    }
+
+    @Test func `a commit does not replace a file of the user`() throws {
+        let replacement = try prepare()
+        #expect(throws: TestnetError.self) { try replacement.commit(replacing: ["a", "b", "c"]) }
+        replacement.end()
+        #expect(try files() == ["a old", "c old"])
     }
 
     /// A rollback goes back through the same states, so each is also that of an interrupted rollback.

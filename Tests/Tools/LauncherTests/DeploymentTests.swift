@@ -29,13 +29,6 @@ struct `The files for a supervisor` {
         try prepare(child: name) { ($0.basePort, $0.parentNode) = (port, "http://127.0.0.1:8545") }
     }
 
-    private func addService(_ name: String) throws {
-        try System.makeDirectory(folder.directory(of: name))
-        for file in [NetworkFolder.serviceMarker, "config.json", "key"] {
-            try SettingsFile.write(Bytes("{}".utf8), to: "\(folder.directory(of: name))/\(file)")
-        }
-    }
-
     private func podFiles(of name: String) throws -> [String: String] {
         let pods: PodFiles = try .init(LocalNetwork(folder), supervisor: Supervisor(.kubernetes, namespace: "lab"))
         return try pods.files(of: #require(pods.workloads.first { $0.name == name }))
@@ -59,9 +52,9 @@ struct `The files for a supervisor` {
     @Test
     func `give the key of a service only to its own pod, and keep its port when another is added`() throws {
         let network: LocalNetwork = try prepare { $0.useContainers(in: folder) }
-        try addService("channel-bob")
+        try folder.addService("channel-bob")
         try Deployment(folder).update()
-        try addService("channel-alice")
+        try folder.addService("channel-alice")
         let services: [String] = try network.workloads().suffix(2).map { "\($0.name):\($0.ports[0].port)" }
         #expect(services == ["channel-bob:9045", "channel-alice:9046"])
         #expect(try podFiles(of: "channel-bob").keys.filter { $0.hasSuffix("key") } == ["channel-bob/key"])
@@ -101,8 +94,11 @@ struct `The files for a supervisor` {
             try Deployment(folder).generate(file, for: kind, image: nil, namespace: nil, isNew: true)
             return Set(try lines(with: kind == .compose ? "firetower.settings" : "firetower/settings"))
         }
-        try prepare { $0.useContainers(in: folder) }
-        try addService("channel-bob")
+        try prepare {
+            $0.useContainers(in: folder)
+            $0.options[given: \.rpcToken] = .some("the-first-token-of-this-test")
+        }
+        try folder.addService("channel-bob")
         let first = try digests()
         try prepare { $0.council = 2 }
         let grown = try digests()

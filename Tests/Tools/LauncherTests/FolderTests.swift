@@ -35,9 +35,9 @@ struct `A network's folder` {
         }
         #expect(try LocalNetwork(place).record.nodes.map(\.name) == ["cn1"])
         try await place.reset()
-        #expect(System.names(in: place.path).isEmpty)
+        #expect(System.names(in: place.path) == (name == "Finder's" ? [".DS_Store", NetworkFolder.keptMarker] : []))
         // A link stays, and leads to an empty folder as before.
-        #expect(System.exists(place.path) == (name == "link"))
+        #expect(System.exists(place.path) == ["link", "Finder's"].contains(name))
     }
 
     @Test

@@ -45,9 +45,9 @@ struct `A network that exists` {
         ("\"rangersChallenge\": false", "rangersChallenge"), ("\"rangersChallenge\": true", "rangersChallenge"),
     ])
     func `takes what can change from the manifest, and takes it back`(member: String, key: String) throws {
-        let first = try prepare("{\"accounts\": 3}").network
+        let first = try prepare("{\"rpcToken\": false, \"accounts\": 3}").network
         let before = try first.record.nodes.map { try configuration(of: $0.name) }
-        let (changed, report) = try prepare("{\"accounts\": 3, \(member)}")
+        let (changed, report) = try prepare("{\"rpcToken\": false, \"accounts\": 3, \(member)}")
         #expect(report == ["changed in every node's configuration: \(key)"])
         let made = try TestnetManifest(file: "\(temporary.path)/manifest.json")
         for (node, old) in zip(changed.record.nodes, before) {
@@ -64,11 +64,11 @@ struct `A network that exists` {
         #expect(changed.record.genesisHash == first.record.genesisHash)
         #expect(changed.record.blockTime == made.blockTime && changed.record.basePort == made.basePort)
         #expect(try LocalNetwork(folder).record.nodes == changed.record.nodes)
-        #expect(try prepare("{\"accounts\": 3, \(member)}").report == [])
+        #expect(try prepare("{\"rpcToken\": false, \"accounts\": 3, \(member)}").report == [])
         #expect(try prepare(nil).report == [])
 
         // Leaving the key out again is an edit too.
-        #expect(try prepare("{\"accounts\": 3}").report == report)
+        #expect(try prepare("{\"rpcToken\": false, \"accounts\": 3}").report == report)
         #expect(try first.record.nodes.map { try configuration(of: $0.name) } == before)
     }
 
@@ -99,7 +99,8 @@ struct `A network that exists` {
         try FileManager.default.removeItem(atPath: folder.path)
         _ = try prepare("{\(member)}")
         #expect(try prepare("{ /* the same */ \(member), }").report == [])
-        #expect(throws: TestnetError.self) { try prepare("{}") }
+        // A later manifest need not repeat a secret.
+        if !member.contains("mnemonic") { #expect(throws: TestnetError.self) { try prepare("{}") } }
     }
 
     @Test(arguments: [
@@ -145,13 +146,13 @@ struct `A network that exists` {
 
     @Test
     func `that was made before manifests were kept, with any text for a mnemonic, goes on`() throws {
-        _ = try prepare("{\"accounts\": 3}")
+        _ = try prepare("{\"rpcToken\": false, \"accounts\": 3}")
         let path = folder.recordPath
         let old = try String(contentsOfFile: path, encoding: .utf8).replacing("test test", with: "best text")
         try SettingsFile.write(Bytes(old.utf8), to: path)
         try FileManager.default.removeItem(atPath: folder.manifestPath)
         let words = try LocalNetwork(folder).record.mnemonic
-        #expect(try prepare("{\"accounts\": 3, \"mnemonic\": \"\(words.revealed)\"}").report == [])
+        #expect(try prepare("{\"rpcToken\": false, \"accounts\": 3, \"mnemonic\": \"\(words.revealed)\"}").report == [])
         #expect(try prepare(nil).network.record.mnemonic == words)
     }
 

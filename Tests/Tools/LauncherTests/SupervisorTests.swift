@@ -21,11 +21,11 @@ struct `A network under a supervisor` {
         return try up.prepare(wishes) { _ in }
     }
 
-    @Test(arguments: ["cn1/data/chain", "channel-alice/records", "children/shop/cn1/data/chain"])
+    @Test(arguments: ["cn1/data/chain", "channel-alice/channels", "children/shop/cn1/data/chain"])
     func `keeps all its files for as long as a process has locked a database`(database: String) async throws {
         let root: LocalNetwork = try prepare(up)
         let child: LocalNetwork = try prepare(Up(root.folder.child("shop"), executable: "/bin/false"))
-        try System.makeDirectory(root.folder.directory(of: "channel-alice"))
+        try root.folder.addService("channel-alice")
         let path: String = "\(root.folder.path)/\(database).sqlite.lock"
         let lock: Int32 = unsafe open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o644)
         defer { close(lock) }

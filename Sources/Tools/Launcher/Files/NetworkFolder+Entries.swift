@@ -21,7 +21,9 @@ package struct FeatureEntries: Sendable {
 
     package static func install(_ all: [FeatureEntries]) {
         installed.withLock {
-            $0 = .init(network: all.flatMap(\.network), data: all.flatMap(\.data), services: all.flatMap(\.services))
+            $0.network += all.flatMap(\.network)
+            $0.data += all.flatMap(\.data)
+            $0.services += all.flatMap(\.services)
         }
     }
 }
