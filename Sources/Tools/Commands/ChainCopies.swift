@@ -18,7 +18,8 @@ package enum ChainCopies {
     package static func requireCopy(in network: LocalNetwork, of node: NodeRecord) async throws(TestnetError)
         -> ResyncTarget
     {
-        guard let own = await StoredChainCopy(of: node, in: network) else {
+        // Block 0 needs no copy, even if it is that of another genesis.
+        guard let own = await StoredChainCopy(of: node, in: network), try own.head != network.genesis().height else {
             return await others(in: network, than: node)
         }
         // Other processes write these databases, which sends no event.
