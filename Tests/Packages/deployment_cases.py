@@ -134,8 +134,10 @@ class DeploymentCase(CommandCase, ABC):
 
     def test_a_new_token_reaches_every_running_node(self) -> None:
         self.selection = ["--dir", str(self.network.directory)]
+        Path("manifest.json").write_text(json.dumps({"validators": 1, "rangers": 1, "rpcToken": "the-first-token-of-this-test"}))
+        self.firetower("prepare --manifest manifest.json")
         self.network.deploy(validators=1)
-        Path("manifest.json").write_text(json.dumps({"rpcToken": "a-token-for-this-test"}))
+        Path("manifest.json").write_text(json.dumps({"validators": 1, "rangers": 1, "rpcToken": "a-token-for-this-test"}))
         self.firetower("prepare --manifest manifest.json")
         self.network.deploy(validators=1)
         body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "evm_mine"}).encode()

@@ -18,7 +18,7 @@ from pathlib import Path
 from unittest import mock
 
 from support.client import Client, mined, wait_until
-from support.constants import STRANGER
+from support.constants import MNEMONIC, STRANGER
 from support.network import Network
 
 OLD_TOKEN, TOKEN = "the-token-that-has-leaked", "the-token-that-replaces-it"
@@ -51,7 +51,7 @@ class Interruptions(unittest.TestCase):
         self.enterContext(mock.patch.dict(os.environ, LD_PRELOAD=str(library), TRAP=str(self.trap), FIRETOWER_CACHE=str(self.trap)))
 
     def start(self, **manifest):
-        self.network = self.enterContext(Network(**manifest))
+        self.network = self.enterContext(Network(mnemonic=MNEMONIC, **manifest))
         self.rpc = Client(self.network.url, TOKEN)
 
     def pay(self, peb):

@@ -83,7 +83,6 @@ class Quorum(Case):
         self.follow(self.said("status"), "recover")
         self.assert_moves()
         self.assertEqual(self.rpc("eth_getTransactionReceipt", sent["transactionHash"]), sent)
-        self.follow(self.said("status"), "remove")
         self.network.run("down")
         self.network.run("up")
         self.assertEqual((self.network.health(), self.council_size()), (("healthy", set()), 2))
