@@ -110,11 +110,10 @@ struct EditContext: Sendable {
                 ? [] : [(try edit.changed(list[position].sent.transaction, under: rules), true)]
         }
         // Colluders waive the gas limits, so nothing else would end a loop.
-        let gas: Gas = list.filter(\.isForced).reduce(0) {
-            $0 + min($1.sent.transaction.gasLimit, BlockBounds.gasMax + 1)
-        }
-        guard gas <= BlockBounds.gasMax else {
-            throw FaultFileError("transactions", "expected at most \(BlockBounds.gasMax.grouped) gas in all")
+        let gasMax: Gas = max(BlockBounds.gasMax, valid.block.header.gasLimit)
+        let gas: UInt256 = list.filter(\.isForced).reduce(0) { $0 + UInt256($1.sent.transaction.gasLimit) }
+        guard gas <= UInt256(gasMax) else {
+            throw FaultFileError("transactions", "expected at most \(gasMax.grouped) gas in all")
         }
         request.candidates = list.map(\.sent)
         return Set(list.indices.filter { list[$0].isForced })
