@@ -69,7 +69,7 @@ class Supervision(unittest.TestCase):
         self.assertEqual((config.stat().st_ctime_ns, self.code("ready")), (before.st_ctime_ns, 0))
         node.kill()
         node.wait()
-        self.assertEqual((self.code("reset"), list(self.home.iterdir())), (0, []))
+        self.assertEqual((self.code("reset", "--snapshots"), list(self.home.iterdir())), (0, []))
 
     def test_commands_find_the_only_anvil_of_their_directory(self):
         first, _ = self.anvil()
