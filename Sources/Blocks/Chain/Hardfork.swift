@@ -2,6 +2,16 @@
 public enum Hardfork: String, CaseIterable, Comparable, Sendable {
     case istanbul, berlin, london, paris, shanghai, cancun, prague, osaka
 
+    /// Takes anvil's names, in lowercase. The glaciers changed only the difficulty.
+    package init?(anvilName name: String) {
+        let others: [String: Hardfork] = [
+            "muirglacier": .istanbul, "arrowglacier": .london, "grayglacier": .london, "merge": .paris,
+            "latest": .osaka,
+        ]
+        guard let hardfork = others[name] ?? Hardfork(rawValue: name) else { return nil }
+        self = hardfork
+    }
+
     public static func < (left: Hardfork, right: Hardfork) -> Bool { left.order < right.order }
 
     private var order: Int {

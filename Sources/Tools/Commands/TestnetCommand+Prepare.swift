@@ -88,7 +88,6 @@ struct PrepareCommand: ResultCommand {
 
     func result() async throws -> JSONValue {
         if describeSettings { return SettingTable.reference }
-        genesis.warnOfHardfork()
         var wishes = Up.Wishes()
         wishes.manifest = try manifest.map { try TestnetManifest(file: $0) }
         wishes.options = try genesis.values()

@@ -41,7 +41,6 @@ struct UpCommand: ResultCommand {
     func result() async throws -> JSONValue {
         try await checkOverridingURL()
         place.noteSkippedNetwork()
-        genesis.warnOfHardfork()
         var wishes = Up.Wishes()
         wishes.manifest = try manifest.map { try TestnetManifest(file: $0) }
         wishes.options = try settings.values()

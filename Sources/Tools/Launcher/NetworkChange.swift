@@ -27,11 +27,6 @@ extension LocalNetwork {
         if let difference = demand.difference(from: network.record, genesis, canGrow: canGrow) {
             throw .otherShape(directory: folder.path, difference: difference)
         }
-        if demand.keys.contains(SettingTable.key(\.hardfork)), demand.manifest.hardfork != genesis.rules.hardfork {
-            report(
-                "Warning: the chain keeps running \(genesis.rules.hardfork); \(demand.manifest.hardfork) needs a new chain"
-            )
-        }
         if let fork = demand.manifest.fork { try network.adopt(fork, genesis) }
         var changed = try network.reconfigured(demand, genesis, report)
         if canGrow {

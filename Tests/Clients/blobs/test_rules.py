@@ -45,7 +45,7 @@ class BlobRules(unittest.TestCase):
         network, rpc = self.start(rangers=0, features={"blobs": False})
         self.assertIn("error", rpc.answer("eth_sendTransaction", {"from": DEV0, "to": STRANGER} | Sidecar.of(1).fields()))
         network.run("down")
-        network.run("up", "--hardfork", "bpo1")
+        self.assertIn("no blobs", network.start("up", "--hardfork", "bpo1").communicate()[1])
         self.assertIsNone(block_limit(network.folder))
         for hardfork, limit in ("shanghai", None), ("cancun", 6), ("BPO1", 15), ("bpo2", 21):
             network.run("reset")

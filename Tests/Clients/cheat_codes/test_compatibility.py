@@ -188,6 +188,11 @@ class Hardforks(unittest.TestCase):
             self.assertEqual([runs[0], has_bls, runs[1]], [index < count for index in range(3)], name)
             stop(process)
 
+    def test_an_unsupported_one_is_refused(self):
+        for name in ("frontier", "Byzantium", "petersburg", "bpo3", "bpo5", "amsterdam"):
+            done = run("anvil", *ONE_NODE, "--hardfork", name)
+            self.assertEqual((done.returncode, name in done.stderr, "istanbul to osaka" in done.stderr), (64, True, True), done.stderr)
+
     def test_shanghai_destroys_storage_on_every_node_and_in_a_proof(self):
         _, rpc, temporary = start_anvil(self.addCleanup, "--port", "0", "--hardfork", "shanghai")
         [folder] = temporary.glob("firetower-*")

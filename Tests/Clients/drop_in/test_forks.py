@@ -265,10 +265,21 @@ class Providers(WithForks):
         uncle = {"hash": word(9)}
         header = {"uncles": [word(9)], "timestamp": hex(1_600_000_000), "baseFeePerGas": None, "excessBlobGas": None, "blobGasUsed": None}
         rpc = self.fork(
-            methods=BASIC, header=header, eth_chainId="0x1", eth_getUncleByBlockNumberAndIndex=uncle, eth_getUncleByBlockHashAndIndex=uncle)
+            "--hardfork", "istanbul", methods=BASIC, header=header, eth_chainId="0x1",
+            eth_getUncleByBlockNumberAndIndex=uncle, eth_getUncleByBlockHashAndIndex=uncle)
         for kind, name in [("Number", "0x3"), ("Hash", block(rpc, 3)["hash"])]:
             self.assertEqual((rpc(f"eth_getUncleCountByBlock{kind}", name), rpc(f"eth_getUncleByBlock{kind}AndIndex", name, "0x0")), ("0x1", uncle))
         self.assertIsNone(rpc("eth_baseFee"))
+
+    def test_a_block_with_unsupported_rules_needs_a_chosen_hardfork(self):
+        early = {"eth_chainId": "0x1", "header": {"timestamp": hex(1_500_000_000)}}
+        for changes, reason in [
+                (early, "before Istanbul"), ({"header": {"slotNumber": "0x1"}}, "past Osaka"),
+                ({"anvil_nodeInfo": {"hardFork": "Byzantium"}}, "unsupported hardfork byzantium")]:
+            done = run("anvil", *ONE_NODE, "-f", provider(self.addCleanup, **changes).url, check=False)
+            self.assertEqual((done.returncode, reason in done.stderr, "--hardfork" in done.stderr), (1, True, True), done.stderr)
+            self.assertEqual(self.fork("--hardfork", "cancun", **changes)("anvil_nodeInfo")["hardFork"], "Cancun")
+        self.assertEqual(self.fork(anvil_nodeInfo={"hardFork": "GrayGlacier"})("anvil_nodeInfo")["hardFork"], "London")
 
     def test_zksync_is_refused_whatever_the_forks_own_id(self):
         for chain in (300, 324):

@@ -37,10 +37,13 @@ class OldHardforks(unittest.TestCase):
             network.run("faults", "save", fault["id"], "proof", "--bundle")
             network.run("verify-fault", "proof", "--genesis", network.folder / "genesis.json")
 
-    def test_an_older_name_resumes_a_shanghai_chain(self):
+    def test_a_chain_resumes_only_under_its_own_hardfork(self):
         with Network(council=1, rangers=0, hardfork="shanghai") as network:
             network.run("down")
-            self.assertIn("keeps running shanghai", "".join(network.start("up", "--hardfork", "london").communicate()))
+            for name, code, reason in ("london", 1, "the hardfork shanghai"), ("byzantium", 64, "byzantium"):
+                process = network.start("up", "--hardfork", name)
+                self.assertEqual((reason in process.communicate()[1], process.returncode), (True, code), name)
+            network.run("up", "--hardfork", "shanghai")
             self.assertEqual(network.clients[0]("eth_call", {"data": "0x5f"}, "latest"), "0x")
 
     def test_an_audit_finds_nothing(self):

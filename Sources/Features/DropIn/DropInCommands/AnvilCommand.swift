@@ -46,7 +46,6 @@ struct AnvilCommand: AsyncParsableCommand {
         let loading: StateFileProgress? = quiet ? nil : options.state.loadingProgress()
         plan.state = try options.state.read()
         loading?.report("building a genesis of \((plan.state?.dump.accounts.count ?? 0).counted("account"))")
-        options.genesis.warnOfHardfork()
         let signals = StopSignals()
         if let writer {
             StopSignals.includeHangUp()

@@ -7,6 +7,8 @@ import Primitives
 /// What an origin that is a development node like anvil says about itself. Other origins are not asked.
 struct DevelopmentOrigin: Sendable {
     var hardfork: Hardfork?
+    /// The name that the origin reports, if it is not that of a `Hardfork`.
+    var unsupportedHardfork: String?
     var blobSchedule: BlobSchedule?
     /// It changes with each reset of the origin, after which a block may have the same hash and another state.
     var instance: Hash32?
@@ -24,9 +26,10 @@ struct DevelopmentOrigin: Sendable {
         let answers: [JSONValue] = await client.askBriefly([nodeInfo().raw, metadata().raw, configuration().raw]).map {
             if case .success(let value) = $0 { value } else { .null }
         }
-        let name: String = answers[0]["hardFork"]?.string?.lowercased() ?? ""
+        let name: String? = answers[0]["hardFork"]?.string?.lowercased()
+        let hardfork: Hardfork? = name.flatMap { $0.hasPrefix("bpo") ? .osaka : Hardfork(anvilName: $0) }
         return DevelopmentOrigin(
-            hardfork: name == "merge" ? .paris : name.hasPrefix("bpo") ? .osaka : Hardfork(rawValue: name),
+            hardfork: hardfork, unsupportedHardfork: hardfork == nil ? name : nil,
             blobSchedule: try? BlobSchedule.format.read(answers[2]["current"]?["blobSchedule"] ?? .null),
             instance: answers[1]["instanceId"]?.word?.hash)
     }

@@ -36,6 +36,9 @@ extension TestnetManifest {
         if emulation.profile.refusesOtherBytecode, let problem = PinnedBlock.bytecodeProblem(of: block.chainID) {
             throw OriginUnavailable(problem)
         }
+        if let problem = block.unsupportedRules, !isChosen(\.hardfork) {
+            throw OriginUnavailable("\(problem): to run it under other rules, choose them with --hardfork")
+        }
         let isKaia: Bool =
             settings.readsAsEthereum || !self.klaytnTransactions
             ? false : try await block.isReadAsKaia(by: fetcher, isReachable: warning == nil)
@@ -83,7 +86,7 @@ extension TestnetManifest {
 
     /// - Parameter chainID: That of the fork.
     private func warnings(about block: PinnedBlock, chainID: UInt64, isKaia: Bool) -> [String] {
-        var warnings: [String] = block.ruleWarnings
+        var warnings: [String] = PinnedBlock.bytecodeProblem(of: block.chainID).map { [$0] } ?? []
         if block.namesKaia, !isKaia {
             warnings.append(
                 "this fork lacks Kaia's account keys, so a key that was replaced on the origin still signs"

@@ -36,14 +36,13 @@ extension PinnedBlock {
     /// That of the origin's next block, or the nearest that we have. Nil if it is not known.
     var hardfork: Hardfork? { hardforksBegun.map { Hardfork.allCases[max($0, 1) - 1] } }
 
-    var ruleWarnings: [String] {
-        if let problem = Self.bytecodeProblem(of: chainID) { return [problem] }
-        if hardforksBegun == 0 {
-            return ["block \(pin.number) is before Istanbul, the earliest rules that a fork can run"]
-        }
+    /// Why a fork cannot run the rules of the origin's next block. Nil if nothing is known against that.
+    var unsupportedRules: String? {
+        if let name = development.unsupportedHardfork { return "the origin runs the unsupported hardfork \(name)" }
+        if hardforksBegun == 0 { return "block \(pin.number) is before Istanbul, the earliest supported hardfork" }
         // EIP-7928 and EIP-7843
-        guard ["blockAccessListHash", "slotNumber"].contains(where: { fields[$0]?.isNull == false }) else { return [] }
-        return ["the origin is past Osaka, the latest rules that a fork can run"]
+        guard ["blockAccessListHash", "slotNumber"].contains(where: { fields[$0]?.isNull == false }) else { return nil }
+        return "block \(pin.number) is past Osaka, the latest supported hardfork"
     }
 
     /// Sentences about what differs from the origin.

@@ -32,6 +32,7 @@ struct PinnedBlock: Sendable {
             fields.defaulted("client", \.clientVersion, .string)
             fields.required("block", \.block, .any)
             fields.optional("hardfork", \.development.hardfork, .keyword)
+            fields.optional("unsupportedHardfork", \.development.unsupportedHardfork, .string)
             fields.optional("blobSchedule", \.development.blobSchedule, BlobSchedule.format)
             fields.optional("instance", \.development.instance, .hash)
         }

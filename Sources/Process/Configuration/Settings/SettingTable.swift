@@ -211,18 +211,15 @@ public final class SettingTable: Sendable {
     public let hardfork: NetworkSetting<Hardfork> = .init(
         "hardfork", .keyword, default: .osaka,
         "[Ethereum's rules](../guides/anvil.md#choose-a-hardfork)",
-        fixed: {
-            // Earlier releases created a Shanghai chain for an older name, and the same command must resume it.
-            let isSubstitute: Bool = $0.hardfork < .shanghai && $1.rules.hardfork == .shanghai
-            return ($0.hardfork == $1.rules.hardfork || isSubstitute, "the hardfork \($1.rules.hardfork)")
-        })
+        fixed: { ($0.hardfork == $1.rules.hardfork, "the hardfork \($1.rules.hardfork)") })
 
     public let blobSchedule: NetworkSetting<BlobSchedule?> = .init(
         "blobSchedule", .optional(BlobSchedule.format), default: nil, shownAs: "that of the hardfork",
         "The [blob schedule](blob-rules.md#schedules) of a chain that has blobs",
         fixed: {
-            // Earlier releases created a chain without blobs for `--hardfork bpo1`, and the same command must resume it.
-            guard let actual = $1.rules.blobs?.schedule else { return (true, "no blobs") }
+            guard let actual = $1.rules.blobs?.schedule else {
+                return ($0.blobSchedule == nil || $0.blobRules == nil, "no blobs")
+            }
             return ($0.blobSchedule ?? actual == actual, "another blob schedule, with at most \(actual.max) per block")
         })
 

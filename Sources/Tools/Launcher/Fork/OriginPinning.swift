@@ -78,7 +78,8 @@ extension LocalNetwork {
         manifest.fork?.blockNumber = Int64(pin.number)
         manifest.fork?.transactionHash = nil
         manifest.fork?.prefersCache = true
-        // The genesis has already decided how the origin is read.
+        // The genesis has already decided the rules, and how the origin is read.
+        manifest.choose(\.hardfork, try genesis().rules.hardfork)
         manifest.fork?.readsAsEthereum = true
         let found: Origin.Pin? = try await OriginPinning.pin(
             manifest, reading: record.accounts.map(\.address), in: folder
