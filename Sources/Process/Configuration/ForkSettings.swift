@@ -20,7 +20,7 @@ public struct ForkSettings: Hashable, Sendable {
     public var prefersCache: Bool = false
     /// Whether state is asked for by block number, even if the origin takes hashes.
     public var readsByNumber: Bool = false
-    /// Whether an origin that calls itself anvil is not asked for its hardfork and its instance.
+    /// Whether a development node is not asked for its hardfork and its instance.
     public var skipsNodeInfo: Bool = false
     /// Whether a new fork reads a Kaia origin only through Ethereum's methods, and so without its account keys.
     public var readsAsEthereum: Bool = false
@@ -28,6 +28,9 @@ public struct ForkSettings: Hashable, Sendable {
     public var cacheFile: String?
     /// Nil for the default. Empty for a cache in the network's directory.
     public var cacheDirectory: String?
+    /// Names the cache of a development node's state, in the network's directory. Such a node can have another state
+    /// under the same block hash after a restart, so other forks must not use its values.
+    package var developmentCache: Hash32?
     /// For each request.
     public var timeout: Duration = .seconds(45)
     public var retries: Int = 5
@@ -75,6 +78,7 @@ public struct ForkSettings: Hashable, Sendable {
         fields.sparse("asEthereum", \.readsAsEthereum, .bool)
         fields.optional("cache", \.cacheFile, .string)
         fields.optional("cacheDirectory", \.cacheDirectory, .string)
+        fields.optional("developmentCache", \.developmentCache, .hash)
         fields.defaulted("timeout", \.timeout, milliseconds)
         fields.defaulted("retries", \.retries, .integer(in: 0...retriesMax))
         fields.defaulted("retryBackoff", \.retryBackoff, milliseconds)

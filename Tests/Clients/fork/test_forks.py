@@ -1,11 +1,13 @@
 """Tests forks. The origin is one of our networks, directly or behind a gateway, or a recording of mainnet."""
 
 import concurrent.futures
+import contextlib
 import http.client
 import json
 import os
 import shutil
 import signal
+import sqlite3
 import subprocess
 import sys
 from unittest import mock
@@ -21,6 +23,8 @@ from support.ports import free_port
 from support.program import program_path, run
 
 CASES = fixtures.CASES / "fork"
+# Only the values of an origin that is no development node go to the shared cache.
+GETH = "Geth/v1.16.0"
 
 
 class History(WithOrigin):
@@ -81,6 +85,7 @@ class History(WithOrigin):
 
 class Cache(WithOrigin):
     def test_parallel_runs_fetch_each_value_once_and_survive_being_killed(self):
+        self.proxy.client_version = GETH
         forks = [self.fork() for _ in range(2)]
         self.proxy.calls.clear()
         with concurrent.futures.ThreadPoolExecutor(8) as pool:
@@ -127,6 +132,70 @@ class Cache(WithOrigin):
         self.assertEqual(file.read_bytes(), before)
 
 
+class DevelopmentOrigin(WithCache):
+    """After each reset of the origin, block 0 has the same hash, but a cheat code gives the stranger another balance there."""
+
+    def setUp(self):
+        super().setUp()
+        self.proxy = Proxy(start_anvil(self.addCleanup, *ONE_NODE)[1])
+        self.addCleanup(self.proxy.close)
+        self.restart(1)
+
+    def restart(self, balance):
+        self.proxy.origin("anvil_reset")
+        self.proxy.origin("anvil_setBalance", STRANGER, hex(balance))
+
+    def fork(self, *options):
+        return start_anvil(self.addCleanup, *ONE_NODE, "--fork-url", f"{self.proxy.url}@0", *options)[1]
+
+    def refusal(self, *options):
+        done = run("anvil", *ONE_NODE, "--fork-url", f"{self.proxy.url}@0", *options, check=False)
+        self.assertEqual(done.returncode, 1, done.stderr)
+        return done.stderr
+
+    def test_a_new_fork_and_a_reset_have_the_present_state(self):
+        pinned = self.proxy.origin("eth_getBlockByNumber", "0x0", False)["hash"]
+        for client in (None, "HardhatNetwork/2.22.0", "Firetower/1.0.0"):
+            self.proxy.client_version = client
+            self.restart(1)
+            first = self.fork("--fork-chain-id", "31337")
+            self.assertEqual(first("eth_getBalance", STRANGER), "0x1")
+            self.restart(2)
+            first("anvil_reset", {"forking": {"blockNumber": 0}})
+            found = [(rpc("eth_getBalance", STRANGER), rpc("fork_status")["hash"]) for rpc in (first, self.fork("--fork-chain-id", "31337"))]
+            self.assertEqual(found, [("0x2", pinned)] * 2, client)
+        self.assertEqual(list((self.folder / "cache").glob("31337-*")), [])
+
+    def test_its_entries_in_the_shared_cache_are_ignored(self):
+        self.proxy.client_version = GETH
+        for options in ([], ["--offline"]):
+            self.assertEqual(self.fork(*options)("eth_getBalance", STRANGER), "0x1")
+        [file] = (self.folder / "cache").glob("31337-*.sqlite")
+        with contextlib.closing(sqlite3.connect(file)) as database, database:
+            [(record,)] = database.execute("SELECT value FROM records WHERE key = 'pin'")
+            database.execute("UPDATE records SET value = ? WHERE key = 'pin'", (record.replace(b"Geth", b"anvil"),))
+        self.proxy.client_version = None
+        self.restart(2)
+        self.assertEqual(self.fork("--fork-chain-id", "31337")("eth_getBalance", STRANGER), "0x2")
+        self.assertIn("--fork-cache", self.refusal("--offline"))
+
+    def test_a_cache_file_from_before_a_restart_serves_only_offline(self):
+        options = ("--fork-cache", self.folder / "run.sqlite")
+        for _ in range(2):
+            self.assertEqual(self.fork(*options)("eth_getBalance", STRANGER), "0x1")
+        self.restart(2)
+        self.assertIn("restarted or reset", self.refusal(*options))
+        self.assertEqual(self.fork(*options, "--offline")("eth_getBalance", STRANGER), "0x1")
+
+    def test_a_lasting_fork_resumes_from_its_own_cache(self):
+        options = ("--validators", 1, "--rangers", 0, "--like", "anvil", "--fork-url", self.proxy.url)
+        network, nodes = self.up(*options)
+        self.assertEqual(nodes["cn1"]("eth_getBalance", STRANGER), "0x1")
+        run("down", "--dir", network)
+        self.proxy.is_down = True
+        self.assertEqual(self.up(*options)[1]["cn1"]("eth_getBalance", STRANGER), "0x1")
+
+
 class BadOrigin(WithOrigin):
     def test_an_outage_fails_only_what_needs_the_origin(self):
         _, rpc, _ = self.fork()
@@ -160,7 +229,7 @@ class BadOrigin(WithOrigin):
         nodes["cn1"]("evm_mine")
         run("stop", "rn1", "--dir", network)
         store(nodes["cn1"], 2, 0)
-        shutil.rmtree(self.folder / "cache")
+        shutil.rmtree(network / "origin-caches")
         self.proxy.is_down = True
         start = subprocess.Popen([program_path(), "start", "rn1", "--dir", network], stdout=subprocess.DEVNULL)
         self.addCleanup(start.wait)
@@ -247,7 +316,7 @@ class Network(WithOrigin):
         secret = [path.name for path in self.folder.rglob("*") if path.is_file() and SECRET.encode() in path.read_bytes()]
         self.assertEqual(sorted(secret), ["manifest.json", "origin.json"])
         run("down", "--dir", network)
-        shutil.rmtree(self.folder / "cache")
+        shutil.rmtree(network / "origin-caches")
         copy = self.folder / "copy"
         self.addCleanup(run, "reset", "--dir", copy, check=False)
         run("snapshot", "restore", "one", "--dir", network, "--to", copy)

@@ -20,11 +20,12 @@ SECRET = "k3y0fthe0r1g1n"
 
 
 class Proxy(http.server.ThreadingHTTPServer):
-    """Counts the calls to an origin. It can be switched off, serve HTTPS, and refuse blocks by hash."""
+    """Counts the calls to an origin. It can be switched off, serve HTTPS, refuse blocks by hash, and name another client."""
 
     def __init__(self, origin, certificate=None):
         super().__init__(("127.0.0.1", 0), ProxyHandler)
         self.origin, self.calls, self.keys, self.is_down, self.takes_hashes = origin, [], set(), False, True
+        self.client_version = None
         if certificate:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(certificate)
@@ -54,6 +55,8 @@ class ProxyHandler(http.server.BaseHTTPRequestHandler):
         if not self.server.takes_hashes and any(isinstance(value, dict) and "blockHash" in value for value in call["params"]):
             return {"id": call["id"], "error": {"code": -32602, "message": "invalid argument"}}
         self.server.calls.append(json.dumps([call["method"], call["params"]]))
+        if call["method"] == "web3_clientVersion" and self.server.client_version:
+            return {"id": call["id"], "result": self.server.client_version}
         return self.server.origin.answer(call["method"], *call["params"]) | {"id": call["id"]}
 
     def do_POST(self):

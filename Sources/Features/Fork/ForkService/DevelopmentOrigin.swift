@@ -4,7 +4,7 @@ import JSON
 import NodeAPI
 import Primitives
 
-/// What an origin that is a development node like anvil says about itself. Other origins are not asked.
+/// What an origin that is a development node says about itself. Other origins are not asked.
 struct DevelopmentOrigin: Sendable {
     var hardfork: Hardfork?
     /// The name that the origin reports, if it is not that of a `Hardfork`.
@@ -17,20 +17,27 @@ struct DevelopmentOrigin: Sendable {
         CheatCodeMethod.anvil_nodeInfo, "Returns the origin's settings.", result: "object", .any)
     private static let metadata: MethodDeclaration<Void, JSONValue> = .init(
         CheatCodeMethod.anvil_metadata, "Returns the origin's identity.", result: "object", .any)
+    private static let hardhatMetadata: MethodDeclaration<Void, JSONValue> = .init(
+        CheatCodeMethod.anvil_metadata.named("hardhat_metadata"), "Returns the origin's identity.", result: "object",
+        .any)
     private static let configuration: MethodDeclaration<Void, JSONValue> = .init(
         EthMethod.eth_config, "Returns the origin's rules (EIP-7910).", result: "object", .any)
 
-    /// A proxy may refuse these methods, and the origin then counts as any other.
-    static func ask(_ client: OriginClient) async -> DevelopmentOrigin {
+    /// A proxy may refuse these methods, and what they report then stays unknown.
+    static func ask(_ client: OriginClient, isAnvil: Bool) async -> DevelopmentOrigin {
         guard !client.settings.skipsNodeInfo else { return DevelopmentOrigin() }
-        let answers: [JSONValue] = await client.askBriefly([nodeInfo().raw, metadata().raw, configuration().raw]).map {
+        let calls: [RawRequest] =
+            isAnvil ? [metadata().raw, nodeInfo().raw, configuration().raw] : [hardhatMetadata().raw]
+        let answers: [JSONValue] = await client.askBriefly(calls).map {
             if case .success(let value) = $0 { value } else { .null }
         }
-        let name: String? = answers[0]["hardFork"]?.string?.lowercased()
+        let instance: Hash32? = answers[0]["instanceId"]?.word?.hash
+        guard isAnvil else { return DevelopmentOrigin(instance: instance) }
+        let name: String? = answers[1]["hardFork"]?.string?.lowercased()
         let hardfork: Hardfork? = name.flatMap { $0.hasPrefix("bpo") ? .osaka : Hardfork(anvilName: $0) }
         return DevelopmentOrigin(
             hardfork: hardfork, unsupportedHardfork: hardfork == nil ? name : nil,
             blobSchedule: try? BlobSchedule.format.read(answers[2]["current"]?["blobSchedule"] ?? .null),
-            instance: answers[1]["instanceId"]?.word?.hash)
+            instance: instance)
     }
 }

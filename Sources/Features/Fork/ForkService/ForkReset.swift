@@ -68,10 +68,10 @@ private struct ForkReset: ForkResetting {
     /// Whether the origin is a development node that was reset since its values were cached.
     private func hasOriginRestarted() async throws -> Bool {
         guard let fetcher = (node.origin as? NodeOrigin)?.fetcher,
-            let known = try PinnedBlock.read(from: fetcher.cache)?.development.instance,
+            let block = try PinnedBlock.read(from: fetcher.cache), let known = block.development.instance,
             let client = try fetcher.client()
         else { return false }
-        return await DevelopmentOrigin.ask(client).instance ?? known != known
+        return await DevelopmentOrigin.ask(client, isAnvil: block.isAnvil).instance ?? known != known
     }
 
     func currentOrigin() throws -> ForkSettings? {
@@ -94,7 +94,9 @@ private struct ForkReset: ForkResetting {
             return nil
         }
         if wanted.url != current?.url { try await OriginClient(wanted)?.requireOtherChain(than: genesis) }
-        let (block, fetcher, _) = try await PinnedBlock.find(wanted, network: directory)
+        // Only the origin can say whether the cache of a development node is still valid.
+        if !wanted.isOffline { wanted.developmentCache = nil }
+        let (block, fetcher, _) = try await PinnedBlock.find(&wanted, network: directory)
         if genesis.origin == nil, block.clientVersion.contains("Firetower"), let client = try fetcher.client(),
             case .success(let found) = await client.ask(
                 [CouncilAPI.genesis().raw], otherErrorsAreFinal: true, retries: 0)[0],
@@ -103,14 +105,8 @@ private struct ForkReset: ForkResetting {
             throw OriginUnavailable("a fork cannot use its own RPC endpoint as its origin")
         }
         wanted.blockNumber = Int64(block.pin.number)
-        if let instance = block.development.instance, wanted.cacheFile == nil,
-            try PinnedBlock.read(from: fetcher.cache)?.development.instance ?? instance != instance
-        {
-            // Other forks may still use the cached values, so this one gets a cache of its own.
-            wanted.cacheDirectory = "\(directory)/origin-caches/\(instance.hex)"
-        }
         guard
-            wanted.cacheDirectory != current?.cacheDirectory || block.pin != origin?.pin
+            wanted.developmentCache != current?.developmentCache || block.pin != origin?.pin
                 || block.chainID != origin?.chainID
         else {
             try wanted.write(to: originPath)

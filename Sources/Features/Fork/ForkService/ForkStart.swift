@@ -32,7 +32,7 @@ extension TestnetManifest {
         (settings.blockNumber, settings.transactionHash) = (
             target.map { Int64($0.parent.number) } ?? settings.blockNumber, nil
         )
-        let (block, fetcher, warning) = try await PinnedBlock.find(settings, network: network)
+        let (block, fetcher, warning) = try await PinnedBlock.find(&settings, network: network)
         if emulation.profile.refusesOtherBytecode, let problem = PinnedBlock.bytecodeProblem(of: block.chainID) {
             throw OriginUnavailable(problem)
         }
@@ -72,7 +72,7 @@ extension TestnetManifest {
             (warning.map { [$0] } ?? []) + warnings(about: block, chainID: manifest.chainID, isKaia: isKaia)
         pinned.environment = block.environment(as: emulation.profile)
         manifest.continuation.originBlobs = block.nextBlobs
-        try target?.remember(in: fetcher.cache)
+        try target?.remember(in: [fetcher.cache, OriginCache.Place(settings, network: network).openIndex()])
         if isKaia { try await target?.fetchKlaytnTransactions(by: fetcher) }
         if let found = try target?.prefix(after: pinned.origin, for: &manifest) {
             pinned.prefix = found.prefix

@@ -19,13 +19,17 @@ package final class OriginCache: Sendable {
     struct Place {
         private let file: String?
         private let directory: String
+        /// Whether it is the cache that all forks use by default.
+        let isShared: Bool
 
         /// - Parameter network: The network's directory.
         init(_ settings: ForkSettings, network: String) {
-            let isLocal: Bool = settings.cacheDirectory == ""
+            let own: String? = settings.developmentCache.map { "\(network)/origin-caches/\($0.hex)" }
+            let isLocal: Bool = settings.cacheDirectory == "" && own == nil
             file = settings.cacheFile ?? (isLocal ? "\(network)/\(ForkSettings.cacheName)" : nil)
             // Runs that share a named file do not share locks. They may fetch a value twice, and keep the first.
-            directory = file != nil ? network : settings.cacheDirectory ?? OriginCache.usualDirectory
+            directory = file != nil ? network : own ?? settings.cacheDirectory ?? OriginCache.usualDirectory
+            isShared = file == nil && own == nil
         }
 
         /// Whether the user has chosen the file, so that it needs no URL to say which chain is meant.

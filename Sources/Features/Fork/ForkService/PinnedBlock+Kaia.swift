@@ -12,12 +12,8 @@ extension PinnedBlock {
         "Use a URL that serves klay_ or kaia_ methods, or set fork.asEthereum in the manifest to do without account keys"
 
     private static let kaiaChains: Set<UInt64> = [8_217, 1_001]
-    /// These may have Kaia's chain id and blocks without its methods.
-    private static let developmentClients: [String] = ["anvil", "hardhat", "ganache", "firetower"]
     /// A cache has this record once a fork has read its block as Kaia's.
     private static let kaiaRecord: String = "kaia"
-
-    private var isDevelopmentNode: Bool { Self.developmentClients.contains { clientVersion.lowercased().contains($0) } }
 
     /// Whether its software or its chain id is Kaia's.
     var namesKaia: Bool {

@@ -17,6 +17,11 @@ struct PinnedBlock: Sendable {
     let timestamp: UInt64
     var development: DevelopmentOrigin = .init()
 
+    var isAnvil: Bool { clientVersion.hasPrefix("anvil") }
+    var isDevelopmentNode: Bool {
+        ["anvil", "hardhat", "ganache", "firetower"].contains { clientVersion.lowercased().contains($0) }
+    }
+
     private static let versionMethod: MethodDeclaration<Void, String> = .init(
         EthMethod.web3_clientVersion, "Returns the name and version of the origin's software.", result: "text", .string)
 
@@ -50,37 +55,55 @@ struct PinnedBlock: Sendable {
 
     /// Asks the origin, or finds the block in the cache.
     ///
+    /// - Parameter settings: If the origin is a development node, they get the name of its cache.
     /// - Returns: Also a warning, if the origin should have been asked and could not be.
-    static func find(_ settings: ForkSettings, network: String) async throws(OriginUnavailable) -> (
+    static func find(_ settings: inout ForkSettings, network: String) async throws(OriginUnavailable) -> (
         block: PinnedBlock, fetcher: OriginFetcher, warning: String?
     ) {
-        let place: OriginCache.Place = OriginCache.Place(settings, network: network)
-        let (client, index): (OriginClient?, PinIndex) = (
-            try OriginClient(settings), try PinIndex(place, url: settings.url)
-        )
+        let client: OriginClient? = try OriginClient(settings)
+        var place: OriginCache.Place = OriginCache.Place(settings, network: network)
         var cached: PinnedBlock?
         // Only a number always means the same block.
-        if client == nil || settings.blockNumber ?? -1 >= 0, let found = try index.find(settings.blockNumber) {
+        if client == nil || settings.blockNumber ?? -1 >= 0,
+            let found = try PinIndex(place, url: settings.url).find(settings.blockNumber)
+        {
             cached = try read(from: place.open(chainID: found.chainID, block: found.block))
+            // Caches that earlier releases have written may hold such entries.
+            if place.isShared, cached?.isDevelopmentNode == true { cached = nil }
         }
-        var (block, warning): (PinnedBlock?, String?) = (cached, nil)
+        var (fetched, warning): (PinnedBlock?, String?) = (nil, nil)
         if let client, cached == nil || !settings.prefersCache {
             do throws(OriginUnavailable) {
-                block = try await ask(client, for: settings.blockNumber, retries: cached == nil ? nil : 1)
+                fetched = try await ask(client, for: settings.blockNumber, retries: cached == nil ? nil : 1)
             } catch {
                 guard cached != nil else { throw error }
                 warning = "\(error). The fork starts from its cache"
             }
         }
-        guard let block else {
+        guard let block = fetched ?? cached else {
             let which: String = settings.blockNumber.map { "block \($0)" } ?? "block"
             throw OriginUnavailable(
-                "the fork is offline, and its cache has no \(which) of this origin: run it online once")
+                "the fork is offline, and its cache has no \(which) of this origin: run it online once, "
+                    + "with --fork-cache if the origin is a development node")
+        }
+        if let fetched {
+            // Without an instance id, nothing shows that the node still has the state that an earlier cache holds.
+            let name: Hash32 = fetched.development.instance ?? UInt256(UInt64.random(in: 1 ... .max)).hash
+            settings.developmentCache = fetched.isDevelopmentNode && settings.cacheFile == nil ? name : nil
+            place = OriginCache.Place(settings, network: network)
         }
         let cache: OriginCache = try place.open(chainID: block.chainID, block: block.pin.hash)
+        if let instance = fetched?.development.instance,
+            try read(from: cache)?.development.instance ?? instance != instance
+        {
+            throw OriginUnavailable(
+                "the origin was restarted or reset after \(cache.path) had cached block \(block.pin.number): delete that file"
+            )
+        }
         if client != nil {
             try block.write(to: cache)
-            try index.remember(chainID: block.chainID, block.pin, asked: settings.blockNumber)
+            try PinIndex(place, url: settings.url).remember(
+                chainID: block.chainID, block.pin, asked: settings.blockNumber)
         }
         return (block, OriginFetcher(block.pin, cache: cache) { client }, warning)
     }
@@ -120,7 +143,7 @@ struct PinnedBlock: Sendable {
         guard number ?? block.pin.number == block.pin.number else {
             throw OriginUnavailable("the origin returned block \(block.pin.number) instead of \(number ?? 0)")
         }
-        if block.clientVersion.hasPrefix("anvil") { block.development = await .ask(client) }
+        if block.isDevelopmentNode { block.development = await .ask(client, isAnvil: block.isAnvil) }
         return block
     }
 

@@ -22,7 +22,7 @@ struct TransactionPin {
     /// Asks the origin, or the cache if the fork is offline.
     init(_ hash: Hash32, _ settings: ForkSettings, network: String) async throws(OriginUnavailable) {
         let place: OriginCache.Place = .init(settings, network: network)
-        let (index, key): (OriginCache, String) = (try place.openIndex(), Self.cacheKey(hash))
+        let key: String = Self.cacheKey(hash)
         (self.hash, isFetched) = (hash, !settings.isOffline)
         if let client = try OriginClient(settings) {
             receipt = try await client.requiredResult(of: EthAPI.receipt(hash).raw)
@@ -30,9 +30,8 @@ struct TransactionPin {
                 throw OriginUnavailable("no block of the origin \(client.address) contains transaction \(hash)")
             }
             block = try await client.requiredResult(of: EthAPI.blockByHash(blockHash, true).raw)
-            if !block.isNull { try index.add([(key, JSONValue.array([block, receipt]).encoded)], replaces: true) }
         } else {
-            var record: Bytes? = try index.value(key)
+            var record: Bytes? = try place.openIndex().value(key)
             if record == nil, let last = try PinIndex(place, url: settings.url).find(nil) {
                 record = try place.open(chainID: last.chainID, block: last.block).value(key)
             }
@@ -48,10 +47,11 @@ struct TransactionPin {
         parent = Origin.Pin(number: number - 1, hash: parentHash)
     }
 
-    /// Adds it to the values of the pinned block, because `fork export` copies only those.
-    func remember(in cache: OriginCache) throws(OriginUnavailable) {
+    /// - Parameter caches: The index, and the values of the pinned block, because `fork export` copies only those.
+    func remember(in caches: [OriginCache]) throws(OriginUnavailable) {
         guard isFetched else { return }
-        try cache.add([(Self.cacheKey(hash), JSONValue.array([block, receipt]).encoded)], replaces: true)
+        let record: Bytes = JSONValue.array([block, receipt]).encoded
+        for cache in caches { try cache.add([(Self.cacheKey(hash), record)], replaces: true) }
     }
 
     /// The block's transactions up to and including this one. Nil if the block lacks it.

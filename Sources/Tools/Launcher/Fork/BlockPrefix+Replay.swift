@@ -85,10 +85,7 @@ extension LocalNetwork {
 
     /// Throws unless this fork was started after the transaction.
     func requireReplayed(_ hash: Hash32) throws(TestnetError) {
-        let replayed: Hash32? = try configured { () throws(ConfigurationError) in
-            try System.exists(folder.originPath) ? ForkSettings(file: folder.originPath).replayedTransaction : nil
-        }
-        guard replayed != hash else { return }
+        guard try storedForkSettings()?.replayedTransaction != hash else { return }
         throw .otherShape(directory: folder.path, difference: "a chain that does not start after transaction \(hash)")
     }
 }

@@ -69,6 +69,13 @@ extension NetworkFolder {
 }
 
 extension LocalNetwork {
+    /// Nil for a network that was created from a snapshot, or is no fork.
+    func storedForkSettings() throws(TestnetError) -> ForkSettings? {
+        try configured { () throws(ConfigurationError) in
+            try System.exists(folder.originPath) ? ForkSettings(file: folder.originPath) : nil
+        }
+    }
+
     /// Throws unless a new URL for a fork that exists has its pinned block.
     func requireOrigin(at wanted: ForkSettings) async throws(TestnetError) {
         if let hash = wanted.transactionHash { try requireReplayed(hash) }
@@ -78,6 +85,7 @@ extension LocalNetwork {
         manifest.fork?.blockNumber = Int64(pin.number)
         manifest.fork?.transactionHash = nil
         manifest.fork?.prefersCache = true
+        manifest.fork?.developmentCache = try storedForkSettings()?.developmentCache
         // The genesis has already decided the rules, and how the origin is read.
         manifest.choose(\.hardfork, try genesis().rules.hardfork)
         manifest.fork?.readsAsEthereum = true
@@ -108,7 +116,7 @@ extension LocalNetwork {
             // Running nodes have their cache open.
             (settings.cacheFile, settings.cacheDirectory) = (settings.cacheFile ?? old.cacheFile, old.cacheDirectory)
             (settings.blockNumber, settings.keepsHardfork) = (Int64(origin.pin.number), old.keepsHardfork)
-            settings.replayedTransaction = old.replayedTransaction
+            (settings.replayedTransaction, settings.developmentCache) = (old.replayedTransaction, old.developmentCache)
             if old.readsAsEthereum { settings.readsAsEthereum = true }
             try settings.write(to: folder.originPath)
         }
