@@ -142,8 +142,10 @@ public final class Genesis: Sendable {
         self.baseFeePerGas = baseFeePerGas
         // What stands at its address says who is in the council: nobody else may.
         var implied = Genesis.accounts(impliedBy: rules, council)
-        // Klaytn's account keys belong to users, so a state file brings them.
-        if start.stateFile != nil, let index = implied.firstIndex(where: { $0.address == SystemAddress.accountKeys }) {
+        // Klaytn's account keys belong to users, so a state file or an origin brings them.
+        if start.stateFile != nil || origin?.hasAccountKeys == true,
+            let index = implied.firstIndex(where: { $0.address == SystemAddress.accountKeys })
+        {
             implied[index].storage = accounts.first { $0.address == SystemAddress.accountKeys }?.storage ?? []
         }
         let names = Set(implied.map(\.address))

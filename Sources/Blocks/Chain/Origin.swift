@@ -10,6 +10,16 @@ public struct Origin: Hashable, Sendable {
         public init(number: Height, hash: Hash32) { (self.number, self.hash) = (number, hash) }
     }
 
+    /// How a fork reads its origin.
+    public enum Kind: Hashable, Sendable {
+        /// Only through Ethereum's methods, so every account has its original key.
+        case ethereum
+        /// Also through the `klay_` methods, which report account keys and Klaytn's transaction types.
+        case withAccountKeys
+        /// The same, and its headers follow Kaia's rules.
+        case kaia
+    }
+
     public let chainID: UInt64
     public let pin: Pin
     public let stateRoot: Hash32
@@ -17,17 +27,20 @@ public struct Origin: Hashable, Sendable {
     public let timestamp: UInt64
     /// The account whose signature shows in a fault proof that a value is the origin's.
     public let signer: Address
-    /// Whether it is read as Kaia, so that accounts have the origin's account keys. It is false for older forks of Kaia.
-    public let isKaia: Bool
+    public let kind: Kind
+
+    public var hasAccountKeys: Bool { kind != .ethereum }
+    public var isKaia: Bool { kind == .kaia }
 
     public static let featureName: String = "fork"
     /// Leaves room for later blocks below the heights that snapshot ids can name.
     public static let numberMax: Height = 1 << 39
 
-    public init(chainID: UInt64, pin: Pin, stateRoot: Hash32, timestamp: UInt64, signer: Address, isKaia: Bool = false)
-    {
+    public init(
+        chainID: UInt64, pin: Pin, stateRoot: Hash32, timestamp: UInt64, signer: Address, kind: Kind = .ethereum
+    ) {
         (self.chainID, self.pin, self.stateRoot) = (chainID, pin, stateRoot)
-        (self.timestamp, self.signer, self.isKaia) = (timestamp, signer, isKaia)
+        (self.timestamp, self.signer, self.kind) = (timestamp, signer, kind)
     }
 
     /// Its entry in `ChainRules.features`.
@@ -40,6 +53,7 @@ public struct Origin: Hashable, Sendable {
         parameters["timestamp"] = UInt256(timestamp)
         parameters["signer"] = UInt256(signer)
         if isKaia { parameters["kaia"] = 1 }
+        if kind == .withAccountKeys { parameters["accountKeys"] = 1 }
         return FeatureEntry(name: Self.featureName, parameters: parameters.bytes)
     }
 
@@ -52,7 +66,8 @@ public struct Origin: Hashable, Sendable {
         else { return nil }
         self.init(
             chainID: chainID, pin: Pin(number: number, hash: hash.hash), stateRoot: stateRoot.hash,
-            timestamp: timestamp, signer: Address(Bytes(signer.hash.bytes.suffix(20))), isKaia: named["kaia"] != nil)
+            timestamp: timestamp, signer: Address(Bytes(signer.hash.bytes.suffix(20))),
+            kind: named["kaia"] != nil ? .kaia : named["accountKeys"] != nil ? .withAccountKeys : .ethereum)
         guard self.entry == entry else { return nil }
     }
 }

@@ -22,7 +22,7 @@ public struct ForkSettings: Hashable, Sendable {
     public var readsByNumber: Bool = false
     /// Whether a development node is not asked for its hardfork and its instance.
     public var skipsNodeInfo: Bool = false
-    /// Whether a new fork reads a Kaia origin only through Ethereum's methods, and so without its account keys.
+    /// Whether a new fork reads its origin only through Ethereum's methods, and so without its account keys.
     public var readsAsEthereum: Bool = false
     /// A file to use instead of the shared cache.
     public var cacheFile: String?
@@ -119,6 +119,8 @@ public struct PinnedFork: Hashable, Sendable {
     package let key: Secret<Hash32>
     /// Of the development accounts.
     package var nonces: [Address: UInt64] = [:]
+    /// The contract that stores account keys, with those that the accounts of `alloc` have on the origin. Empty without any.
+    package var keyAccounts: [GenesisAccount] = []
     /// For the user: what was pinned, and what differs from the origin.
     package var notes: [String] = []
     package var warnings: [String] = []

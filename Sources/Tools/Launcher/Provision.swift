@@ -284,13 +284,15 @@ public struct Provision: Sendable {
         let proxy = try (deploymentProxy() + manifest.toolContracts()).filter { !named.contains($0.address) }
         let token: [GenesisAccount] = try manifest.addRewardToken(to: &rules)
         let challengers = try challengers(keys.dropFirst(manifest.council))
+        let inheritedKeys: [GenesisAccount] = manifest.pinned?.keyAccounts ?? []
         do {
             let features = InstalledFeatures.all
             let genesis = try Genesis(
                 rules: rules, council: try Council(members), timestampMilliseconds: timestampMilliseconds,
                 gasLimit: manifest.gasLimit,
                 baseFeePerGas: manifest.initialBaseFee,
-                accounts: funded + proxy + challengers + token + (try features.genesisAccounts(under: rules)))
+                accounts: inheritedKeys + funded + proxy + challengers + token
+                    + (try features.genesisAccounts(under: rules)))
             // The nodes make this check when they start, which would be after the files are written.
             _ = try features.enabled(in: genesis)
             return genesis

@@ -139,8 +139,8 @@ struct `The overlay of a fork` {
         }
     }
 
-    @Test(arguments: [false, true])
-    func `refuses a key that the origin has replaced, only if its genesis says Kaia`(isKaia: Bool) throws {
+    @Test(arguments: [Origin.Kind.ethereum, .withAccountKeys, .kaia])
+    func `refuses a key that the origin has replaced, unless it is read as Ethereum`(kind: Origin.Kind) throws {
         let keys = try [3, 4, 5].map { try AccountKey(keccak256([$0])) }
         // The origin does not answer for the third account.
         let source = ListedOrigin(
@@ -148,7 +148,7 @@ struct `The overlay of a fork` {
             accounts: keys.map { GenesisAccount(address: $0.address, balance: SampleChain.klay) },
             keys: [keys[0].address: .legacy, keys[1].address: .fail])
         let origin = Origin(
-            chainID: 8_217, pin: Self.pin, stateRoot: .zero, timestamp: 0, signer: source.signer.address, isKaia: isKaia
+            chainID: 8_217, pin: Self.pin, stateRoot: .zero, timestamp: 0, signer: source.signer.address, kind: kind
         )
         let chain = try SampleChain(
             changingRules: { ($0.features, $0.hasKlaytnTransactions) = ([origin.entry], true) },
@@ -160,7 +160,7 @@ struct `The overlay of a fork` {
         let own = try chain.call(.zero, [], from: 0, nonce: 0)
         let sent = [own] + keys.map { SentTransaction(.signed(own.transaction.content, by: $0), from: $0.address) }
         let block = try chain.build(sent).block
-        #expect(block.transactions == sent.prefix(isKaia ? 2 : 4).map(\.transaction))
+        #expect(block.transactions == sent.prefix(kind == .ethereum ? 4 : 2).map(\.transaction))
         try verify(block, from: witness(of: block, on: chain), on: chain)
     }
 

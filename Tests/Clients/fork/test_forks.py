@@ -31,7 +31,7 @@ class History(WithOrigin):
     def test_the_past_is_the_origins_up_to_the_pinned_block(self):
         _, rpc, _ = self.fork()
         self.assertEqual((rpc("eth_chainId"), rpc("eth_getTransactionCount", DEV0)), ("0x4d", "0x4"))
-        self.assertEqual(rpc("klay_getBlockByNumber", "latest", False), self.origin("eth_getBlockByNumber", "0x4", False))
+        self.assertEqual(rpc("klay_getBlockByNumber", "latest", False), self.origin("klay_getBlockByNumber", "0x4", False))
         for percentiles in ([], [50]):
             fees, real = rpc("eth_feeHistory", "0x1", "latest", percentiles), self.origin("eth_feeHistory", "0x1", "0x4", percentiles)
             self.assertEqual((fees["gasUsedRatio"], fees.get("reward")), (real["gasUsedRatio"], real.get("reward")))
@@ -42,11 +42,9 @@ class History(WithOrigin):
                 ("eth_getTransactionByHash", old["transactionHash"]), ("eth_getLogs", {"blockHash": old["blockHash"]}),
                 ("debug_traceTransaction", old["transactionHash"]), ("eth_getProof", CONTRACT, [], "0x4")]:
             self.assertEqual(rpc(method, *parameters), self.origin(method, *parameters), method)
-        for method, original in [
-                ("ots_getInternalOperations", None), ("ots_getTransactionError", None),
-                ("kaia_getTransactionBySenderTxHash", "eth_getTransactionByHash"),
-                ("klay_getTransactionReceiptBySenderTxHash", "eth_getTransactionReceipt")]:
-            self.assertEqual(rpc(method, old["transactionHash"]), self.origin(original or method, old["transactionHash"]), method)
+        for method in ("ots_getInternalOperations", "ots_getTransactionError", "kaia_getTransactionBySenderTxHash",
+                       "klay_getTransactionReceiptBySenderTxHash"):
+            self.assertEqual(rpc(method, old["transactionHash"]), self.origin(method, old["transactionHash"]), method)
             self.assertIsNotNone(rpc(method, own["transactionHash"]), method)
         self.assertIsNone(rpc("eth_getTransactionReceipt", later["transactionHash"]))
         self.assertIsNone(rpc("eth_getBlockByHash", later["blockHash"], False))

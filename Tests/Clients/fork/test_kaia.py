@@ -1,5 +1,6 @@
-"""Tests forks of Kaia. The origin is one of our networks behind a proxy that presents it as a Kaia node."""
+"""Tests forks of origins with account keys. The origin is one of our networks, directly or behind a proxy that presents it as a Kaia node."""
 
+import gzip
 import json
 import os
 from unittest import mock
@@ -113,13 +114,43 @@ class KaiaOrigin(WithCache):
         self.kaia.hidden, self.kaia.replaced = "klay", {"clientVersion": MISSING}
         self.assertEqual(self.fork()("klay_getAccountKey", ALICE, "latest")["keyType"], klaytn.ROLES)
 
-    def test_a_provider_without_kaias_methods_is_forked_with_a_warning(self):
+    def test_a_provider_without_kaias_methods_is_forked_only_as_ethereum(self):
         self.kaia.replaced["getAccountKey"] = MISSING
-        network = self.folder / "plain"
-        self.addCleanup(run, "down", "--dir", network)
-        done = run("up", "--dir", network, "--base-port", 0, *SMALL, "--fork-url", f"{self.proxy.url}@3")
-        self.assertIn("account keys", done.stdout + done.stderr)
-        self.assertTrue(send(self.fork(), transfer(2, OLD)))
+        done = run("anvil", *ONE_NODE, "--fork-url", f"{self.proxy.url}@3", check=False)
+        self.assertEqual((done.returncode, "--fork-as-ethereum" in done.stderr), (1, True), done.stderr)
+        rpc = self.fork("--fork-as-ethereum")
+        self.assertTrue(send(rpc, transfer(2, OLD)))
+
+    def test_a_fork_of_firetower_has_its_keys_but_not_kaias_headers(self):
+        network, nodes = self.up(*SMALL, "--chain-id", CHAIN, "--gas-limit", 30_000_000, "--like", "anvil", "--fork-url", f"{self.origin.url}@3")
+        self.assertEqual([send(nodes["cn1"], transfer(2, key)) for key in (OLD, NEW)], [False, True])
+        self.assertEqual(mined(nodes["cn1"], nodes["cn1"].pay(DEV1))["status"], "0x1")
+        parameters = json.loads((network / "genesis.json").read_text())["rules"]["features"]["fork"]["parameters"]
+        self.assertEqual({"accountKeys", "kaia"} & set(parameters), {"accountKeys"})
+        self.assertTrue(send(self.start("--fork-url", f"{self.origin.url}@3", "--fork-as-ethereum"), transfer(2, OLD)))
+
+    def test_an_origin_that_may_have_keys_must_say_whether_it_does(self):
+        self.kaia.replaced = {"clientVersion": MISSING, "getAccountKey": {"error": {"code": -32005, "message": "rate limit"}}}
+        done = run("anvil", *ONE_NODE, "--fork-url", self.proxy.url, "--retries", 0, check=False)
+        self.assertEqual((done.returncode, "cannot tell whether" in done.stderr), (1, True), done.stderr)
+
+    def test_a_funded_account_has_the_origins_key_also_after_a_load_and_a_reset(self):
+        def key_types(rpc):
+            return [rpc("klay_getAccountKey", owner, "latest")["keyType"] for owner in (ALICE, DEV1)]
+
+        funding, file = ("--fund-accounts", f"{ALICE}:5", f"{DEV1}:5"), self.folder / "state.json"
+        rpc = self.fork(*funding)
+        self.assertEqual([send(rpc, transfer(0, key)) for key in (OLD, NEW)], [False, True])
+        rpc("anvil_loadState", rpc("anvil_dumpState"))
+        self.assertEqual(key_types(rpc), [klaytn.ROLES, 1])
+        for number, expected in (0, 1), (2, klaytn.ROLES):
+            rpc("anvil_reset", {"forking": {"blockNumber": number}})
+            self.assertEqual(key_types(rpc), [expected, 1])
+        # A file that has only another account's key.
+        other = self.fork()
+        mined(other, other("klay_sendTransaction", {"typeInt": klaytn.UPDATE, "from": DEV1, "key": "0x03c0"}))
+        file.write_bytes(gzip.decompress(decode_hex(other("anvil_dumpState"))))
+        self.assertEqual(key_types(self.fork(*funding, "--load-state", file)), [klaytn.ROLES, 3])
 
     def test_a_fork_and_a_cache_without_keys_keep_their_rules(self):
         options = (*SMALL, "--chain-id", CHAIN, "--fork-url", f"{self.proxy.url}@3")
@@ -130,7 +161,9 @@ class KaiaOrigin(WithCache):
         rpc = self.up(*options)[1]["cn1"]
         self.assertTrue(send(rpc, transfer(2, OLD)))
         self.assertEqual(rpc("klay_getTransactionBySenderTxHash", self.earlier.sender_hash)["hash"], self.earlier.hash)
-        kinds = [self.fork(*mode)("klay_getAccountKey", ALICE, "latest")["keyType"] for mode in (["--offline"], [])]
+        self.assertIn("recorded without them", run("anvil", *ONE_NODE, "-f", f"{self.proxy.url}@3", "--offline", check=False).stderr)
+        modes = (["--offline", "--fork-as-ethereum"], [])
+        kinds = [self.fork(*mode)("klay_getAccountKey", ALICE, "latest")["keyType"] for mode in modes]
         self.assertEqual(kinds, [1, klaytn.ROLES])
 
     def test_a_state_file_keeps_changed_keys(self):

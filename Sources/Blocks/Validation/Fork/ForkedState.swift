@@ -24,8 +24,8 @@ public final class ForkedState: Sendable {
     /// The contracts of the genesis, which replace the origin's accounts with all their storage.
     private let replaced: Set<Address>
     private let deletesStorage: Bool
-    /// The accounts of the genesis, which do not get the origin's account keys: anybody can replace the key of a
-    /// development account on a public chain. Nil if no account gets them.
+    /// The accounts of the genesis, whose keys are not read from the origin: anybody can replace the key of a development
+    /// account on a public chain, and the genesis stores the keys of the others. Nil if no key is read from the origin.
     private let withOwnKeys: Set<Address>?
 
     /// Nil unless the chain is a fork.
@@ -33,7 +33,8 @@ public final class ForkedState: Sendable {
         guard let origin = genesis.origin else { return nil }
         (self.origin, source, deletesStorage) = (origin, nil, genesis.rules.hardfork < .cancun)
         replaced = Set(genesis.accounts.filter { !$0.code.isEmpty || !$0.storage.isEmpty }.map(\.address))
-        withOwnKeys = origin.isKaia && genesis.rules.hasKlaytnTransactions ? Set(genesis.accounts.map(\.address)) : nil
+        withOwnKeys =
+            origin.hasAccountKeys && genesis.rules.hasKlaytnTransactions ? Set(genesis.accounts.map(\.address)) : nil
     }
 
     public init(_ fork: ForkedState, reading source: any OriginSource) {

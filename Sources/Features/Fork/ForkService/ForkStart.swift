@@ -39,9 +39,7 @@ extension TestnetManifest {
         if let problem = block.unsupportedRules, !isChosen(\.hardfork) {
             throw OriginUnavailable("\(problem): to run it under other rules, choose them with --hardfork")
         }
-        let isKaia: Bool =
-            settings.readsAsEthereum || !self.klaytnTransactions
-            ? false : try await block.isReadAsKaia(by: fetcher, isReachable: warning == nil)
+        let kind: Origin.Kind = try originKind(of: block, in: fetcher.cache)
         let deployer: Address? = try? DeploymentProxy().genesisAccounts.first { !$0.code.isEmpty }?.address
         // Every block and most calls come from the first two.
         let others: [Address] =
@@ -55,8 +53,12 @@ extension TestnetManifest {
         var pinned: PinnedFork = PinnedFork(
             Origin(
                 chainID: block.chainID, pin: block.pin, stateRoot: block.fields["stateRoot"]?.word?.hash ?? .zero,
-                timestamp: block.timestamp, signer: signer.address, isKaia: isKaia), key: signer.secret)
+                timestamp: block.timestamp, signer: signer.address, kind: kind), key: signer.secret)
         for address in accounts { pinned.nonces[address] = try account(address)?.nonce }
+        if pinned.origin.hasAccountKeys {
+            let owners: Set<Address> = Set(self.alloc.filter(\.code.isEmpty).map(\.address)).subtracting(accounts)
+            pinned.keyAccounts = try await fetcher.keyAccounts(of: owners.sorted())
+        }
         var manifest: TestnetManifest = self
         manifest.continueOrigin(
             after: block.feeHeader, chainID: block.chainID, hardfork: block.hardfork ?? block.development.hardfork)
@@ -67,13 +69,14 @@ extension TestnetManifest {
                     + "under Ethereum's rules of \(manifest.hardfork)"
             ]
             + block.differences(
-                hasOptimismContract: try account(PinnedBlock.optimismContract)?.hasCode == true, isKaia: isKaia)
+                hasOptimismContract: try account(PinnedBlock.optimismContract)?.hasCode == true,
+                hasAccountKeys: pinned.origin.hasAccountKeys)
         pinned.warnings =
-            (warning.map { [$0] } ?? []) + warnings(about: block, chainID: manifest.chainID, isKaia: isKaia)
+            (warning.map { [$0] } ?? []) + warnings(about: block, chainID: manifest.chainID)
         pinned.environment = block.environment(as: emulation.profile)
         manifest.continuation.originBlobs = block.nextBlobs
         try target?.remember(in: [fetcher.cache, OriginCache.Place(settings, network: network).openIndex()])
-        if isKaia { try await target?.fetchKlaytnTransactions(by: fetcher) }
+        if pinned.origin.hasAccountKeys { try await target?.fetchKlaytnTransactions(by: fetcher) }
         if let found = try target?.prefix(after: pinned.origin, for: &manifest) {
             pinned.prefix = found.prefix
             pinned.warnings += found.warnings
@@ -84,14 +87,20 @@ extension TestnetManifest {
         return manifest
     }
 
+    /// Refuses Kaia without its account keys, unless the user has chosen that: a replaced key would sign again.
+    private func originKind(of block: PinnedBlock, in cache: OriginCache) throws(OriginUnavailable) -> Origin.Kind {
+        guard self.fork?.readsAsEthereum == false else { return .ethereum }
+        let kind: Origin.Kind = self.klaytnTransactions ? try PinnedBlock.originKind(in: cache) : .ethereum
+        guard kind == .ethereum, block.namesKaia else { return kind }
+        var cause: String = "it does not answer klay_getAccountKey"
+        if self.fork?.isOffline == true { cause = "the cache was recorded without them" }
+        if !self.klaytnTransactions { cause = "klaytnTransactions is false" }
+        throw OriginUnavailable("the origin is Kaia and has account keys, but \(cause). \(PinnedBlock.kaiaAdvice)")
+    }
+
     /// - Parameter chainID: That of the fork.
-    private func warnings(about block: PinnedBlock, chainID: UInt64, isKaia: Bool) -> [String] {
+    private func warnings(about block: PinnedBlock, chainID: UInt64) -> [String] {
         var warnings: [String] = PinnedBlock.bytecodeProblem(of: block.chainID).map { [$0] } ?? []
-        if block.namesKaia, !isKaia {
-            warnings.append(
-                "this fork lacks Kaia's account keys, so a key that was replaced on the origin still signs"
-                    + (self.fork?.isOffline == true ? ". To cache the keys, run it online once" : ""))
-        }
         if chainID == block.chainID {
             warnings.append(
                 "the fork has the origin's chain id, \(block.chainID), so what is signed for it is also valid there")

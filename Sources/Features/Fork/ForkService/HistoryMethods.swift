@@ -76,7 +76,7 @@ extension MethodIdentity {
 /// The table, with rows that pass questions about earlier blocks on to `history`.
 func passingOnHistory(_ table: [RPCMethod], _ context: RPCContext, _ history: any ChainHistory) -> [RPCMethod] {
     table.map { method in
-        let isNative: Bool = context.origin?.pinned.isKaia == true && method.identity.hasKaiaForm
+        let isNative: Bool = context.origin?.pinned.hasAccountKeys == true && method.identity.hasKaiaForm
         guard let subject = Subject(method.identity, isNative: isNative) else { return method }
         // Other aliases get the origin's answer in Ethereum's form.
         var name: String = method.identity.originalName
@@ -160,7 +160,7 @@ private struct HistoryRoute: Sendable {
         let found: JSONValue
         do { found = try history.result(of: RawRequest(lookup, .string(hash.hex)), about: .transaction(hash)) } catch {
             // Chains without fee payers refuse the method in many ways.
-            guard context.origin?.pinned.isKaia == true, !error.isUnknownMethod else { return nil }
+            guard context.origin?.pinned.hasAccountKeys == true, !error.isUnknownMethod else { return nil }
             throw error
         }
         guard let height = found["blockNumber"]?.word?.asUInt64, height > 0, height <= pin.number else { return nil }

@@ -46,7 +46,7 @@ extension PinnedBlock {
     }
 
     /// Sentences about what differs from the origin.
-    func differences(hasOptimismContract: Bool, isKaia: Bool) -> [String] {
+    func differences(hasOptimismContract: Bool, hasAccountKeys: Bool) -> [String] {
         let client: String = clientVersion.lowercased()
         let found: [(Bool, String)] = [
             (
@@ -59,7 +59,7 @@ extension PinnedBlock {
                     + "height, and ArbSys.arbBlockNumber available."
             ),
             (
-                isKaia || namesKaia,
+                namesKaia || (hasAccountKeys && resemblesKaia),
                 "Kaia: Council and Rewards hide AddressBook (0x400) and Registry (0x401), and gas is Ethereum's."
             ),
             (
@@ -68,7 +68,7 @@ extension PinnedBlock {
             ),
             (
                 client.contains("firetower"),
-                "Firetower: the origin's council\(isKaia ? " and votes" : ", votes and account keys") are not carried over."
+                "Firetower: the origin's council\(hasAccountKeys ? " and votes" : ", votes and account keys") are not carried over."
             ),
             (
                 fields["parentBeaconBlockRoot"]?.word.map { !$0.isZero && !client.contains("firetower") } ?? false,

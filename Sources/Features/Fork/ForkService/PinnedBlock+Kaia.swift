@@ -6,44 +6,63 @@ import Primitives
 import Providers
 import Validation
 
-// Recognizes Kaia, Klaytn and their service chains.
+// Recognizes origins that have account keys, and among them Kaia, Klaytn and their service chains.
 extension PinnedBlock {
     static let kaiaAdvice: String =
-        "Use a URL that serves klay_ or kaia_ methods, or set fork.asEthereum in the manifest to do without account keys"
+        "Use a URL that serves klay_ or kaia_ methods, or do without account keys: pass --fork-as-ethereum, or set "
+        + "fork.asEthereum in the manifest"
 
     private static let kaiaChains: Set<UInt64> = [8_217, 1_001]
-    /// A cache has this record once a fork has read its block as Kaia's.
-    private static let kaiaRecord: String = "kaia"
+    /// A cache has one of these records once the origin has answered `klay_getAccountKey` for its block.
+    private static let (kaiaRecord, keysRecord): (String, String) = ("kaia", "account keys")
 
     /// Whether its software or its chain id is Kaia's.
     var namesKaia: Bool {
         Self.kaiaChains.contains(chainID) || ["klaytn", "kaia"].contains(where: clientVersion.lowercased().hasPrefix)
     }
 
-    /// Whether a new fork reads this origin as Kaia. Offline, it repeats what the cache was recorded for.
-    ///
-    /// - Parameter isReachable: False if the origin has just failed, so that the cache will get no keys.
-    func isReadAsKaia(by fetcher: OriginFetcher, isReachable: Bool) async throws(OriginUnavailable) -> Bool {
-        if try fetcher.cache.value(Self.kaiaRecord) != nil { return true }
-        guard isReachable, let client = try fetcher.client(), try await isKaia(at: client) else { return false }
-        try fetcher.cache.add([(Self.kaiaRecord, [1])])
-        return true
+    /// A service chain may hide its software. Other chains with this difficulty have their seals in extraData.
+    var resemblesKaia: Bool {
+        namesKaia || (fields["difficulty"]?.word == 1 && fields["extraData"]?.string == "0x" && !isDevelopmentNode)
     }
 
-    private func isKaia(at client: OriginClient) async throws(OriginUnavailable) -> Bool {
-        // A service chain may hide its software. Other chains with this difficulty have their seals in extraData.
-        let hasKaiaHeader: Bool = fields["difficulty"]?.word == 1 && fields["extraData"]?.string == "0x"
-        guard namesKaia || (hasKaiaHeader && !isDevelopmentNode) else { return false }
+    /// How a new fork reads the origin, according to what `detectAccountKeys` has recorded.
+    static func originKind(in cache: OriginCache) throws(OriginUnavailable) -> Origin.Kind {
+        if try cache.value(kaiaRecord) != nil { return .kaia }
+        return try cache.value(keysRecord) == nil ? .ethereum : .withAccountKeys
+    }
+
+    /// Asks whether the origin has account keys, unless the cache says that it does.
+    func detectAccountKeys(at client: OriginClient, recordingIn cache: OriginCache) async throws(OriginUnavailable) {
+        guard try Self.originKind(in: cache) == .ethereum else { return }
         let request: RawRequest = OriginField.accountKey(.zero).request(at: pin, byHash: false)
-        guard case .failure(let error) = await client.ask([request], otherErrorsAreFinal: isDevelopmentNode)[0] else {
-            return true
-        }
-        // A provider that serves only eth_ can still be forked, with a warning.
-        guard [.unsupported, .unauthorized].contains(error.cause) || (error.isAnswer && isDevelopmentNode) else {
+        switch await client.ask([request], otherErrorsAreFinal: !resemblesKaia)[0] {
+        case .success: try cache.add([(resemblesKaia ? Self.kaiaRecord : Self.keysRecord, [1])])
+        case .failure(let error):
+            // Providers of other chains refuse an unknown method in many ways.
+            if [.unsupported, .unauthorized].contains(error.cause) || (error.isAnswer && !resemblesKaia) { return }
             throw OriginUnavailable(
-                "cannot tell whether the origin has Kaia's account keys: \(client.failure(request.method, error)). \(Self.kaiaAdvice)"
+                "cannot tell whether the origin has account keys: \(client.failure(request.method, error)). \(Self.kaiaAdvice)"
             )
         }
-        return false
+    }
+}
+
+extension OriginFetcher {
+    /// The contract that stores account keys, with those that the owners have on the origin. Empty if none has replaced its key.
+    func keyAccounts(of owners: [Address]) async throws(OriginUnavailable) -> [GenesisAccount] {
+        try await fetch(owners.map { .keyWord($0, index: 0) })
+        var storage: [GenesisAccount.StorageSlot] = []
+        for owner in owners {
+            let key: StoredKey = try .init(of: owner) { slot throws(OriginUnavailable) in
+                let word: OriginKey = .keyWord(owner, index: slot.hash[31])
+                guard let found = try cached(word) else {
+                    throw OriginUnavailable("\(word) has vanished from the cache")
+                }
+                return found.word
+            }
+            storage += key.writes(for: owner, replacing: .legacy).map { .init(slot: $0.slot, value: $0.word) }
+        }
+        return storage.isEmpty ? [] : [GenesisAccount(address: SystemAddress.accountKeys, storage: storage)]
     }
 }

@@ -105,6 +105,9 @@ struct PinnedBlock: Sendable {
             try PinIndex(place, url: settings.url).remember(
                 chainID: block.chainID, block.pin, asked: settings.blockNumber)
         }
+        if let client, !settings.readsAsEthereum, fetched != nil || (warning == nil && block.resemblesKaia) {
+            try await block.detectAccountKeys(at: client.pinned(to: block.pin), recordingIn: cache)
+        }
         return (block, OriginFetcher(block.pin, cache: cache) { client }, warning)
     }
 

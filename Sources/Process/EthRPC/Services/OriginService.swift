@@ -27,7 +27,7 @@ extension RPCContext {
         // One request instead of several in a row. The run below reports the error if it needs one of them.
         try? origin.fetch(likely.map(OriginKey.account))
         let head: EthereumHeader = try head().header
-        if origin.pinned.isKaia, profile.hasKlaytnTransactions {
+        if origin.pinned.hasAccountKeys, profile.hasKlaytnTransactions {
             // A call checks no keys, but the pool reads those of all parties.
             for case let party? in [sender, feePayer, content.kind.isKlaytn ? content.to : nil] {
                 _ = try key(of: party, at: head.number)

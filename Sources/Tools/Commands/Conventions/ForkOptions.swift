@@ -43,6 +43,10 @@ package struct ForkOptions: ParsableArguments {
     var readsByNumber: Bool = false
     @Flag(name: .customLong("no-fork-node-info"), help: "Do not call anvil_nodeInfo or anvil_metadata at the origin.")
     var skipsNodeInfo: Bool = false
+    @Flag(
+        name: .customLong("fork-as-ethereum"),
+        help: "Do not read the origin's account keys, so a key that was replaced there signs on the fork.")
+    var readsAsEthereum: Bool = false
     @Option(
         help: ArgumentHelp("How often a failed request to the origin is repeated (default: 5).", valueName: "number"))
     var retries: Int?
@@ -104,7 +108,7 @@ package struct ForkOptions: ParsableArguments {
             ] + origins.map { ("fork-url", $0.text) } + headers.map { ("fork-header", $0) }
         let flags: [(String, Bool)] = [
             ("offline", isOffline), ("no-storage-caching", cachesLocally), ("fork-state-by-number", readsByNumber),
-            ("no-fork-node-info", skipsNodeInfo && !origins.isEmpty),
+            ("no-fork-node-info", skipsNodeInfo && !origins.isEmpty), ("fork-as-ethereum", readsAsEthereum),
         ]
         return values.compactMap { name, value in value.map { "--\(name)=\($0)" } }
             + flags.filter(\.1).map { "--\($0.0)" }
@@ -127,6 +131,7 @@ package struct ForkOptions: ParsableArguments {
         if chainID != nil { settings.prefersCache = true }
         if readsByNumber { settings.readsByNumber = true }
         if skipsNodeInfo { settings.skipsNodeInfo = true }
+        if readsAsEthereum { settings.readsAsEthereum = true }
         if cachesLocally { (settings.cacheFile, settings.cacheDirectory) = (nil, "") }
         return settings
     }

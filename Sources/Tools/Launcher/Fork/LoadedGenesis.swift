@@ -46,6 +46,11 @@ extension TestnetManifest {
                 throw .operation(
                     "cannot load the state", reason: "it has Klaytn account keys, which this chain does not support")
             }
+            if account.address == SystemAddress.accountKeys, let inherited = own?.storage {
+                // A key from the origin stays, unless the file has another one for that account.
+                let owners: Set<Address?> = Set(account.storage.map { StoredKey.owner(of: $0.slot) })
+                account.storage += inherited.filter { !owners.contains(StoredKey.owner(of: $0.slot)) }
+            }
             // Like anvil, a fork never lowers the nonce of a development account.
             if let own, own.code.isEmpty { account.nonce = max(account.nonce, own.nonce) }
             // In a fork's genesis, a contract would hide the origin's storage. The nodes read it from the archive instead.
@@ -58,7 +63,7 @@ extension TestnetManifest {
             .init(slot: Predeploys.historySlot(of: $0.number), value: UInt256($0.hash))
         }
         added += accounts.values
-        if genesis.origin?.isKaia == true,
+        if genesis.origin?.hasAccountKeys == true,
             let index = added.firstIndex(where: { $0.address == SystemAddress.accountKeys })
         {
             // The keys of all other accounts lie over the origin's, so the nodes read them from the archive too.

@@ -100,8 +100,8 @@ extension LocalNetwork {
     /// Takes another URL, cache or offline mode for a fork that exists. Its nodes notice a URL without a restart.
     func adopt(_ wanted: ForkSettings, _ genesis: Genesis) throws(TestnetError) {
         guard let origin = genesis.origin else { throw .otherShape(directory: folder.path, difference: "no origin") }
-        if wanted.readsAsEthereum, origin.isKaia {
-            throw .otherShape(directory: folder.path, difference: "a fork that has Kaia's account keys")
+        if wanted.readsAsEthereum, origin.hasAccountKeys {
+            throw .otherShape(directory: folder.path, difference: "a fork that has the origin's account keys")
         }
         if let number = wanted.blockNumber, number >= 0, number != origin.pin.number {
             throw .otherShape(directory: folder.path, difference: "a fork of block \(origin.pin.number)")

@@ -81,11 +81,23 @@ package struct GenesisReplacement: Sendable {
             // The node has just asked for the block. A time that the user has set was meant for another block.
             (manifest.fork, manifest.timestamp) = (fork, nil)
             manifest.fork?.prefersCache = true
+            manifest.klaytnTransactions = old.rules.hasKlaytnTransactions
+            if dump == nil {
+                // They get the keys that they have on the new origin.
+                let implied: [GenesisAccount] = Genesis.accounts(impliedBy: old.rules, old.council)
+                manifest.alloc = (baseline.accounts ?? old.accounts).filter { account in
+                    !implied.contains { $0.address == account.address }
+                }
+            } else if old.origin?.hasAccountKeys == false {
+                // A load does not change how the origin is read.
+                manifest.fork?.readsAsEthereum = true
+            }
             let paid: [Address] =
                 network.record.nodes.compactMap(\.rewardAddress) + [old.rules.pocFund, old.rules.kirFund]
             manifest = try await OriginPinning.pin(
                 manifest, reading: network.record.accounts.map(\.address) + paid, in: folder)
             manifest.fork?.prefersCache = fork.prefersCache
+            manifest.fork?.readsAsEthereum = fork.readsAsEthereum
         }
         if keepsGasTerms { manifest.gasLimit = max(manifest.gasLimit, old.gasLimit) }
         let warnings: [String] = try dump.map { try manifest.load($0, into: draft) } ?? []
@@ -136,7 +148,7 @@ package struct GenesisReplacement: Sendable {
             timestampMilliseconds: manifest.startMilliseconds ?? System.wallMilliseconds(),
             gasLimit: manifest.gasLimit,
             baseFeePerGas: manifest.initialBaseFee,
-            accounts: accounts.filter { !$0.isEmpty })
+            accounts: accounts.filter { !$0.isEmpty } + (manifest.pinned?.keyAccounts ?? []))
     }
 
     /// Has the other nodes close their files, replaces the chain, and lets them start again, also after an error.
