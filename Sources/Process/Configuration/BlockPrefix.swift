@@ -3,12 +3,29 @@ package import Primitives
 
 /// The start of one of the origin's blocks, which a fork of its parent executes again as its own first block.
 package struct BlockPrefix: Hashable, Sendable {
-    package var transactions: [Transaction] = []
-    /// They give the block the origin's header fields.
+    /// One transaction of that block.
+    package struct Entry: Hashable, Sendable {
+        /// The origin's transaction, or an unsigned copy of it.
+        package let transaction: Transaction
+        /// Its hash on the origin.
+        package let original: Hash32
+        /// Its status on the origin. Nil if that is not known, as before Byzantium.
+        package var succeeded: Bool?
+        /// Whether it is the copy of an OP Stack deposit, for whose gas `changes` lend the sender the money.
+        package var isDeposit: Bool = false
+
+        package init(_ transaction: Transaction, original: Hash32) {
+            (self.transaction, self.original) = (transaction, original)
+        }
+    }
+
+    package var entries: [Entry] = []
+    /// They give the block the origin's header fields, and the senders of deposits their funds.
     package var changes: [Override.Change] = []
-    /// How the last transaction ended on the origin.
-    package var succeeded: Bool = false
+    /// That of the last transaction on the origin.
     package var gasUsed: Gas = 0
 
     package init() {}
+
+    package var transactions: [Transaction] { entries.map(\.transaction) }
 }

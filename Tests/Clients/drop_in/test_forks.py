@@ -386,16 +386,43 @@ class AtTransaction(WithForks):
         self.assertEqual((rpc("eth_getBalance", NEWCOMER), rpc("eth_getTransactionReceipt", self.sent[0])), ("0x0", None))
         self.assertEqual(mined(rpc, rpc.pay())["blockNumber"], hex(PIN + 1))
 
-    def test_other_types_are_left_out_and_the_run_repeats_offline_with_timed_blocks(self):
-        url = provider(self.addCleanup, edit=lambda transactions: transactions[0].update(type="0x6a")).url
+    def test_the_run_repeats_offline_with_timed_blocks(self):
         options = ["--fork-transaction-hash", self.sent[1], "--fork-cache", temporary_folder(self.addCleanup) / "run.sqlite"]
-        manual, timed = self.start("-f", url, "--no-mining", *options), self.start("--offline", "--block-time", 0.05, *options)
+        manual, timed = self.start("-f", origin.url, "--no-mining", *options), self.start("--offline", "--block-time", 0.05, *options)
         for rpc in (manual, timed):
-            [receipt] = rpc("eth_getBlockReceipts", hex(PIN + 1))
-            self.assertEqual((receipt["transactionHash"], receipt["transactionIndex"]), (self.sent[1], "0x0"))
+            self.assertEqual(block(rpc, PIN + 1)["transactions"], self.sent[:2])
         manual.pay()
         self.assertEqual(manual("txpool_status")["pending"], "0x1")
         wait_until("later blocks", lambda: timed.head("number") > PIN + 2)
+
+    def test_deposits_mint_and_pay_no_fee(self):
+        def deposits(transactions):
+            for nonce, (mint, value) in enumerate([(100, 30), (0, 20)]):
+                transactions[nonce] = {
+                    "type": "0x7e", "hash": self.sent[nonce], "sourceHash": word(nonce), "from": STRANGER, "to": NEWCOMER,
+                    "nonce": hex(nonce), "mint": hex(mint), "value": hex(value), "gas": hex(10**6), "gasPrice": "0x0", "input": "0x"}
+
+        url = provider(self.addCleanup, edit=deposits).url
+        rpc = self.start("-f", url, "--fork-transaction-hash", self.sent[1], size=["--port", "0", "--validators", "2", "--rangers", "1"])
+        self.assertEqual((rpc.head("number"), rpc.head("baseFeePerGas")), (PIN + 1, origin.head("baseFeePerGas")))
+        for _ in range(2):
+            self.assertEqual([int(rpc("eth_getBalance", account), 16) for account in (STRANGER, NEWCOMER)], [50, 50])
+            rpc("evm_mine")
+
+    def test_an_earlier_transaction_of_an_unknown_type_is_refused(self):
+        url = provider(self.addCleanup, edit=lambda transactions: transactions[0].update(type="0x6a")).url
+        done = run("anvil", *ONE_NODE, "-f", url, "--fork-transaction-hash", self.sent[1], check=False)
+        self.assertEqual((done.returncode, f"cannot replay transaction {self.sent[0]}" in done.stderr), (1, True), done.stderr)
+
+    def test_another_status_than_the_origins_fails_and_leaves_no_network(self):
+        # Without its code, the third transaction succeeds.
+        url, network = provider(self.addCleanup, eth_getCode="0x").url, temporary_folder(self.addCleanup) / "network"
+        self.addCleanup(run, "reset", "--dir", network, check=False)
+        lasting = ["up", "--dir", network, "--base-port", 0, "--like", "anvil", "--validators", 1, "--rangers", 0]
+        for command, target in (["anvil", *ONE_NODE], self.sent[2]), (lasting, self.sent[3]):
+            done = run(*command, "-f", url, "--fork-transaction-hash", target, check=False)
+            self.assertEqual((done.returncode, f"{self.sent[2]} has another status" in done.stderr), (1, True), done.stderr)
+        self.assertFalse(network.exists())
 
     def test_another_chain_id_keeps_the_effects(self):
         rpc = self.start("-f", origin.url, "--fork-transaction-hash", self.sent[3], "--chain-id", 5)

@@ -190,6 +190,12 @@ class KaiaOrigin(WithCache):
         rpc = self.start("--offline", "--fork-cache", file, "--fork-transaction-hash", self.later.hash)
         self.assertEqual((block(rpc)["transactions"], rpc("eth_getBalance", FRIEND)), ([self.later.hash], "0x2"))
 
+    def test_a_sponsored_transfer_on_firetower_is_replayed(self):
+        rpc = self.start("--fork-url", self.origin.url, "--fork-transaction-hash", self.later.hash)
+        [receipt] = rpc("klay_getBlockReceipts", "0x4")
+        self.assertEqual((receipt["transactionHash"], receipt["feePayer"], rpc("eth_getBalance", FRIEND)), (self.later.hash, SPONSOR, "0x2"))
+        self.assertEqual(block(rpc)["mixHash"], block(self.origin, 4)["mixHash"])
+
     def test_a_transaction_with_all_the_gas_of_a_block_is_replayed_behind_another(self):
         limit = 500_000_000
         origin = self.start("--chain-id", str(CHAIN), "--no-mining", "--gas-limit", str(2 * limit))

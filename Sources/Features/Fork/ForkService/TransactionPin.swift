@@ -12,10 +12,14 @@ struct TransactionPin {
     let parent: Origin.Pin
     private let hash: Hash32
     private let block: JSONValue
-    private let receipt: JSONValue
+    /// The transaction's own, followed by those of the earlier ones. A cache of an earlier release has only the first.
+    private let receipts: [JSONValue]
     private let isFetched: Bool
     /// The transactions that do not follow from the block's JSON, by their position.
     private var decoded: [Int: Transaction] = [:]
+
+    /// The type of an OP Stack deposit.
+    private static let depositType: UInt256 = 0x7e
 
     private static func cacheKey(_ hash: Hash32) -> String { "transaction \(hash.hex)" }
 
@@ -25,21 +29,25 @@ struct TransactionPin {
         let key: String = Self.cacheKey(hash)
         (self.hash, isFetched) = (hash, !settings.isOffline)
         if let client = try OriginClient(settings) {
-            receipt = try await client.requiredResult(of: EthAPI.receipt(hash).raw)
+            let receipt: JSONValue = try await client.requiredResult(of: EthAPI.receipt(hash).raw)
             guard let blockHash = receipt["blockHash"]?.word?.hash else {
                 throw OriginUnavailable("no block of the origin \(client.address) contains transaction \(hash)")
             }
             block = try await client.requiredResult(of: EthAPI.blockByHash(blockHash, true).raw)
+            let earlier: [Hash32] = (Self.transactions(of: block, upTo: hash) ?? []).dropLast().compactMap {
+                $0["hash"]?.word?.hash
+            }
+            receipts = try await [receipt] + client.receipts(of: earlier)
         } else {
             var record: Bytes? = try place.openIndex().value(key)
             if record == nil, let last = try PinIndex(place, url: settings.url).find(nil) {
                 record = try place.open(chainID: last.chainID, block: last.block).value(key)
             }
-            guard let cached = record.flatMap(JSONValue.init(encoded:))?.array, cached.count == 2 else {
+            guard let cached = record.flatMap(JSONValue.init(encoded:))?.array, cached.count >= 2 else {
                 throw OriginUnavailable(
                     "the fork is offline, and its cache lacks transaction \(hash): run it online once")
             }
-            (block, receipt) = (cached[0], cached[1])
+            (block, receipts) = (cached[0], Array(cached.dropFirst()))
         }
         guard let number = block["number"]?.word?.asUInt64, (1...Origin.numberMax).contains(number),
             let parentHash = block["parentHash"]?.word?.hash
@@ -50,70 +58,92 @@ struct TransactionPin {
     /// - Parameter caches: The index, and the values of the pinned block, because `fork export` copies only those.
     func remember(in caches: [OriginCache]) throws(OriginUnavailable) {
         guard isFetched else { return }
-        let record: Bytes = JSONValue.array([block, receipt]).encoded
+        let record: Bytes = JSONValue.array([block] + receipts).encoded
         for cache in caches { try cache.add([(Self.cacheKey(hash), record)], replaces: true) }
     }
 
     /// The block's transactions up to and including this one. Nil if the block lacks it.
-    private var replayed: [JSONValue]? {
+    private static func transactions(of block: JSONValue, upTo hash: Hash32) -> [JSONValue]? {
         let all: [JSONValue] = block["transactions"]?.array ?? []
         return all.firstIndex { $0["hash"]?.word?.hash == hash }.map { Array(all[...$0]) }
     }
 
-    /// Kaia's `eth_` methods show its own types as legacy transactions, so only their encodings have all fields.
+    /// The `eth_` methods show Klaytn's types as legacy transactions, so only their encodings have all fields.
     mutating func fetchKlaytnTransactions(by fetcher: OriginFetcher) async throws(OriginUnavailable) {
-        for (index, json) in (replayed ?? []).enumerated() where (try? Transaction(json: json)) == nil {
+        for (index, json) in (Self.transactions(of: block, upTo: hash) ?? []).enumerated()
+        where json["type"]?.word ?? 0 == 0 && (try? Transaction(json: json)) == nil {
             // `prefix` reports a transaction without a hash.
             if let hash = json["hash"]?.word?.hash { decoded[index] = try await fetcher.kaiaTransaction(hash) }
         }
     }
 
-    /// The block up to and including the transaction, and a warning for each one that cannot be replayed as it is.
+    /// The block up to and including the transaction, and a warning for each one that is replayed as a copy.
     ///
     /// - Parameter manifest: That of the fork, with the pinned block's values. It gets the block's excess blob gas, and
     ///   the blob transactions that need no sidecar.
     func prefix(after origin: Origin, for manifest: inout TestnetManifest) throws(OriginUnavailable) -> (
         prefix: BlockPrefix, warnings: [String]
     ) {
-        guard origin.pin == parent, let all = replayed
+        guard origin.pin == parent, let all = Self.transactions(of: block, upTo: hash)
         else { throw OriginUnavailable("the origin has reorganized the block of transaction \(hash): try again") }
         var (prefix, warnings): (BlockPrefix, [String]) = (.init(), [])
         if let excess = block["excessBlobGas"]?.word?.asUInt64 { manifest.continuation.originBlobs?.excess = excess }
         let blobs: BlobRules? = manifest.continuation.originBlobs == nil ? nil : manifest.blobRules
         for (index, json) in all.enumerated() {
-            let name: String = "transaction \(json["hash"]?.word?.hash.hex ?? String(index))"
-            if index < all.count - 1, decoded[index] == nil, let type = json["type"]?.word,
-                type > UInt256(UInt64(Transaction.Kind.setCode.rawValue))
-            {
-                warnings.append("\(name) is not replayed, because Ethereum has no type \(type.quantity)")
-                continue
+            guard let original = json["hash"]?.word?.hash else {
+                throw OriginUnavailable("transaction \(index) of the origin's block has no hash")
             }
-            let transaction: Transaction
-            do { transaction = try decoded[index] ?? Transaction(json: json) } catch {
-                throw OriginUnavailable("cannot replay \(name): \(error)")
-            }
-            var content: Transaction.Content = transaction.content
+            let (name, isDeposit): (String, Bool) = ("transaction \(original)", json["type"]?.word == Self.depositType)
+            var transaction: Transaction
+            do {
+                transaction =
+                    try isDeposit
+                    ? copy(ofDeposit: json, onChain: manifest.chainID, funding: &prefix.changes)
+                    : decoded[index] ?? Transaction(json: json)
+            } catch { throw OriginUnavailable("cannot replay \(name): \(error)") }
+            var (content, change): (Transaction.Content, String) = (transaction.content, "with the fork's chain id")
+            if isDeposit { change = "an unsigned copy of the deposit" }
             if content.kind == .blob, blobs?.accepts(transaction, after: prefix.transactions) != true {
                 (content.kind, content.blobVersionedHashes, content.maxFeePerBlobGas) = (.dynamicFee, [], 0)
+                change = "without its blobs"
             }
             content.chainID = content.chainID.map { _ in manifest.chainID }
-            guard content != transaction.content else {
-                prefix.transactions.append(transaction)
-                if content.kind == .blob { manifest.continuation.originBlobs?.replayed.append(transaction.hash) }
-                continue
+            if content != transaction.content {
+                guard let sender = json["from"]?.word else { throw OriginUnavailable("\(name) has no sender") }
+                transaction =
+                    try transaction.klaytn?.fields.claimed(onChain: manifest.chainID, name)
+                    ?? .claimed(content, from: Address(truncating: sender))
+            } else if content.kind == .blob {
+                manifest.continuation.originBlobs?.replayed.append(transaction.hash)
             }
-            guard let sender = json["from"]?.word else { throw OriginUnavailable("\(name) has no sender") }
-            let copy: Transaction =
-                try transaction.klaytn?.fields.claimed(onChain: manifest.chainID, name)
-                ?? .claimed(content, from: Address(truncating: sender))
-            prefix.transactions.append(copy)
-            warnings.append(
-                "\(name) is replayed as \(copy.hash), "
-                    + (transaction.kind != content.kind ? "without its blobs" : "with the fork's chain id"))
+            if transaction.hash != original { warnings.append("\(name) is replayed as \(transaction.hash), \(change)") }
+            var entry: BlockPrefix.Entry = .init(transaction, original: original)
+            let receipt: JSONValue? = receipts.first { $0["transactionHash"]?.word?.hash == original }
+            (entry.succeeded, entry.isDeposit) = (receipt?["status"]?.word.map { !$0.isZero }, isDeposit)
+            prefix.entries.append(entry)
         }
-        prefix.changes = headerChanges(for: manifest, replaying: prefix.transactions, isKaia: origin.isKaia)
-        (prefix.succeeded, prefix.gasUsed) = (receipt["status"]?.word != 0, receipt["gasUsed"]?.word?.asUInt64 ?? 0)
+        prefix.changes += headerChanges(for: manifest, replaying: prefix.transactions, isKaia: origin.isKaia)
+        prefix.gasUsed = receipts[0]["gasUsed"]?.word?.asUInt64 ?? 0
         return (prefix, warnings)
+    }
+
+    /// A deposit pays no fee, but a transaction of the fork must pay the base fee. So its sender gets the price of its gas
+    /// limit besides the minted amount, and the replay takes back the rest.
+    private func copy(ofDeposit json: JSONValue, onChain chainID: UInt64, funding changes: inout [Override.Change])
+        throws(JSONMismatch) -> Transaction
+    {
+        let reader: JSONReader = try .init(json)
+        let sender: Address = try reader.required("from", .addressArgument)
+        let content: Transaction.Content = .init(
+            kind: .legacy, chainID: chainID, nonce: try reader.required("nonce", .quantity),
+            maxFeePerGas: block["baseFeePerGas"]?.word ?? 0, gasLimit: try reader.required("gas", .quantity),
+            to: try reader.optional("to", .addressArgument), value: try reader.required("value", .quantity),
+            data: try reader.required("input", .dataArgument))
+        // After an overflow the sender cannot pay, so the replay fails.
+        let loan: UInt256 = content.maxFeePerGas.multipliedReportingOverflow(by: UInt256(content.gasLimit)).partialValue
+        let mint: UInt256 = try reader.optional("mint", .quantity) ?? 0
+        changes += [mint, loan].filter { !$0.isZero }.map { .addedBalance(sender, $0) }
+        return .claimed(content, from: sender)
     }
 
     private func headerChanges(for manifest: TestnetManifest, replaying transactions: [Transaction], isKaia: Bool)
@@ -138,6 +168,22 @@ struct TransactionPin {
             randao(of: block, isKaia: isKaia).map { .prevRandao($0) },
         ]
         return changes.compactMap(\.self)
+    }
+}
+
+extension OriginClient {
+    /// Only the fields that a replay compares.
+    fileprivate func receipts(of hashes: [Hash32]) async throws(OriginUnavailable) -> [JSONValue] {
+        var receipts: [JSONValue] = []
+        for (hash, outcome) in zip(hashes, hashes.isEmpty ? [] : await ask(hashes.map { EthAPI.receipt($0).raw })) {
+            let receipt: JSONValue
+            do { receipt = try outcome.get() } catch { throw failure("the receipt of transaction \(hash)", error) }
+            guard !receipt.isNull else {
+                throw OriginUnavailable("the origin \(address) has no receipt of transaction \(hash)")
+            }
+            receipts.append(["transactionHash": .string(hash.hex), "status": receipt["status"] ?? .null])
+        }
+        return receipts
     }
 }
 

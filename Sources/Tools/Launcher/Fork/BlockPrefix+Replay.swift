@@ -11,23 +11,25 @@ extension BlockPrefix {
     /// A full block of mainnet reads thousands of values, one after the other.
     private static let fetchTimeout: Duration = .seconds(600)
 
-    /// Mines it as the first block of a new fork, and warns if its last transaction ends differently than on the origin.
+    /// Mines it as the first block of a new fork. It fails if a transaction has another status than on the origin, and
+    /// warns if the last one uses another amount of gas.
     package func replay(on network: LocalNetwork, warn: (String) -> Void) async throws(TestnetError) {
-        guard let last = transactions.last?.hash else { return }
-        let receipt: ChainReceipt?
+        guard let last = entries.last?.original else { return }
         do {
             try await mine(on: network)
-            receipt = try await network.chainClient().request(EthAPI.receipt(last))
+            let chain: ChainClient = network.chainClient()
+            var used: Gas = 0
+            for entry in entries {
+                used = try await entry.checkedReceipt(on: chain).gasUsed
+                if entry.isDeposit { try await entry.reclaimUnusedGas(used: used, on: chain) }
+            }
+            if entries.contains(where: \.isDeposit) { try await network.barrier() }
+            guard used != gasUsed else { return }
+            warn("transaction \(last) has used \(used.grouped) gas on the fork, but \(gasUsed.grouped) on the origin")
         } catch {
             throw TestnetError.operation(
                 "failed to replay fork transaction prefix up to \(last)", reason: error.readableDescription)
         }
-        guard receipt?.succeeded != succeeded || receipt?.gasUsed != gasUsed else { return }
-        func outcome(_ succeeded: Bool, _ gas: Gas) -> String {
-            "\(succeeded ? "succeeded" : "failed") with \(gas.grouped) gas"
-        }
-        let found: String = receipt.map { outcome($0.succeeded, $0.gasUsed) } ?? "no receipt"
-        warn("transaction \(last) has \(found) on the fork, but \(outcome(succeeded, gasUsed)) on the origin")
     }
 
     private func mine(on network: LocalNetwork) async throws {
@@ -66,8 +68,31 @@ extension BlockPrefix {
     }
 }
 
+extension BlockPrefix.Entry {
+    fileprivate func checkedReceipt(on chain: ChainClient) async throws -> ChainReceipt {
+        guard let receipt = try await chain.request(EthAPI.receipt(transaction.hash)) else {
+            throw TestnetError.operation("transaction \(original) is missing", reason: "the fork has no receipt for it")
+        }
+        guard succeeded == !receipt.succeeded else { return receipt }
+        throw TestnetError.operation(
+            "transaction \(original) has another status",
+            reason: receipt.succeeded
+                ? "it failed on the origin, but succeeded on the fork"
+                : "it succeeded on the origin, but failed on the fork")
+    }
+
+    /// Takes back what the sender of a deposit was lent and has not spent, so that its gas has been free.
+    fileprivate func reclaimUnusedGas(used: Gas, on chain: ChainClient) async throws {
+        guard let sender = transaction.claimedSender else { preconditionFailure("the copy of a deposit is unsigned") }
+        let unused: UInt256 = UInt256(transaction.gasLimit - used) * transaction.maxFeePerGas
+        let balance: UInt256 = try await chain.balance(of: sender, at: .latest)
+        try await chain.requestOnce(CheatCodeAPI.repeatCheatCodes([.balance(sender, balance - min(unused, balance))]))
+    }
+}
+
 extension LocalNetwork {
-    /// Replays the block of a new fork up to `hash`, and records that. If that fails, it stops the nodes.
+    /// Replays the block of a new fork up to `hash`, and records that. If that fails, it deletes the network, which has
+    /// a state that nobody asked for.
     func replay(_ prefix: BlockPrefix, upTo hash: Hash32, _ report: (String) -> Void) async throws(TestnetError) {
         do throws(TestnetError) {
             try await prefix.replay(on: self) { report("Warning: \($0)") }
@@ -78,9 +103,13 @@ extension LocalNetwork {
             }
         } catch {
             await stopAfterFailure(record.nodes, report)
-            throw Task.isCancelled ? .interrupted(running: runningNodes.map(\.name), directory: folder.path) : error
+            guard !Task.isCancelled else {
+                throw .interrupted(running: runningNodes.map(\.name), directory: folder.path)
+            }
+            do { try await folder.reset(report: report) } catch { report("could not delete the network: \(error)") }
+            throw error
         }
-        report("replayed \(prefix.transactions.count.counted("transaction")), up to \(hash)")
+        report("replayed \(prefix.entries.count.counted("transaction")), up to \(hash)")
     }
 
     /// Throws unless this fork was started after the transaction.
