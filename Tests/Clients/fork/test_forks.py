@@ -119,7 +119,7 @@ class Cache(WithOrigin):
         store(rpc, 1, 0)
         process.terminate()
         self.assertEqual(process.wait(DEADLINE), 0)
-        _, rpc, _ = self.fork("--state", state)
+        _, rpc, _ = self.fork("--load-state", state)
         self.assertEqual((rpc("eth_getBalance", STRANGER), slot_of(rpc, 1), slot_of(rpc, 2)), ("0x0", 0, 12))
 
     def test_another_file_is_refused_and_left_alone(self):
