@@ -214,9 +214,10 @@ class Hardforks(unittest.TestCase):
         for ranger in nodes[4:]:
             wait_until("a proof", lambda ranger=ranger: ranger("ranger_getFaults"))
         fault = nodes[4]("ranger_getFaults")[-1]
-        self.assertEqual(run("faults", "save", fault["id"], folder / "proof", "--bundle", "--dir", folder).returncode, 0)
+        proof = temporary_folder(self.addCleanup) / "proof"
+        self.assertEqual(run("faults", "save", fault["id"], proof, "--bundle", "--dir", folder).returncode, 0)
         genesis = rpc("eth_getBlockByNumber", "0x0", False)["hash"]
-        self.assertEqual(run("verify-fault", folder / "proof", "--genesis-hash", genesis).returncode, 0)
+        self.assertEqual(run("verify-fault", proof, "--genesis-hash", genesis).returncode, 0)
 
 
 class LikeHardhat(unittest.TestCase):

@@ -17,8 +17,11 @@ def processes_naming(folder):
 
 
 def expect_no_remains(temporary):
-    """Waits until nothing is left of the networks that had this $TMPDIR."""
-    wait_until("the network is removed", lambda: not list(temporary.glob("firetower-*")) and not processes_naming(temporary))
+    """Waits until nothing is left of the networks that had this $TMPDIR, except for those that anvil keeps as unsaved."""
+    def are_removed() -> bool:
+        return all((folder / "unsaved-state").exists() for folder in temporary.glob("firetower-*")) and not processes_naming(temporary)
+
+    wait_until("the network is removed", are_removed)
 
 
 def start_anvil(add_cleanup, *options):
