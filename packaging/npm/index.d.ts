@@ -27,8 +27,6 @@ export interface StartOptions {
   validators?: number;
   /** The number of rangers, named rn1, rn2 and so on. They re-execute blocks and prove faults. Default: 2. */
   rangers?: number;
-  /** Follow anvil's fees, snapshots and stricter checks. Without it, the base fee is 0 and ethers turns EIP-1559 off. */
-  exact?: boolean;
   /** The port of the first node. Default: a free one. */
   port?: number;
   /** Default: 31337. */

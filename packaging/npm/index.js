@@ -107,6 +107,8 @@ async function terminate({ child, ended }) {
 /** @type {typeof import("./index").start} */
 async function start({ port = 0, args = [], startTimeout = DEFAULT_TIMEOUT, ...options } = {}) {
   const timeout = checkTimeout("startTimeout", startTimeout);
+  // The program would never see `exact: false`.
+  if ("exact" in options) throw new FiretowerError("unknown option exact: for free transactions, set blockBaseFeePerGas to 0");
   // The output is never shown, and these options would suppress the line that reports readiness.
   const words = ["anvil", ...flags({ port, ...options }), ...args].filter((word) => !/^(-q|--quiet|--silent)$/.test(word));
   const anvil = launch(words);

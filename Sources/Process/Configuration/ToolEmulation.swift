@@ -21,7 +21,6 @@ public struct ToolEmulation: Sendable {
     /// How the nodes behave.
     public var profile: ToolProfile {
         var profile: ToolProfile = self.tool?.profile ?? .geth
-        profile.hasExactOption = self.exact && profile.isDevelopmentNode
         profile.earliestBlock = self.earliestBlock
         profile.ordersByArrival = self.transactionOrder == .fifo
         profile.slotsPerEpoch = self.slotsPerEpoch ?? profile.slotsPerEpoch
@@ -66,11 +65,10 @@ extension TestnetManifest {
         if !isChosen(\.chainID) { self.chainID = 31_337 }
         if !isChosen(\.blockTime) { self.blockTime = .zero }
         if !isChosen(\.gasLimit) { self.gasLimit = 30_000_000 }
-        // Frameworks set the base fee to 0 after connecting, which is not possible on a running chain.
-        if !isChosen(\.baseFeePerGas) { self.baseFeePerGas = self.exact ? Self.defaultBaseFee : 0 }
+        if !isChosen(\.baseFeePerGas) { self.baseFeePerGas = Self.defaultBaseFee }
         // As in anvil, block 1 has the base fee of block 0.
-        if self.exact { continuation.start.baseFee = tool == .anvil ? self.baseFeePerGas : nil }
-        if self.exact, !isChosen(\.blockReward) { self.blockReward = 0 }
+        continuation.start.baseFee = tool == .anvil ? self.baseFeePerGas : nil
+        if !isChosen(\.blockReward) { self.blockReward = 0 }
         if !isChosen(\.accounts) { self.accounts = tool.profile.accounts }
     }
 
@@ -80,6 +78,8 @@ extension TestnetManifest {
         if !isChosen(\.blockTime) { self.blockTime = usual.blockTime }
         if !isChosen(\.gasLimit) { self.gasLimit = usual.gasLimit }
         if !isChosen(\.baseFeePerGas) { self.baseFeePerGas = usual.baseFeePerGas }
+        continuation.start.baseFee = nil
+        if !isChosen(\.blockReward) { self.blockReward = usual.blockReward }
         if !isChosen(\.accounts) { self.accounts = usual.accounts }
     }
 

@@ -3,7 +3,7 @@ extension ToolProfile {
     /// Whether code on a fork of Arbitrum sees the height of the parent chain, and gets its own from ArbSys.
     package var keepsArbitrumNumbers: Bool { tool == .anvil }
     /// Whether a fork is refused if the origin's contracts are not EVM bytecode.
-    package var refusesOtherBytecode: Bool { isExact }
+    package var refusesOtherBytecode: Bool { tool == .anvil }
 
     /// Whether the metadata lists the snapshots.
     package var showsSession: Bool { isDevelopmentNode }
@@ -14,8 +14,12 @@ extension ToolProfile {
     /// These are the blocks that anvil does not yet call finalized.
     package var sealedTail: UInt64 { tool == .anvil ? 64 : 0 }
 
+    /// Whether snapshots are numbered from 0, and a revert uses up its snapshot and all later ones.
+    package var numbersSnapshots: Bool { isDevelopmentNode }
+    /// Whether a revert leaves the mining mode as it is.
+    package var revertKeepsMiningMode: Bool { tool == .anvil }
     /// Whether the pending transactions and the mining mode outlast `anvil_rollback` and `anvil_reorg`.
-    package var rollbackKeepsPool: Bool { isExact }
+    package var rollbackKeepsPool: Bool { tool == .anvil }
 
     /// Whether adding too much to a balance gives the maximum instead of an error.
     package var saturatesBalances: Bool { tool == .anvil }
@@ -30,10 +34,10 @@ extension ToolProfile {
     package var forksOnAnyResetOptions: Bool { tool == .anvil }
 
     /// Whether a loaded dump replaces the chain even if that loses height, time or transactions.
-    package var rewindsOnLoad: Bool { isExact }
+    package var rewindsOnLoad: Bool { tool == .anvil }
 
     /// Whether the clock continues from the latest block after a dump of accounts only is loaded.
-    package var restartsClockOnLoad: Bool { isExact }
+    package var restartsClockOnLoad: Bool { tool == .anvil }
 
     /// Whether state dumps have blocks and transactions, and loading one replaces the chain's.
     package var dumpsBlocks: Bool { isDevelopmentNode }

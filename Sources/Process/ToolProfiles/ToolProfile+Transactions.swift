@@ -3,9 +3,9 @@ public import Primitives
 // How anvil differs from geth and Hardhat in its pool, its fees and its gas estimates.
 extension ToolProfile {
     /// Whether blocks rank transactions by their fee cap instead of their tip.
-    public var ordersByFeeCap: Bool { isExact }
+    public var ordersByFeeCap: Bool { tool == .anvil }
     /// Whether a block drops the pending transactions whose fee cap is below the base fee.
-    public var dropsUnderpriced: Bool { isExact }
+    public var dropsUnderpriced: Bool { tool == .anvil }
     /// Whether dropping a transaction also drops those that need its nonce.
     public var dropsSuccessors: Bool { tool == .anvil }
     /// Whether automine puts the transactions of a batch, and of parallel requests, into one block.
@@ -27,11 +27,11 @@ extension ToolProfile {
     /// Whether `eth_feeHistory` always has `reward`.
     public var alwaysListsRewards: Bool { tool == .anvil }
     /// Whether the percentiles of `eth_feeHistory` must all differ.
-    public var refusesRepeatedPercentiles: Bool { isExact }
+    public var refusesRepeatedPercentiles: Bool { tool == .anvil }
     /// Whether a request for more gas than a transaction may have is refused, instead of getting the maximum.
-    public var refusesExcessGas: Bool { isExact }
+    public var refusesExcessGas: Bool { tool == .anvil }
     /// Whether the raw receipts of an unknown block are an error instead of null.
-    public var refusesUnknownReceipts: Bool { isExact }
+    public var refusesUnknownReceipts: Bool { tool == .anvil }
     /// Whether every receipt has `blockTimestamp` and `blobGasPrice`.
     package var hasLongReceipts: Bool { tool == .anvil }
 }

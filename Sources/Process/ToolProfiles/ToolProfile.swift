@@ -38,10 +38,6 @@ public struct ToolProfile: Sendable {
     /// Nil for geth.
     public var tool: EmulatedTool?
     public var isDevelopmentNode: Bool { tool?.isDevelopmentNode == true }
-    /// Whether the network has `--exact`. Only the rules that anvil and Hardhat share depend on this alone.
-    public var hasExactOption: Bool = false
-    /// Whether the node also follows anvil in the cases in which `--like anvil` alone keeps a behavior of its own.
-    public var isExact: Bool { hasExactOption && tool == .anvil }
     /// The start of `web3_clientVersion`, by which test frameworks choose their methods.
     public var clientVersionPrefix: String = ""
 
@@ -79,7 +75,7 @@ public struct ToolProfile: Sendable {
     /// Whether a transaction, and a call, without `from` come from the first account.
     public var sendsFromFirstAccount: Bool = false
     public var callsFromFirstAccount: Bool = false
-    /// Whether a call without a sender needs no balance. See also `waivesLowCallPrices`.
+    /// Whether a call without a sender needs no balance.
     public var skipsCallChecks: Bool = false
     /// Whether a range of logs may end after the head.
     public var clampsLogRange: Bool = false

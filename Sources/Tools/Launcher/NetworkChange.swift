@@ -160,8 +160,10 @@ struct Demand {
         let table: SettingTable = .shared
         if newKeys.contains(table.tool.key), let tool = manifest.tool, !isFork {
             // The tool's defaults are asked for as well, unless the network was given other values or has the origin's.
-            let own: [String] = tool.isDevelopmentNode ? [table.chainID.key, table.gasLimit.key] : []
-            let implied: [String] = (own + [table.baseFeePerGas.key]).filter { last[$0] == nil }
+            // A network like anvil or Hardhat may have any base fee, so it keeps that of its genesis.
+            let own: [String] =
+                tool.isDevelopmentNode ? [table.chainID.key, table.gasLimit.key] : [table.baseFeePerGas.key]
+            let implied: [String] = own.filter { last[$0] == nil }
             keys.formUnion(implied)
             newKeys.formUnion(implied)
         }

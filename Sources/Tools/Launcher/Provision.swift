@@ -100,10 +100,6 @@ public struct Provision: Sendable {
                 "like kaia requires Klaytn's transaction types: set \"klaytnTransactions\" to true"
             ),
             (
-                emulation.exact && !emulation.profile.isDevelopmentNode,
-                "exact requires \"like\" to be \"anvil\" or \"hardhat\" (--like)"
-            ),
-            (
                 manifest.timestamp != nil && (!hasOverrides || manifest.shards != nil),
                 "timestamp requires cheat codes, and a chain without shards"
             ),

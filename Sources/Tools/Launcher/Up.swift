@@ -51,8 +51,7 @@ public struct Up: Sendable {
         /// The manifest of a new network.
         public var merged: TestnetManifest {
             var merged = manifest ?? TestnetManifest()
-            merged.exact = self.exact ?? merged.exact
-            if let tool = self.tool ?? (self.exact == nil ? nil : merged.tool) { merged.emulate(tool) }
+            if let tool = self.tool { merged.emulate(tool) }
             if let parent { merged.stand(below: parent) }
             merged.apply(options)
             // The option only enables an economy. Its rules come from the manifest, if that has any.

@@ -122,6 +122,8 @@ class LikeAnvil(SharedNetwork):
         for fields in ({"blobs": ["0x" + DATA.hex()]}, {"blobs": cells.blobs, "commitments": cells.commitments, "cellProofs": cells.proofs}):
             filled = self.rpc("eth_fillTransaction", CALL | fields)["tx"]
             self.assertEqual((filled["type"], filled["maxFeePerBlobGas"], fields.keys() - filled.keys()), ("0x3", "0x2", set()))
+            # The result has a gasPrice, which a request may not combine with a fee cap.
+            del filled["gasPrice"]
             self.expect_blobs(self.rpc("eth_sendRawTransaction", self.rpc("eth_signTransaction", filled)), fields["blobs"])
 
     def test_calls_see_the_hashes(self):

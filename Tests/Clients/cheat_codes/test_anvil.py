@@ -20,7 +20,7 @@ class Process(unittest.TestCase):
         port = free_port()
         options = [
             "-p", str(port), "--chain-id", "5", "-a", "3", "--balance", "7", "--gas-limit", "40000000", "--no-mining",
-            "--auto-impersonate", "--validators", "1", "--rangers", "0"]
+            "--auto-impersonate", "--base-fee", "0", "--validators", "1", "--rangers", "0"]
         for number, code in [(signal.SIGKILL, -signal.SIGKILL), (signal.SIGTERM, 0)]:
             process, rpc, temporary = start_anvil(self.addCleanup, *options)
             self.assertEqual(rpc.url, f"http://127.0.0.1:{port}")
@@ -40,7 +40,7 @@ class Process(unittest.TestCase):
 class LikeAnvil(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        _, cls.rpc, _ = start_anvil(cls.addClassCleanup, "--port", "0", "--rangers", "1")
+        _, cls.rpc, _ = start_anvil(cls.addClassCleanup, "--port", "0", "--rangers", "1", "--base-fee", "0")
         cls.nodes = [Client(node["url"]) for node in cls.rpc("testnet_network")["nodes"]]
 
     def tearDown(self):
@@ -48,7 +48,7 @@ class LikeAnvil(unittest.TestCase):
         self.assertIsNone(self.rpc("anvil_reset"))
         self.assertEqual((self.rpc.head("number"), self.rpc("anvil_getAutomine")), (0, True))
 
-    def test_it_starts_with_automine_and_without_fees(self):
+    def test_it_starts_with_automine_and_a_base_fee_of_0_stays(self):
         rpc = self.rpc
         self.assertRegex(rpc("web3_clientVersion"), "^anvil/.*Firetower")
         for number, fees in enumerate([{"gasPrice": "0x0"}, {"maxFeePerGas": "0x0"}], 1):

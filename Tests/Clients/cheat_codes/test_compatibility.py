@@ -46,7 +46,7 @@ class Tables(unittest.TestCase):
         mentioned = set(re.findall(r"--[\w-]+", run("anvil", "--help").stdout))
         supported, ignored = first_column("Supported option"), first_column("Ignored option")
         self.assertLessEqual(set(supported), mentioned)
-        own = {"--validators", "--rangers", "--like", "--exact", "--offline", "--fork-cache", "--fork-as-ethereum", "--help", "--version"}
+        own = {"--validators", "--rangers", "--like", "--offline", "--fork-cache", "--fork-as-ethereum", "--help", "--version"}
         self.assertLessEqual(declared - own, {option.split()[0] for option in supported + ignored})
         # The missing file stops a command line that has passed all checks of its options.
         missing = ["anvil", "--init", str(temporary_folder(self.addCleanup) / "missing.json")]
@@ -146,8 +146,9 @@ class Options(unittest.TestCase):
             self.addCleanup, *ONE_NODE, "--init", folder / "genesis.json", "--number", "100", "--slots-in-an-epoch", "3",
             "--config-out", folder / "out.json", "--ipc", folder / "ipc")
         self.assertEqual([rpc("eth_chainId"), rpc("eth_getBalance", STRANGER)], ["0x4d", "0x9"])
+        rpc("anvil_mine", 7)
         tags = [int(rpc("eth_getBlockByNumber", tag, False)["number"], 16) for tag in ("latest", "safe", "finalized")]
-        self.assertEqual(tags, [100, 97, 94])
+        self.assertEqual(tags, [107, 104, 101])
         written = json.loads((folder / "out.json").read_text(encoding="utf-8"))
         self.assertEqual((written["available_accounts"][0], written["genesis_timestamp"]), (DEV0, "4096"))
         with socket.socket(socket.AF_UNIX) as connection:
@@ -175,7 +176,7 @@ class Options(unittest.TestCase):
         for _ in range(100):
             rpc("eth_sendTransactionSync", {"to": STRANGER, "gasPrice": hex(100 * GWEI)})
         self.assertLessEqual(rpc.head("timestamp"), time.time())
-        self.assertEqual(rpc("eth_gasPrice"), hex(GWEI))
+        self.assertEqual(rpc("eth_gasPrice"), hex(int(rpc("eth_baseFee"), 16) + GWEI))
 
 
 class Hardforks(unittest.TestCase):

@@ -47,7 +47,7 @@ class Start(unittest.TestCase):
 class Automine(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.network = cls.enterClassContext(Network(like="anvil", rangers=1))
+        cls.network = cls.enterClassContext(Network(like="anvil", rangers=1, baseFeePerGas="0", blockReward="9.6 KLAY"))
         cls.nodes = cls.network.clients
         cls.rpc, cls.ranger = cls.nodes[0], cls.nodes[-1]
 
@@ -147,8 +147,8 @@ class Automine(unittest.TestCase):
         rpc("evm_setAutomine", False)
         rpc("anvil_setBalance", CONTRACT, 5)
         sent = rpc.pay()
-        snapshot = rpc("evm_snapshot")
         for node in [rpc, self.ranger]:
+            snapshot = rpc("evm_snapshot")
             rpc("anvil_setBalance", CONTRACT, 6)
             later = rpc.pay(DEV1)
             rpc("evm_mine")
@@ -166,7 +166,7 @@ class Automine(unittest.TestCase):
         start, snapshot = rpc.head("timestamp"), rpc("evm_snapshot")
         rpc("evm_increaseTime", 1_000)
         ahead = rpc("evm_snapshot")
-        for target, seconds in [(ahead, 1_000), (snapshot, 0), (ahead, 1_000)]:
+        for target, seconds in [(ahead, 1_000), (snapshot, 0)]:
             rpc("evm_increaseTime", 50_000)
             rpc("evm_mine")
             self.assertIs(rpc("evm_revert", target), True)

@@ -335,8 +335,8 @@ class Reorgs(Council):
         self.expect_error(-32000, "transaction 0 was refused", "anvil_reorg", 2, [[{"to": OTHER, "value": hex(10**40)}, 0]])
         self.assertEqual([self.rpc.head("number"), self.rpc("anvil_getAutomine")], [2, True])
 
-    def test_pending_transactions_and_the_mining_mode_stay_with_exact(self):
-        _, self.rpc, _ = start_anvil(self.addCleanup, "--port", "0", "--rangers", "1", "--exact")
+    def test_pending_transactions_and_the_mining_mode_stay(self):
+        _, self.rpc, _ = start_anvil(self.addCleanup, "--port", "0", "--rangers", "1")
         self.ranger = Client(self.rpc("testnet_network")["nodes"][-1]["url"])
         rpc, blocks = self.rpc, [self.mine() for _ in range(5)]
         rpc("evm_setAutomine", False)

@@ -7,12 +7,12 @@ from support.client import mined, word
 from support.constants import CONTRACT, DEV0, DEV1, GWEI
 
 
-class ExactNode(unittest.TestCase):
+class ToolNode(unittest.TestCase):
     tool = "anvil"
 
     @classmethod
     def setUpClass(cls):
-        _, cls.rpc, _ = start_anvil(cls.addClassCleanup, *ONE_NODE, "--like", cls.tool, "--exact")
+        _, cls.rpc, _ = start_anvil(cls.addClassCleanup, *ONE_NODE, "--like", cls.tool)
 
     def setUp(self):
         self.addCleanup(self.rpc, "evm_revert", self.rpc("evm_snapshot"))
@@ -25,7 +25,7 @@ class ExactNode(unittest.TestCase):
         return self.rpc.head("baseFeePerGas")
 
 
-class Anvil(ExactNode):
+class Anvil(ToolNode):
     def test_a_base_fee_of_zero_stays_zero(self):
         self.assertEqual(self.base_fee_after_a_full_free_block(), 0)
 
@@ -60,7 +60,7 @@ class Anvil(ExactNode):
         self.assertCountEqual(rpc("eth_getBlockByNumber", "latest", False)["transactions"], [kept, later])
 
 
-class Hardhat(ExactNode):
+class Hardhat(ToolNode):
     tool = "hardhat"
 
     def test_the_base_fee_follows_eip_1559(self):

@@ -1,14 +1,14 @@
-"""Tests released answers that differ from anvil's, and that change only with --exact."""
+"""Tests answers in which anvil differs from geth."""
 
-from drop_in.tracing_cases import send, start
-from support.client import mined, word
+from drop_in.tracing_cases import start
+from support.client import word
 from support.constants import DEV0, DEV1, GWEI, STRANGER
 from support.origins import WithCache
 
 
 class Defaults(WithCache):
-    def answers(self, *options: str) -> dict:
-        rpc, found = start(self.addCleanup, "--no-mining", *options), {}
+    def answers(self) -> dict:
+        rpc, found = start(self.addCleanup, "--no-mining"), {}
         names = {
             rpc.pay(DEV0, maxFeePerGas=9 * GWEI, maxPriorityFeePerGas=GWEI): "cap",
             rpc.pay(DEV1, maxFeePerGas=5 * GWEI, maxPriorityFeePerGas=2 * GWEI): "tip"}
@@ -30,30 +30,13 @@ class Defaults(WithCache):
         found["excess gas"] = rpc.error_code("eth_sendTransaction", {"from": DEV0, "to": DEV1, "gas": hex(30_000_001)})
         return found | {"repeated percentile": rpc.error_code("eth_feeHistory", 1, "latest", [1, 1])}
 
-    def test_the_released_answers_stay(self):
+    def test_the_answers_are_anvils(self):
         self.assertEqual(self.answers(), {
-            "order": "tip", "page 0": "0x1", "witness header": dict, "proof fits": True, "unknown bytes": {"0x"},
-            "unknown block": [None] * 4, "further accounts": [STRANGER], "pending": "0x0", "excess gas": None, "repeated percentile": None})
-
-    def test_exact_gives_anvils_answers(self):
-        self.assertEqual(self.answers("--exact"), {
             "order": "cap", "page 0": "0x0", "witness header": str, "proof fits": False, "unknown bytes": {None},
             "unknown block": [-32000, -32001, -32001, -32001], "further accounts": [STRANGER], "pending": "0x1",
             "excess gas": -32000, "repeated percentile": -32602})
 
-    def test_a_signed_transaction_may_have_all_gas_of_a_block_without_a_limit(self):
-        rpc = start(self.addCleanup, "--disable-block-gas-limit")
-        limit = hex(rpc.head("gasLimit"))
-        sent = rpc("eth_sendRawTransaction", rpc("eth_signTransaction", {"from": DEV0, "to": DEV1, "gas": limit, "gasPrice": "0x0"}))
-        self.assertEqual((mined(rpc, sent)["status"], rpc("eth_getTransactionByHash", sent)["gas"]), ("0x1", limit))
-
-    def test_a_fee_history_without_percentiles_crosses_the_pinned_block_only_with_exact(self):
-        origin = start(self.addCleanup, "--number", "4")
-        for options, oldest in ([], "0x5"), (["--exact"], "0x2"):
-            rpc = start(self.addCleanup, "--fork-url", origin.url, *options)
-            rpc("evm_mine")
-            self.assertEqual([rpc("eth_feeHistory", 4, "latest", asked)["oldestBlock"] for asked in ([], [50])], [oldest, "0x2"])
-
-    def test_a_fork_of_zksync_starts(self):
-        rpc = start(self.addCleanup, "--fork-url", start(self.addCleanup, "--chain-id", "324").url)
-        self.assertEqual((rpc("eth_chainId"), send(rpc, to=DEV1)["status"]), (hex(324), "0x1"))
+    def test_a_fee_history_crosses_the_pinned_block(self):
+        rpc = start(self.addCleanup, "--fork-url", start(self.addCleanup, "--number", "4").url)
+        rpc("evm_mine")
+        self.assertEqual([rpc("eth_feeHistory", 4, "latest", asked)["oldestBlock"] for asked in ([], [50])], ["0x2", "0x2"])

@@ -138,7 +138,7 @@ class GasLimits(unittest.TestCase):
                 self.assertEqual((rpc.head("gasLimit"), rpc.head("baseFeePerGas")), (limit, expected))
 
     def test_rangers_accept_blocks_without_a_limit(self):
-        _, rpc, _ = start_anvil(self.addCleanup, "--port", "0", "--exact", "--base-fee", "0", "--disable-block-gas-limit")
+        _, rpc, _ = start_anvil(self.addCleanup, "--port", "0", "--base-fee", "0", "--disable-block-gas-limit")
         ranger = Client(rpc("testnet_network")["nodes"][-1]["url"])
         self.assertEqual(rpc("anvil_nodeInfo")["environment"]["gasLimit"], hex(2**64 - 1))
         rpc("anvil_mine", 100)
@@ -147,7 +147,7 @@ class GasLimits(unittest.TestCase):
         self.assertEqual((ranger.head("gasLimit"), ranger("ranger_getFaults")), (2**64 - 1, []))
 
     def test_the_limit_per_transaction_does_not_apply_to_calls(self):
-        _, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE, "--exact", "--base-fee", "0", "--enable-tx-gas-limit", "--gas-limit", "100000000")
+        _, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE, "--base-fee", "0", "--enable-tx-gas-limit", "--gas-limit", "100000000")
         for gas in (2**24 - 1, 2**24):
             self.assertEqual(mined(rpc, rpc.pay(gas=gas))["status"], "0x1")
         self.assertRegex(refusal(rpc, "eth_sendTransaction", PAYMENT | {"gas": 2**24 + 1}), "gas too high.*limit cap")

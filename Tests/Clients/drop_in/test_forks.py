@@ -283,14 +283,14 @@ class Providers(WithForks):
 
     def test_zksync_is_refused_whatever_the_forks_own_id(self):
         for chain in (300, 324):
-            done = run("anvil", *ONE_NODE, "--exact", "--chain-id", 5, "-f", provider(self.addCleanup, eth_chainId=hex(chain)).url, check=False)
+            done = run("anvil", *ONE_NODE, "--chain-id", 5, "-f", provider(self.addCleanup, eth_chainId=hex(chain)).url, check=False)
             self.assertEqual((done.returncode, "anvil-zksync" in done.stderr), (1, True), done.stderr)
 
 
 class Environment(WithForks):
     def test_options_outlast_rollbacks_to_the_pinned_block(self):
         for option, limit in [(f"--gas-limit={10**8}", 10**8), ("--disable-block-gas-limit", 2**64 - 1)]:
-            self.assert_free_after_rollbacks(self.fork("--exact", "--base-fee", 0, option, "--no-mining"), limit)
+            self.assert_free_after_rollbacks(self.fork("--base-fee", 0, option, "--no-mining"), limit)
 
     def assert_free_after_rollbacks(self, rpc, limit):
         free = {"from": DEV0, "to": STRANGER, "gasPrice": "0x0", "gas": hex(6 * 10**7)}

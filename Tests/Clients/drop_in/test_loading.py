@@ -152,7 +152,7 @@ class Notes(WithFile):
 
 class AbsentNodes(WithFile):
     def test_their_transactions_outlast_a_load_unless_they_were_reverted(self):
-        network, nodes = self.up("--like", "anvil", "--exact", "--rangers", "1")
+        network, nodes = self.up("--like", "anvil", "--rangers", "1")
         rpc, absent = nodes["cn1"], nodes["cn4"]
         rpc("anvil_setBalance", PROBE, hex(10**18))
         rpc("anvil_impersonateAccount", PROBE)
@@ -178,7 +178,7 @@ class AbsentNodes(WithFile):
 
 class Audit(WithFile):
     def test_follow_checks_the_blocks_after_the_loaded_ones(self):
-        network, nodes = self.up("--like", "anvil", "--exact", "--rangers", "1")
+        network, nodes = self.up("--like", "anvil", "--rangers", "1")
         rpc, genesis = nodes["cn1"], self.folder / "genesis.json"
 
         def follow(height, code, folder="audit"):

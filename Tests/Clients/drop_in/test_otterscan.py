@@ -65,7 +65,6 @@ class Otterscan(SharedNode):
         self.assertEqual(self.rpc("ots_getContractCreator", contract), {"hash": receipt["transactionHash"], "creator": DEV0})
 
     def test_the_pages_of_a_block_start_with_its_first_transaction(self):
-        self.rpc = start(self.addCleanup, "--exact")
         rpc, receipts = self.rpc, self.mine_together(*[{"to": DEV1}] * 5)
         height, hashes = rpc.head("number"), [receipt["transactionHash"] for receipt in receipts]
         self.assertEqual(rpc("ots_getApiLevel"), 8)

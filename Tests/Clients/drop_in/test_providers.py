@@ -310,7 +310,7 @@ class Providers(unittest.TestCase):
         self.assertEqual((slot_of(rpc, 1), last.header("x-key")), (11, {"a"}))
         last.on_request = first.on_request
         self.assertIn("another chain", rpc.answer("eth_getStorageAt", CONTRACT, "0x2", "latest")["error"]["message"])
-        self.assertEqual(other.methods, {"eth_chainId", "eth_getBlockByNumber"})
+        self.assertEqual(other.methods, {"anvil_nodeInfo", "eth_chainId", "eth_getBlockByNumber"})
 
     def test_urls_of_different_chains_are_refused(self):
         for chain, text in ((11155111, "same chain ID"), (324, "cannot execute native EraVM bytecode")):

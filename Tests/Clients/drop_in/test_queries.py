@@ -201,7 +201,7 @@ class Queries(unittest.TestCase):
         self.assertIn("execution reverted", self.message("eth_fillTransaction", request))
 
     def test_a_witness_has_encoded_ancestors_and_all_addresses(self):
-        rpc = self.rpc = start_anvil(self.addCleanup, *ONE_NODE, "--exact")[1]
+        rpc = self.rpc = start_anvil(self.addCleanup, *ONE_NODE)[1]
         rpc("eth_sendTransactionSync", {"to": rpc("eth_sendTransactionSync", deployment(COUNTER))["contractAddress"]})
         witness, parent = rpc("debug_executionWitness", "0x2"), self.block("0x1")
         self.assertEqual([hashed(header) for header in witness["headers"]], [parent["hash"], parent["parentHash"]])
@@ -213,7 +213,7 @@ class Queries(unittest.TestCase):
         self.assertIn("parent", self.message("debug_executionWitness", "0x0"))
 
     def test_only_proofs_of_the_latest_state_include_cheat_codes(self):
-        self.rpc = start_anvil(self.addCleanup, *ONE_NODE, "--exact")[1]
+        self.rpc = start_anvil(self.addCleanup, *ONE_NODE)[1]
         rpc, trie = self.rpc, HexaryTrie({})
         for slot in range(24):
             if slot == 12:
@@ -257,13 +257,13 @@ class WithOptions(WithCache):
     def start(self, *options):
         return start_anvil(self.addCleanup, *ONE_NODE, *options)[1]
 
-    def test_calls_ignore_the_base_fee_and_a_failing_send_fits_the_gas_cap(self):
+    def test_calls_need_no_price_and_a_failing_send_fits_the_gas_cap(self):
         rpc = self.start("--chain-id", "78", "--base-fee", str(GWEI), "--hardfork", "osaka", "--enable-tx-gas-limit")
         self.assertEqual((rpc("eth_chainId"), rpc("net_version")), (hex(78), "78"))
-        cheap = {"from": DEV0, "to": rpc("eth_sendTransactionSync", deployment(COUNTER))["contractAddress"], "maxFeePerGas": "0x1"}
+        free = {"from": DEV0, "to": rpc("eth_sendTransactionSync", deployment(COUNTER))["contractAddress"]}
         self.assertGreater(rpc.head("baseFeePerGas"), 1)
-        self.assertEqual(rpc("eth_call", cheap), word(1))
-        self.assertGreater(int(rpc("eth_estimateGas", cheap), 16), 40_000)
+        self.assertEqual(rpc("eth_call", free), word(1))
+        self.assertGreater(int(rpc("eth_estimateGas", free), 16), 40_000)
         rpc("anvil_setCode", CONTRACT, "0x" + REVERT)
         self.assertEqual(rpc("eth_sendTransactionSync", {"to": CONTRACT})["status"], "0x0")
 

@@ -52,7 +52,7 @@ class Resets(WithCache):
     def test_settings_follow_each_origin_and_return_without_one(self):
         rpc = self.start()
         for options, height, expected, hardfork in [
-                ([], 0, (31337, 30_000_000, 0), "osaka"),
+                ([], 0, (31337, 30_000_000, GWEI), "osaka"),
                 ([forking(self.first, blockNumber=1)], 1, (71, 21_000_000, 700), "osaka"),
                 ([{"forking": {"blockNumber": 1}}], 1, (71, 21_000_000, 700), "osaka"),
                 ([{"jsonRpcUrl": None, "blockNumber": None}], 3, settings(self.first), "osaka"),
@@ -60,7 +60,7 @@ class Resets(WithCache):
                 ([{"blockNumber": 2}], 2, (71, 21_000_000, self.first.head("baseFeePerGas")), "osaka"),
                 ([{"blockNumber": 0}], 0, (71, 21_000_000, 700), "osaka"),
                 ([forking(self.second, blockNumber=0, other=1)], 0, (72, 40_000_000, 1400), "cancun"),
-                ([], 0, (31337, 30_000_000, 0), "osaka")]:
+                ([], 0, (31337, 30_000_000, GWEI), "osaka")]:
             sent, snapshot, before = send(rpc, to=STRANGER, value="0x5")["transactionHash"], rpc("evm_snapshot"), rpc("anvil_metadata")
             self.assertIn(snapshot, before["snapshots"])
             rpc("anvil_setNextBlockBaseFeePerGas", 999)
@@ -102,14 +102,14 @@ class Resets(WithCache):
         rpc, proxy = self.start("--like", "hardhat"), Proxy(self.second)
         self.addCleanup(proxy.close)
         self.assertIs(rpc("hardhat_reset", forking(proxy, enabled=True, httpHeaders={"x-key": "one"})), True)
-        self.assertEqual((rpc("eth_chainId"), rpc("eth_baseFee"), proxy.keys), (hex(31337), "0x0", {"one"}))
+        self.assertEqual((rpc("eth_chainId"), rpc("eth_baseFee"), proxy.keys), (hex(31337), hex(1400), {"one"}))
         rpc("hardhat_reset", {})
         self.assertEqual(rpc("eth_getBalance", STRANGER), "0x0")
 
     def test_a_failed_reset_changes_nothing(self):
         foreign = self.start("--chain-id", 324)
         for options in ([], ["--fork-url", self.first.url, "--retries", 0]):
-            rpc = self.start("--exact", *options)
+            rpc = self.start(*options)
             send(rpc, to=STRANGER, value="0x1")
             calls = [("anvil_metadata",), ("anvil_nodeInfo",), ("eth_getBalance", STRANGER)]
             before, closed = [rpc(*call) for call in calls], f"127.0.0.1:{free_port()}"
@@ -170,7 +170,7 @@ class ExactResets(WithCache):
         genesis = self.folder / "genesis.json"
         genesis.write_text(json.dumps({"alloc": {}, "baseFeePerGas": hex(500)}))
         for options, initial, kept in [([], GWEI, 77), (["--base-fee", str(GWEI)], GWEI, GWEI), (["--init", genesis], 500, 500)]:
-            rpc = self.start("--exact", *options)
+            rpc = self.start(*options)
             self.assertEqual(rpc("eth_feeHistory", "0x1", "0x0", [])["baseFeePerGas"][0], hex(initial))
             rpc("anvil_setNextBlockBaseFeePerGas", 77)
             for fee in (kept, initial):
@@ -180,24 +180,22 @@ class ExactResets(WithCache):
                 rpc("evm_mine")
                 self.assertEqual(rpc.head("baseFeePerGas"), initial)
 
-    def test_some_starts_are_refused_only_with_exact(self):
+    def test_some_starts_are_refused(self):
         proxy = self.proxy(self.origin)
         several = ["--fork-url", self.origin.url, "--fork-chain-id", "71"]
         for more, cause in [([], self.UNIDENTIFIED), (several, "multiple fork URLs cannot be validated")]:
             options, proxy.origin.answers = ["--fork-url", proxy.url, *more], 1
-            command = [program_path(), "anvil", *ONE_NODE, "--exact", *options]
+            command = [program_path(), "anvil", *ONE_NODE, *options]
             result = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE, check=False)
             self.assertNotEqual(result.returncode, 0)
             self.assertIn(cause, result.stderr)
-            proxy.origin.answers = 1
-            self.assertEqual(self.start(*options)("eth_chainId"), hex(71))
         proxy.origin.answers = 1
-        self.start("--exact", "--fork-url", proxy.url, "--no-fork-node-info")
+        self.start("--fork-url", proxy.url, "--no-fork-node-info")
         self.assertEqual(proxy.origin.answers, 1)
 
     def test_a_url_that_has_answered_node_info_must_keep_answering(self):
         first, mirror, later = (self.proxy(self.origin) for _ in range(3))
-        rpc = self.start("--exact", "--fork-url", first.url, "--fork-url", mirror.url)
+        rpc = self.start("--fork-url", first.url, "--fork-url", mirror.url)
         self.expect_refusal(rpc, "anvil_reset", forking(self.proxy(self.other, 1)))
         self.expect_refusal(rpc, "anvil_setRpcUrl", self.proxy(self.other, 1).url)
         rpc("anvil_reset", {})

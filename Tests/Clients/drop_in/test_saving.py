@@ -94,7 +94,7 @@ class Saving(WithFile):
         self.assertEqual(self.process.stderr.read().count("the dump lacks a transaction"), 1)
 
     def test_blocks_before_paris_stay_the_same(self):
-        for options in (["berlin"], ["berlin", "--exact"], ["london", "--exact"]):
+        for options in (["berlin"], ["berlin"], ["london"]):
             with self.subTest(options):
                 self.file.unlink(missing_ok=True)
                 rpc = self.start("--hardfork", *options)
@@ -127,7 +127,7 @@ class RunningNetworks(WithFile):
         self.assertIs(rpc("anvil_loadState", encoded(valid)), True)
 
     def test_another_node_acknowledges_nothing_that_a_load_loses(self):
-        _, nodes = self.up("--like", "anvil", "--exact", "--rangers", "1")
+        _, nodes = self.up("--like", "anvil", "--rangers", "1")
         rpc, other, pool = nodes["rn1"], nodes["cn2"], self.enterContext(ThreadPoolExecutor(1))
         rpc("evm_setAutomine", False)
         load, answer = pool.submit(rpc, "anvil_loadState", rpc("anvil_dumpState")), {}
@@ -142,7 +142,7 @@ class RunningNetworks(WithFile):
         self.assertEqual(other("eth_getBalance", STRANGER), hex(1 + ("result" in answer)), answer)
 
     def test_a_snapshot_has_the_height_of_the_loaded_chain(self):
-        network, nodes = self.up("--like", "anvil", "--exact", "--validators", "1", "--rangers", "0")
+        network, nodes = self.up("--like", "anvil", "--validators", "1", "--rangers", "0")
         rpc = nodes["cn1"]
         rpc("anvil_mine", 3)
         rpc("anvil_loadState", rpc("anvil_dumpState"))

@@ -217,7 +217,7 @@ class OnGenesis(Simulating):
     def test_nonces_come_from_the_state(self):
         call = {"from": POOR, "to": STRANGER}
         for calls, nonces in [([call] * 2, [3, 4]), ([call] * 3, [NONCE_MAX - 1, NONCE_MAX, 0]), ([{"from": POOR}, call], [NONCE_MAX] * 2)]:
-            [result] = self.simulate(block(*calls, state={POOR: {"nonce": hex(nonces[0]), "code": "0x5b"}}), validation=nonces[0] == 3)
+            [result] = self.simulate(block(*calls, state={POOR: {"nonce": hex(nonces[0]), "code": "0x5b"}}, baseFeePerGas=0), validation=nonces[0] == 3)
             self.assertEqual((column(result["transactions"], "nonce"), column(result["calls"], "status")), (nonces, [1] * len(calls)))
 
     def test_each_invalid_call_has_its_code(self):
@@ -230,7 +230,7 @@ class OnGenesis(Simulating):
 
 class WithOptions(Simulating):
     def test_the_base_may_be_old_or_pending_and_gas_has_a_budget(self):
-        rpc = self.start("--no-mining", "--gas-limit", "80000000")
+        rpc = self.start("--no-mining", "--gas-limit", "80000000", "--base-fee", "0")
         rpc("evm_mine")
         self.assertEqual(self.delays({}, base="0x0"), [12])
         rpc("anvil_setBlockTimestampInterval", 9)
@@ -264,7 +264,7 @@ class WithOptions(Simulating):
         self.assertEqual((at_once == later, before == later), (True, False))
 
     def test_london_has_difficulty_and_destroys_storage(self):
-        rpc, code = self.start("--hardfork", "london"), returning(GASLIMIT, COINBASE, PREVRANDAO)
+        rpc, code = self.start("--hardfork", "london", "--base-fee", "0"), returning(GASLIMIT, COINBASE, PREVRANDAO)
         blocks = self.simulate(running(code, gasLimit=99_000, feeRecipient=POOR, difficulty=6), running(code))
         headers = [[int(each[name], 16) for name in ("gasLimit", "miner", "difficulty")] for each in blocks]
         self.assertEqual(outputs(blocks) + headers, [[99_000, int(POOR, 16), 6]] * 4)

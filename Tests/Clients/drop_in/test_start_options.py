@@ -55,8 +55,8 @@ class Start(unittest.TestCase):
             "hardFork": "Osaka", "transactionOrder": "fees", "network": "ethereum",
             "environment": {"baseFee": hex(GWEI), "chainId": 31337, "gasLimit": hex(30_000_000), "gasPrice": hex(2 * GWEI)},
             "forkConfig": {"forkUrl": None, "forkBlockNumber": None, "forkRetryBackoff": None}})
-        snapshot = rpc("evm_snapshot")
         for _ in range(2):
+            snapshot = rpc("evm_snapshot")
             rpc("anvil_mine", 5)
             self.assertEqual(block(rpc, 1)["baseFeePerGas"], hex(GWEI))
             self.assertLess(int(rpc("eth_baseFee"), 16), GWEI)
@@ -68,12 +68,12 @@ class Start(unittest.TestCase):
         socket.create_server(("127.0.0.1", int(rpc.url.rsplit(":", 1)[1]))).close()
 
     def test_a_beacon_root_is_set_only_from_cancun_on(self):
-        for hardfork, expected in ("shanghai", word(0)), ("cancun", word(6)):
+        for hardfork, expected in ("shanghai", [None] * 3), ("cancun", ["0x0", "0x0", word(6)]):
             rpc = self.start("--hardfork", hardfork, "--timestamp", "5000")
             rpc("anvil_setNextBlockParentBeaconBlockRoot", word(6))
             rpc("evm_mine")
             head = block(rpc)
-            self.assertEqual([head["blobGasUsed"], head["excessBlobGas"], head["parentBeaconBlockRoot"]], ["0x0", "0x0", expected])
+            self.assertEqual([head.get(name) for name in ("blobGasUsed", "excessBlobGas", "parentBeaconBlockRoot")], expected)
             self.assertEqual([head["withdrawals"], head["withdrawalsRoot"]], [[], head["transactionsRoot"]])
             self.assertEqual(block(rpc, 0)["timestamp"], hex(5000))
 

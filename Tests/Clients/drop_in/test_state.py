@@ -156,7 +156,7 @@ class Restarts(WithFile):
 class DuringALoad(WithFile):
     def begin_load(self):
         """Returns a client, the hash of a mined transaction, and the future of a load that is under way."""
-        rpc, pool = self.start("--exact"), ThreadPoolExecutor(1)
+        rpc, pool = self.start(), ThreadPoolExecutor(1)
         self.addCleanup(pool.shutdown)
         sent = send(rpc, to=DEV1)["transactionHash"]
         other = Client(rpc("testnet_network")["nodes"][0]["url"])
@@ -182,7 +182,7 @@ class Loading(WithFile):
         store(rpc, 1, 5)
         store(rpc, 1, 6)
         packed, state, expected, head, fee = rpc("anvil_dumpState", True), dump(rpc), history(rpc, range(3)), block(rpc), rpc("eth_baseFee")
-        _, other, _ = start_anvil(self.addCleanup, *ONE_NODE, "--exact")
+        _, other, _ = start_anvil(self.addCleanup, *ONE_NODE)
         self.assertIs(other("anvil_loadState", packed), True)
         self.assertEqual([node("anvil_dumpState", True) for node in (rpc, other)], [packed] * 2)
         rpc("evm_mine")
@@ -217,7 +217,7 @@ class Loading(WithFile):
         self.assertEqual(len(rpc("eth_getFilterChanges", watcher)), 3)
 
     def test_replaced_blocks_are_saved_but_stay_off_the_chain(self):
-        rpc = self.start("--exact")
+        rpc = self.start()
         rpc("evm_mine", rpc.head("timestamp") + YEAR)
         older, first = dump(rpc), block(rpc)
         rpc("evm_mine", rpc.head("timestamp") + YEAR)
@@ -225,7 +225,7 @@ class Loading(WithFile):
         self.expect_continuation(rpc, first)
         second, state = block(rpc), self.stop()
         self.assertEqual([one["header"]["number"] for one in state["blocks"]].count("0x2"), 2)
-        rpc = self.start("--exact")
+        rpc = self.start()
         refusal = rpc.answer("anvil_loadState", encoded(state | {"best_block_number": 3}))
         self.assertIn("Best hash not found for best number 3", refusal["error"]["message"])
         self.expect_continuation(rpc, second)
@@ -285,7 +285,7 @@ class Forks(WithFile, WithOrigin):
         state = self.stop()
         for height in (4, 5):
             self.file.write_text(json.dumps(state))
-            rpc, pinned = self.start("--exact", "--fork-url", f"{self.proxy.url}@{height}"), block(self.origin, height)
+            rpc, pinned = self.start("--fork-url", f"{self.proxy.url}@{height}"), block(self.origin, height)
             self.assertEqual((rpc("eth_getBalance", STRANGER), rpc("eth_getTransactionCount", DEV1)), ("0x7", "0x1"))
             self.expect_continuation(rpc, pinned)
             self.assertEqual((store(rpc, 0, 0)["status"], slot_of(rpc, 0)), ("0x1", height + 2))

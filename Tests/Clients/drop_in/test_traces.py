@@ -80,11 +80,7 @@ class Lists(SharedNode):
             self.assertEqual(rpc("trace_block", "latest"), traces)
         self.assertEqual([call["to"] for call in rpc("debug_traceTransaction", sent, CALLS)["calls"]], [IDENTITY, other])
 
-    def test_a_filter_starts_at_the_latest_block_only_on_an_exact_node(self):
-        self.send(to=DEV1)
-        self.rpc("evm_mine")
-        self.assertEqual(self.rpc("trace_filter", {}), self.rpc("trace_filter", {"fromBlock": "0x0"}))
-        self.rpc = start(self.addCleanup, "--exact")
+    def test_a_filter_starts_at_the_latest_block(self):
         rpc, first, friend = self.rpc, self.rpc.head("number") + 1, new_address()
         contract = deploy(rpc, DESTRUCTOR)
         for sender, recipient in [(DEV0, contract), (DEV1, friend), (DEV1, DEV0)]:
@@ -117,11 +113,10 @@ class Lists(SharedNode):
         self.assert_error(-32602, "pending", "trace_replayBlockTransactions", "pending", ["trace"])
         self.assertEqual(self.rpc("debug_traceBlockByNumber", "0x0", CALLS), [])
 
-    def test_only_an_exact_node_refuses_future_blocks_and_numeric_indices(self):
-        for rpc, codes in [(self.rpc, [None] * 3), (start(self.addCleanup, "--exact"), [-32001, -32602, None])]:
-            sent = send(rpc, to=DEV1)["transactionHash"]
-            requests = [("trace_block", "0xffff"), ("trace_get", sent, [0]), ("trace_get", sent, ["0x0"])]
-            self.assertEqual([rpc.error_code(*request) for request in requests], codes)
+    def test_future_blocks_and_numeric_indices_are_refused(self):
+        sent = self.send(to=DEV1)
+        requests = [("trace_block", "0xffff"), ("trace_get", sent, [0]), ("trace_get", sent, ["0x0"])]
+        self.assertEqual([self.rpc.error_code(*request) for request in requests], [-32001, -32602, None])
 
 
 class Replays(SharedNode):

@@ -150,13 +150,13 @@ class Pool(SharedNetwork):
         for nonce in range(10):
             for sender in (DEV0, DEV1):
                 self.assertEqual(rpc("eth_getTransactionCount", sender, "pending"), hex(nonce))
-                pending.append(rpc.pay(sender, gasPrice=77))
-        rpc.pay(nonce=11, gasPrice=77)
+                pending.append(rpc.pay(sender, gasPrice=GWEI))
+        rpc.pay(nonce=11, gasPrice=GWEI)
         self.assertEqual(self.counts(), (20, 1))
         self.assertCountEqual([entry["hash"] for entry in rpc("eth_pendingTransactions")], pending)
         for part, nonces in [("pending", [str(nonce) for nonce in range(10)]), ("queued", ["11"])]:
             summaries = rpc("txpool_inspect")[part][to_checksum_address(DEV0)]
-            self.assertEqual(summaries, dict.fromkeys(nonces, f"{STRANGER}: 1 wei + 21000 gas \u00d7 77 wei"))
+            self.assertEqual(summaries, dict.fromkeys(nonces, f"{STRANGER}: 1 wei + 21000 gas \u00d7 {GWEI} wei"))
             own = rpc("txpool_contentFrom", DEV0)[part]
             self.assertEqual({nonce: entry["from"] for nonce, entry in own.items()}, dict.fromkeys(nonces, DEV0))
             self.assertEqual(rpc("txpool_content")[part][to_checksum_address(DEV0)], own)
@@ -165,10 +165,10 @@ class Pool(SharedNetwork):
         rpc.pay(DEV1)
         self.assertEqual((rpc("debug_clearTxpool"), self.counts()), (None, (0, 0)))
 
-    def test_the_highest_tip_comes_first(self):
+    def test_the_highest_fee_cap_comes_first(self):
         fees = [{"gasPrice": GWEI}, {"gasPrice": GWEI + 1}, {"maxFeePerGas": 2 * GWEI, "maxPriorityFeePerGas": 1}]
         sent = [self.rpc.pay(sender, **fee) for sender, fee in zip(self.rpc("eth_accounts"), fees, strict=False)]
-        self.assertEqual(self.mine(), [sent[1], sent[0], sent[2]])
+        self.assertEqual(self.mine(), [sent[2], sent[1], sent[0]])
 
     def test_only_a_higher_price_replaces_a_transaction(self):
         rpc, kept = self.rpc, []
@@ -181,14 +181,14 @@ class Pool(SharedNetwork):
         self.assertEqual(self.mine(), kept)
 
     def test_resending_needs_a_pending_nonce_and_a_higher_price(self):
-        rpc, payment = self.rpc, PAYMENT | {"nonce": 0, "gasPrice": GWEI}
+        rpc, payment = self.rpc, PAYMENT | {"nonce": 0, "gasPrice": 2 * GWEI}
         self.assertIn("missing transaction nonce", refusal(rpc, "eth_resend", PAYMENT, None, None))
         self.assertIn("transaction not found", refusal(rpc, "eth_resend", payment, None, None))
         rpc("eth_sendTransaction", payment)
-        self.assertIn("replacement transaction underpriced", refusal(rpc, "eth_resend", payment, hex(GWEI - 1), None))
-        sent = rpc("eth_resend", payment, hex(GWEI + 1), hex(25_000))
+        self.assertIn("replacement transaction underpriced", refusal(rpc, "eth_resend", payment, hex(2 * GWEI - 1), None))
+        sent = rpc("eth_resend", payment, hex(3 * GWEI), hex(25_000))
         found = rpc("eth_getTransactionByHash", sent)
-        self.assertEqual((self.mine(), found["gas"], found["gasPrice"]), ([sent], hex(25_000), hex(GWEI + 1)))
+        self.assertEqual((self.mine(), found["gas"], found["gasPrice"]), ([sent], hex(25_000), hex(3 * GWEI)))
 
     def test_a_drop_takes_the_successors_up_to_a_gap(self):
         sent = [self.rpc.pay(nonce=nonce) for nonce in (0, 1, 2, 3, 5, 6, 7, 9)]
@@ -216,7 +216,7 @@ class Pool(SharedNetwork):
         payment = PAYMENT | {"value": hex(2**255), "gas": 21_000}
         self.rpc("eth_sendTransaction", payment)
         self.assertIn("Insufficient funds", refusal(self.rpc, "eth_sendTransaction", payment))
-        replacement = self.rpc("eth_sendTransaction", payment | {"nonce": 0, "gasPrice": 2 * GWEI})
+        replacement = self.rpc("eth_sendTransaction", payment | {"nonce": 0, "gasPrice": 3 * GWEI})
         self.assertEqual(self.mine(), [replacement])
 
     def test_a_request_or_automine_mines_what_is_pending(self):

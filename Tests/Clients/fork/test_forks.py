@@ -50,7 +50,7 @@ class History(WithOrigin):
         self.assertIsNone(rpc("eth_getBlockByHash", later["blockHash"], False))
         self.assertEqual([slot_of(rpc, 2, block) for block in ("0x1", {"blockHash": old["blockHash"]}, "0x4")], [0, 12, 12])
         self.assertEqual([slot_of(rpc, 1, "0x4"), slot_of(rpc, 1), slot_of(rpc, 5)], [11, 0, 0])
-        self.assertEqual(rpc("eth_feeHistory", "0x4", "latest", [])["oldestBlock"], "0x5")
+        self.assertEqual(rpc("eth_feeHistory", "0x4", "latest", [])["oldestBlock"], "0x2")
         logs = rpc("eth_getLogs", {"fromBlock": "0x3", "address": CONTRACT})
         self.assertEqual([int(log["topics"][0], 16) for log in logs], [13, 14, 0])
         self.assertEqual(rpc("eth_getFilterLogs", rpc("eth_newFilter", {"fromBlock": "0x3"})), logs)

@@ -95,7 +95,7 @@ SUITES = {
     "web3": Suite(
         "8d898fe1909037d6269c998d27c1806ce201cf6d7e49514ad6f3e4dcc64e6e9a",
         ("-o", "addopts=", "tests/integration/go_ethereum/web3_suite.py"), adding("web3_suite.py", "tests/integration/go_ethereum")),
-    "cryo": Suite(None, ("--suite-anvil=--exact --validators 1 --rangers 0", "cryo_suite.py"), adding("cryo_suite.py")),
+    "cryo": Suite(None, ("--suite-anvil=--validators 1 --rangers 0", "cryo_suite.py"), adding("cryo_suite.py")),
 }
 
 

@@ -96,7 +96,7 @@ class Custody(unittest.TestCase):
         self.expect_refused(dump)
 
     def test_a_child_in_another_directory_keeps_its_parent_from_being_replaced(self):
-        network = self.start(like="anvil", exact=True)
+        network = self.start(like="anvil")
         self.addCleanup(network.exit_code, "reset", "--force", "--dir", "apart")
         network.run("up", "--dir", "apart", "--parent", network.url, *CHILD)
         genesis = (network.folder / "genesis.json").read_bytes()

@@ -143,8 +143,7 @@ class Genesis(Interruptions):
         self.other = Client(self.enterContext(Network(like="anvil", validators=1, rangers=0)).url)
         self.other("anvil_mine", 100)
         mined(self.other, self.other.pay(value="0x64"))
-        # With `exact`, any dump replaces the chain.
-        self.start(like="anvil", exact=True, validators=2, rangers=1, rpcToken=TOKEN)
+        self.start(like="anvil", validators=2, rangers=1, rpcToken=TOKEN)
         self.pay(1)
         self.network.run("snapshot", "save", "kept")
         self.pay(2)

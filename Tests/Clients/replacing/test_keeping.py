@@ -89,7 +89,7 @@ class Evidence(WithNetwork):
         return [self.network.exit_code("faults", "--expect", *words, *place) for words in checks]
 
     def expect_kept(self, replace):
-        network = self.start(like="anvil", exact=True, validators=4)
+        network = self.start(like="anvil", validators=4)
         network.run("snapshot", "save", "start")
         dump = self.rpc("anvil_dumpState")
         replace(dump)
@@ -239,7 +239,7 @@ class Directories(WithNetwork):
 
 class Smaller(WithNetwork):
     def test_numbered_snapshots_outlast_a_restart_of_all_nodes(self):
-        network = self.start(like="anvil", exact=True)
+        network = self.start(like="anvil")
         snapshot = self.rpc("evm_snapshot")
         mined(self.rpc, self.rpc.pay())
         network.run("down")

@@ -136,6 +136,7 @@ class LikeAnvil(SixNodes):
         self.check_sizes(envelope=2 << 20, code=131_072)
 
     def test_a_large_transaction_survives_a_restart_and_a_resync(self):
+        self.addCleanup(self.rpc, "evm_setAutomine", True)
         self.rpc("evm_setAutomine", False)
         sent = self.send_envelope(200_000)
         for command in ("down", "up", "mine", "resync rn1"):

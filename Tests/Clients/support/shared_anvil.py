@@ -32,6 +32,9 @@ class SharedNetwork(unittest.TestCase):
         _, cls.rpc, _ = start_anvil(cls.addClassCleanup, *cls.options)
 
     def setUp(self):
+        # A revert keeps the mining mode.
+        if self.rpc("anvil_getAutomine"):
+            self.addCleanup(self.rpc, "evm_setAutomine", True)
         self.addCleanup(self.rpc, "evm_revert", self.rpc("evm_snapshot"))
 
     def socket(self):

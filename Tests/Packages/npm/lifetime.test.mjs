@@ -66,6 +66,7 @@ test("disposal stops the network and the commands that still run", async () => {
 test("a start that fails names the cause", async (t) => {
   await assert.rejects(start({ validators: 0 }), { exitCode: 64, message: /--validators: expected 1 to 100, found 0/ });
   await assert.rejects(start({ ranger: 1 }), /--ranger\b/);
+  await assert.rejects(start({ exact: false }), /unknown option exact/);
   const server = createServer().listen(0, "127.0.0.1");
   t.after(() => server.close());
   await once(server, "listening");

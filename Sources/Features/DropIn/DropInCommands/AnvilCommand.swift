@@ -209,9 +209,6 @@ struct AnvilCommand: AsyncParsableCommand {
         let genesis: Genesis = try network.genesis()
         lines += section("Base Fee", ["\(genesis.baseFeePerGas)"]) + section("Gas Limit", ["\(genesis.gasLimit)"])
         lines += section("Genesis Timestamp", ["\(genesis.timestampMilliseconds / 1_000)"])
-        if genesis.baseFeePerGas.isZero, genesis.rules.hardfork >= .london, options.baseFee == nil, fork == nil {
-            lines += ["With a base fee of 0, ethers turns EIP-1559 off. Use --exact to start at 1 gwei.", ""]
-        }
         if let path = options.ipc { lines += ["IPC path: \(path)"] }
         lines += ["Listening on " + options.hosts.map { "\(Endpoint(host: $0, port: port))" }.joined(separator: ", ")]
         return lines.joined(separator: "\n")

@@ -49,7 +49,7 @@ struct AnvilOptions: ParsableArguments {
     var autoImpersonate: Bool = false
     @Option(
         name: [.customLong("block-base-fee-per-gas"), .long],
-        help: "The base fee of the first block, in peb. With 0, it stays 0 (default: 0, or 1 gwei with --exact).")
+        help: "The base fee of the first block, in peb. With 0, it stays 0 (default: 1 gwei).")
     var baseFee: UInt64?
     @Flag(name: [.long, .customLong("no-priority-fee")], help: "Suggest no tip.")
     var disableMinPriorityFee: Bool = false
@@ -141,9 +141,13 @@ struct AnvilOptions: ParsableArguments {
         try check(order, among: ToolEmulation.TransactionOrder.allCases.map(\.rawValue), "order")
         try check(like, among: EmulatedTool.allCases.filter(\.isDevelopmentNode).map(\.rawValue), "like")
         try check("\(mnemonicRandom ?? 12)", among: Mnemonic.lengths.map(String.init), "mnemonic-random")
-        _ = try (funded(), Self.isExactByDefault())
+        _ = try funded()
         let settings: SettingValues = try genesis.values()
         let conflicts: [(Bool, String)] = [
+            (
+                ProcessInfo.processInfo.environment["FIRETOWER_EXACT"]?.isEmpty == false,
+                "FIRETOWER_EXACT is not supported: unset it. For free transactions, pass --base-fee 0"
+            ),
             (
                 mnemonicSeedUnsafe != nil && (mnemonicRandom != nil || settings[given: \.mnemonic] != nil),
                 "--mnemonic-seed-unsafe conflicts with --mnemonic and --mnemonic-random"
@@ -165,16 +169,6 @@ struct AnvilOptions: ParsableArguments {
             ),
         ]
         if let (_, message) = conflicts.first(where: \.0) { throw ValidationError(message) }
-    }
-
-    /// A framework that starts anvil itself may have no way to pass --exact.
-    private static func isExactByDefault() throws -> Bool {
-        let value: String = ProcessInfo.processInfo.environment["FIRETOWER_EXACT"] ?? ""
-        switch value.lowercased() {
-        case "1", "true": return true
-        case "", "0", "false": return false
-        default: throw ValidationError("FIRETOWER_EXACT: expected 1, true, 0 or false, found \(value)")
-        }
     }
 
     private func walletPath() throws -> DerivationPath {
@@ -201,13 +195,12 @@ struct AnvilOptions: ParsableArguments {
     func plan() throws -> AnvilPlan {
         var plan: AnvilPlan = AnvilPlan()
         let tool: EmulatedTool = EmulatedTool(rawValue: like.lowercased()) ?? .anvil
-        plan.manifest.exact = try genesis.values()[given: \.exact] ?? (tool == .anvil && Self.isExactByDefault())
         plan.manifest.emulate(tool)
         if let genesisFile { (plan.height, plan.coinbase) = try plan.manifest.adopt(genesisFile: genesisFile) }
         plan.height = number ?? plan.height
         // A fork continues with the height and the time of its pinned block.
         if !fork.arguments.isEmpty { (plan.height, plan.manifest.timestamp) = (nil, nil) }
-        if plan.manifest.emulation.profile.isExact { plan.manifest.earliestBlock = plan.height ?? 0 }
+        if tool == .anvil { plan.manifest.earliestBlock = plan.height ?? 0 }
         try applyChainOptions(to: &plan.manifest)
         applyNodeOptions(to: &plan.manifest)
         return plan
@@ -217,9 +210,9 @@ struct AnvilOptions: ParsableArguments {
         if let id = chain ?? fork.chainID { manifest.choose(\.chainID, id) }
         if let blockGasLimit { manifest.choose(\.gasLimit, blockGasLimit) }
         manifest.fork = fork.settings(over: nil)
-        if manifest.emulation.profile.isExact, fork.chainID != nil, manifest.fork?.fallbackURLs.isEmpty == false {
+        if manifest.tool == .anvil, fork.chainID != nil, manifest.fork?.fallbackURLs.isEmpty == false {
             throw ValidationError(
-                "multiple fork URLs cannot be validated with --fork-chain-id under --exact: omit one of these options")
+                "multiple fork URLs cannot be validated with --fork-chain-id: omit one of these options")
         }
         if let timeout { manifest.fork?.timeout = .milliseconds(timeout) }
         manifest.apply(try genesis.values())
@@ -228,8 +221,8 @@ struct AnvilOptions: ParsableArguments {
         manifest.mnemonic = Secret(try walletPath().wallet(of: manifest.mnemonic.revealed))
         if let baseFee { manifest.choose(\.baseFeePerGas, UInt256(baseFee)) }
         if disableBlockGasLimit {
-            // Clients read the limit as a JavaScript number, or give a transaction all of it.
-            manifest.choose(\.gasLimit, manifest.emulation.profile.isExact ? .max : TestnetManifest.transactionGasMax)
+            // Hardhat's clients read the limit as a JavaScript number, or give a transaction all of it.
+            manifest.choose(\.gasLimit, manifest.tool == .anvil ? .max : TestnetManifest.transactionGasMax)
         }
         manifest.timestamp = timestamp ?? manifest.timestamp
         (manifest.limitsTransactionGas, manifest.omitsCreate2Deployer) = (enableTxGasLimit, omitsCreate2Deployer)

@@ -29,8 +29,7 @@ struct AnvilPlan: Sendable {
     func continuedManifest(in temporary: TemporaryNetwork) async throws -> TestnetManifest {
         var manifest: TestnetManifest = manifest
         // As in anvil, the first block has the base fee of block 0, although that is empty.
-        let followsHardhat: Bool = manifest.exact && !manifest.emulation.profile.isExact
-        manifest.continuation.start.baseFee = followsHardhat ? nil : manifest.baseFeePerGas
+        manifest.continuation.start.baseFee = manifest.tool == .anvil ? manifest.baseFeePerGas : nil
         if hasOriginChainID { manifest.tieChainIDToOrigin() }
         manifest = try await pin(manifest, in: temporary)
         for warning in manifest.pinned?.warnings ?? [] { warn(warning) }

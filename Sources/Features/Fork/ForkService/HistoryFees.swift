@@ -25,9 +25,7 @@ struct HistoryFees {
         else { return nil }
         let newest: Height = if case .height(let height) = reference { height } else { context.chain.headHeight }
         (self.context, self.history, percentiles) = (context, history, arguments[2]?.array ?? [])
-        let tool: ToolProfile = context.tool(arguments)
-        let isPlain: Bool = percentiles.isEmpty && newest > history.lastBlock.number
-        joins = isPlain ? tool.joinsPlainFeeHistories : tool.joinsFeeHistories
+        joins = context.tool(arguments).joinsFeeHistories
         heights = newest - min(newest, min(asked, UInt64(context.limits.feeHistoryBlocksMax)) - 1)...newest
         guard heights.lowerBound <= history.lastBlock.number else { return nil }
     }

@@ -10,7 +10,7 @@ import Validation
 
 extension ToolProfile {
     /// Whether a URL that has answered `anvil_nodeInfo` cannot be forked while it refuses that method.
-    var requiresNodeInfo: Bool { isExact }
+    var requiresNodeInfo: Bool { tool == .anvil }
 }
 
 /// Refuses a URL that has stopped answering `anvil_nodeInfo`, because a reset of that origin would go unnoticed.

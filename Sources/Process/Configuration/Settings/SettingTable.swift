@@ -92,7 +92,7 @@ public final class SettingTable: Sendable {
         })
 
     public let blockReward: NetworkSetting<UInt256?> = .init(
-        "blockReward", .optional(.amount), default: nil, shownAs: "9.6 KLAY",
+        "blockReward", .optional(.amount), default: nil, shownAs: "9.6 KLAY, or 0 like anvil or Hardhat",
         "KLAY minted per block",
         fixed: {
             let wanted: UInt256 = $0.blockReward ?? ChainRules.defaults.blockReward
@@ -316,22 +316,13 @@ public final class SettingTable: Sendable {
         "like", .optional(.keyword), default: nil, traits: [.needsCheatCodes],
         """
         `"anvil"` or `"hardhat"`: nodes [take that tool's place](../guides/anvil.md), which changes the defaults of \
-        other keys. `"kaia"`: an ordinary network with [Kaia's fees and answers](../features/klaytn.md#run-like-kaia)
+        other keys. `"kaia"`: an ordinary network with [Kaia's fees and limits](../features/klaytn.md#run-like-kaia)
         """,
         option: .init(
             "like", value: "tool",
             help: "Take the place of anvil or hardhat: use its client version, its chain id and automine. "
-                + "With kaia, use Kaia's fees and answers."),
+                + "With kaia, use Kaia's fees, limits and pool rules."),
         optionFormat: .optional(.choice.described(as: "anvil, hardhat or kaia")))
-
-    public let exact: NodeSetting<Bool> = .init(
-        "exact", .bool, default: false, traits: [.needsCheatCodes, .fixed],
-        """
-        If `like` is `"anvil"` or `"hardhat"`: also follow its [fees, snapshots and stricter checks](compatibility.md)
-        """,
-        option: .init(
-            "exact", implies: "true", group: .genesis,
-            help: "Also follow the fees, snapshots and stricter checks of anvil or Hardhat, which lack this option."))
 
     public let automine: NodeSetting<Bool?> = .init(
         "automine", .optional(.bool), default: nil, shownAs: "`true` like anvil or Hardhat without a block time",

@@ -43,7 +43,7 @@ private func blockMethods(_ context: RPCContext) -> [RPCMethod] {
         RPCMethod(
             DebugMethod.ots_getBlockTransactions,
             "Returns a page of a block's transactions and receipts. Page 0 contains the last transactions, or the "
-                + "first with --exact.",
+                + "first with --like anvil.",
             [.required("block", .looseBlock), .required("page", .count), .required("pageSize", .count)],
             result: "object or null",
             .reading { arguments, writer throws(RPCError) in

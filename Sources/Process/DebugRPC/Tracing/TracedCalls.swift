@@ -21,16 +21,10 @@ extension RPCContext {
         supposing overrides: StateOverrides = .none, block: BlockOverrides = .none
     ) throws(RPCError) -> TracedMessage {
         let profile: ChainProfile = try profile(at: height)
-        func prepare(_ request: CallRequest) throws(RPCError) -> CallRun {
-            try answering(limits) { () throws(CallError) in
-                try CallRun(
-                    request, at: height, supposing: overrides, block: block, on: chain, under: profile,
-                    within: .after(limits.callTimeout), continuing: state)
-            }
-        }
-        var run: CallRun = try prepare(request)
-        if tool.waivesLowCallPrices, request.content.maxFeePerGas < run.header.baseFee {
-            run = try prepare(request.offering(cap: 0, tip: 0))
+        let run: CallRun = try answering(limits) { () throws(CallError) in
+            try CallRun(
+                request, at: height, supposing: overrides, block: block, on: chain, under: profile,
+                within: .after(limits.callTimeout), continuing: state)
         }
         let gas: Gas = try gas(of: run, as: tool)
         let obstacle: CallObstacle? = try answering(limits) { () throws(CallError) in try run.obstacle(gas: gas) }

@@ -17,7 +17,7 @@ extension ToolDialect {
                 for bundle in argument.array ?? [] {
                     for call in bundle["transactions"]?.array ?? [] { try refuseConflicts(in: call) }
                 }
-            case .storageRequests where tool.isExact && arguments.count < parameters.count:
+            case .storageRequests where tool.tool == .anvil && arguments.count < parameters.count:
                 // Clients recognize the error by the words of anvil's decoder.
                 throw .invalidParameters(
                     "the block is missing: expected tuple variant with \(parameters.count) elements")
@@ -29,7 +29,7 @@ extension ToolDialect {
     private func refuseConflicts(in call: JSONValue) throws(RPCError) {
         func has(_ name: String) -> Bool { call[name]?.isNull == false }
         func digits(_ name: String) -> Substring? { call[name]?.string?.lowercased().trimmingPrefix("0x") }
-        if tool.isExact, let data = digits("data"), let input = digits("input"), data != input {
+        if tool.tool == .anvil, let data = digits("data"), let input = digits("input"), data != input {
             throw .invalidParameters(
                 "both \"data\" and \"input\" are set and not equal. Please use \"input\" to pass transaction call data")
         }

@@ -95,13 +95,7 @@ extension RPCContext {
             let cap: UInt256 = try Self.defaultFeeCap(tip: tip, baseFee: call.header.baseFee)
             call = try run(request.offering(cap: cap, tip: tip), arguments)
         }
-        guard tool.skipsCallChecks else { return call }
-        if tool.waivesLowCallPrices, request.content.maxFeePerGas < call.header.baseFee,
-            !request.content.maxFeePerGas.isZero
-        {
-            call = try run(request.offering(cap: 0, tip: 0), arguments)
-        }
-        if arguments[0]?["from"]?.isNull != false {
+        if tool.skipsCallChecks, arguments[0]?["from"]?.isNull != false {
             try answering(limits) { () throws(CallError) in try call.lendValue(andFeeFor: limits.callGasMax) }
         }
         return call

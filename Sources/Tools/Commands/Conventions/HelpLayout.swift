@@ -15,7 +15,7 @@ struct HelpLayout {
         "up": [
             ("COMMON OPTIONS", "validators rangers block-time base-port dir manifest like"),
             ("ACCOUNTS", "accounts balance mnemonic locked"),
-            ("CHAIN", "chain-id gas-limit hardfork economy exact"),
+            ("CHAIN", "chain-id gas-limit hardfork economy"),
             ("CHILD CHAINS AND SHARDS", "child parent children reward-token shards"),
             ("STORAGE", "prune-history blob-retention"),
         ],
@@ -23,10 +23,10 @@ struct HelpLayout {
             ("COMMON OPTIONS", "validators rangers dir manifest"),
             ("CONTAINERS", "compose kubernetes containers image namespace managed-by"),
             ("ACCOUNTS", "accounts balance mnemonic"),
-            ("CHAIN", "chain-id gas-limit hardfork exact shards child"),
+            ("CHAIN", "chain-id gas-limit hardfork shards child"),
         ],
         "anvil": [
-            ("COMMON OPTIONS", "port host block-time chain-id hardfork validators rangers like exact quiet"),
+            ("COMMON OPTIONS", "port host block-time chain-id hardfork validators rangers like quiet"),
             (
                 "ACCOUNTS",
                 "accounts balance mnemonic mnemonic-random mnemonic-seed-unsafe derivation-path fund-accounts "

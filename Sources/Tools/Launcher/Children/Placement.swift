@@ -4,6 +4,7 @@ internal import Crypto
 internal import JSON
 internal import NativeCalls
 internal import Primitives
+internal import ToolProfiles
 
 /// Where a new chain is to stand: below which one, and by which chain id nobody is known there yet.
 public struct Placement: Sendable, Hashable {
@@ -61,6 +62,7 @@ extension TestnetManifest {
         }
         if !isChosen(\.chainID) { self.chainID = placement.chainID }
         if !isChosen(\.accountBalance) { self.accountBalance = 0 }
+        if emulation.profile.isDevelopmentNode, !isChosen(\.baseFeePerGas) { self.baseFeePerGas = 0 }
         (self.baseFeePerGas, self.blockReward) = (self.baseFeePerGas ?? 0, self.blockReward ?? 0)
         self.development = self.development ?? false
         // A parent accepts no child with an entry in its rules that it lacks itself.

@@ -64,7 +64,7 @@ package struct GenesisReplacement: Sendable {
             ? try .init(file: folder.baselinePath) : .init(old, keepsHardfork: fork?.keepsHardfork == true)
         var manifest: TestnetManifest = .init(baseline)
         let settings: NodeConfiguration = try .init(file: folder.configPath(of: name))
-        (manifest.tool, manifest.exact) = (settings.tool, settings.exact)
+        manifest.tool = settings.tool
         if let baseFee { manifest.baseFeePerGas = baseFee }
         let keepsGasTerms: Bool = dump == nil && !manifest.emulation.profile.resetsGasTerms
         if keepsGasTerms, old.rules.hasFixedBaseFee, old.rules.hardfork >= .london {

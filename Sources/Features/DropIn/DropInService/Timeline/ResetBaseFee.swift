@@ -9,7 +9,7 @@ import Validation
 
 extension ToolProfile {
     /// Whether a plain reset gives block 0 the base fee that was set for the next block, unless the user has chosen one.
-    var resetKeepsPendingBaseFee: Bool { isExact }
+    var resetKeepsPendingBaseFee: Bool { tool == .anvil }
 }
 
 extension ChainReplacer {

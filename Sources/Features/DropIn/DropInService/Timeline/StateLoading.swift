@@ -100,7 +100,7 @@ struct StateLoading: Sendable {
         if !context.cheatCodes.tool.rewindsOnLoad,
             let conflict = try dump.conflict(with: current, above: genesis.origin?.pin)
         {
-            return "\(conflict) (call anvil_reset first, or start with --exact)"
+            return "\(conflict) (call anvil_reset first)"
         }
         let fork: ForkSettings? = try forks?.currentOrigin()
         var changes: [Override.Change] = dump.coinbase(besides: genesis.council).map { [.coinbase($0)] } ?? []

@@ -1,4 +1,4 @@
-"""Tests the option --exact, with which a network follows anvil in more of its behavior."""
+"""Tests that a network follows anvil where that differs from geth: in fees, snapshots and the checks of requests."""
 
 import json
 import os
@@ -26,7 +26,7 @@ def block(rpc, name="latest"):
 
 
 def start(add_cleanup, *options):
-    return start_anvil(add_cleanup, "--exact", *ONE_NODE, *options)[1]
+    return start_anvil(add_cleanup, *ONE_NODE, *options)[1]
 
 
 def run(*words):
@@ -34,19 +34,14 @@ def run(*words):
 
 
 class Requests(unittest.TestCase):
-    """Compares a network with the option to one without it."""
-
     @classmethod
     def setUpClass(cls):
         cls.rpc = start(cls.addClassCleanup)
-        _, cls.usual, _ = start_anvil(cls.addClassCleanup, *ONE_NODE, "--base-fee", str(GWEI))
 
     def tearDown(self):
-        for rpc in (self.rpc, self.usual):
-            rpc("anvil_reset")
+        self.rpc("anvil_reset")
 
     def refusal(self, *request):
-        self.usual(*request)
         return self.rpc.answer(*request)["error"]
 
     def test_a_priced_call_must_offer_the_base_fee(self):
@@ -97,7 +92,7 @@ class Requests(unittest.TestCase):
 class Council(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        _, cls.rpc, _ = start_anvil(cls.addClassCleanup, "--exact", "--port", "0")
+        _, cls.rpc, _ = start_anvil(cls.addClassCleanup, "--port", "0")
         cls.nodes = [Client(node["url"]) for node in cls.rpc("testnet_network")["nodes"]]
 
     def tearDown(self):
@@ -232,7 +227,7 @@ class Forks(unittest.TestCase):
         self.assertEqual([trace], self.origin("trace_transaction", sent))
         self.assertIsNone(self.rpc("eth_getTransactionReceipt", sent))
 
-    def test_code_sees_the_difficulty_that_the_block_shows_even_without_the_option(self):
+    def test_code_sees_the_difficulty_that_the_block_shows(self):
         for rpc in (self.rpc, self.origin):
             rpc("evm_mine")
             rpc("anvil_setNextBlockPrevRandao", word(9))
@@ -245,36 +240,58 @@ class Forks(unittest.TestCase):
 
 
 class Starting(unittest.TestCase):
-    def test_the_environment_sets_it_for_anvil_only(self):
-        for value, tool, fee in [("1", "anvil", GWEI), ("0", "anvil", 0), ("1", "hardhat", 0)]:
-            with mock.patch.dict(os.environ, FIRETOWER_EXACT=value):
-                self.assertEqual(start_anvil(self.addCleanup, *ONE_NODE, "--like", tool)[1].head("baseFeePerGas"), fee)
-        with mock.patch.dict(os.environ, FIRETOWER_EXACT="perhaps"):
-            self.assertIn("FIRETOWER_EXACT: expected", run("anvil", *ONE_NODE).stderr)
-
-    def up(self, folder, *options):
-        self.addCleanup(run, "reset", "--dir", folder)
-        return run("up", "--dir", folder, "--base-port", "0", "--council", "1", "--rangers", "0", *options)
-
-    def test_up_takes_an_option_or_a_key_and_remembers_it(self):
+    def setUp(self):
         root = temporary_folder(self.addCleanup)
-        (root / "exact.json").write_text(json.dumps({"like": "anvil", "exact": True}), encoding="utf-8")
-        for name, options in [("option", ["--like", "anvil", "--exact"]), ("key", ["--manifest", root / "exact.json"])]:
-            for given in (options, []):
-                done = self.up(root / name, *given)
-                self.assertEqual(done.returncode, 0, done.stderr)
-                rpc = Client(json.loads((root / name / "network.json").read_text(encoding="utf-8"))["nodes"][0]["rpcUrl"])
-                snapshot = rpc("evm_snapshot")
-                rpc("evm_mine")
-                self.assertEqual([rpc.head("baseFeePerGas"), rpc("evm_revert", snapshot), rpc("evm_revert", snapshot)], [GWEI, True, False])
-                run("down", "--dir", root / name)
+        self.folder, self.manifest = root / "net", root / "manifest.json"
+        self.addCleanup(run, "reset", "--dir", self.folder)
 
-    def test_it_is_only_for_a_new_network_in_a_tools_place(self):
-        folder = temporary_folder(self.addCleanup) / "net"
-        for done in [self.up(folder, "--exact"), self.up(folder, "--like", "kaia", "--exact")]:
-            self.assertIn("exact requires", done.stderr)
-        self.assertEqual(self.up(folder, "--like", "anvil").returncode, 0)
-        run("down", "--dir", folder)
-        done = self.up(folder, "--like", "anvil", "--exact")
-        self.assertNotEqual(done.returncode, 0)
-        self.assertIn("delete it first", done.stderr)
+    def up(self, *options):
+        return run("up", "--dir", self.folder, "--base-port", "0", "--validators", "1", "--rangers", "0", *options)
+
+    def connect(self, *options):
+        done = self.up(*options)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return Client(json.loads((self.folder / "network.json").read_text(encoding="utf-8"))["nodes"][0]["rpcUrl"])
+
+    def fee_and_reward(self, rpc):
+        """Of a new empty block."""
+        rpc("evm_mine")
+        return rpc.head("baseFeePerGas"), rpc("kaia_getRewards", "latest")["minted"]
+
+    def test_the_switches_of_the_former_exact_mode_are_refused(self):
+        self.manifest.write_text(json.dumps({"like": "anvil", "exact": True}), encoding="utf-8")
+        with mock.patch.dict(os.environ, FIRETOWER_EXACT="0"):
+            from_environment = run("anvil", *ONE_NODE)
+        for done, cause in [
+            (from_environment, "FIRETOWER_EXACT is not supported"), (run("anvil", *ONE_NODE, "--exact"), "--exact"),
+            (self.up("--like", "anvil", "--exact"), "--exact"), (self.up("--manifest", self.manifest), "unknown key exact"),
+        ]:
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn(cause, done.stderr)
+        self.assertFalse(self.folder.exists())
+
+    def test_up_gives_each_tool_its_fees(self):
+        for tool, fee in [("anvil", GWEI), ("hardhat", GWEI * 7 // 8)]:
+            self.assertEqual(self.fee_and_reward(self.connect("--like", tool)), (fee, 0))
+            run("reset", "--dir", self.folder)
+
+    def test_an_existing_network_keeps_the_fee_and_reward_of_its_genesis(self):
+        self.manifest.write_text(json.dumps({"like": "anvil", "baseFeePerGas": "0", "blockReward": "7"}), encoding="utf-8")
+        self.connect("--manifest", self.manifest)
+        # Only the genesis is left to say that the chain differs from the defaults.
+        (self.folder / "manifest.json").unlink()
+        run("down", "--dir", self.folder)
+        rpc = self.connect("--like", "anvil")
+        self.assertEqual(self.fee_and_reward(rpc), (0, 7))
+        rpc("anvil_loadState", rpc("anvil_dumpState"))
+        self.assertEqual(self.fee_and_reward(rpc), (0, 7))
+        rpc("anvil_reset")
+        self.assertEqual(self.fee_and_reward(rpc), (0, 7))
+
+    def test_a_child_chain_starts_without_fees(self):
+        self.connect("--like", "anvil")
+        self.manifest.write_text(json.dumps({"like": "anvil", "development": True}), encoding="utf-8")
+        done = self.up("--child", "shop", "--manifest", self.manifest, "--rangers", "1")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        record = json.loads((self.folder / "children/shop/network.json").read_text(encoding="utf-8"))
+        self.assertEqual(Client(record["nodes"][0]["rpcUrl"]).head("baseFeePerGas"), 0)
