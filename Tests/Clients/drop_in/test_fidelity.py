@@ -176,6 +176,17 @@ class Chains(unittest.TestCase):
         self.assertEqual([rpc("evm_revert", each) for each in ("0x1", "0x1", "0x2")], [True, False, False])
         self.assertEqual(rpc.head("number"), 0)
 
+    def test_a_snapshot_outlasts_the_pruning_of_its_state(self):
+        rpc = start(self.addCleanup, "--prune-history", "16")
+        mined(rpc, rpc.pay())
+        for is_automining in (True, False):
+            snapshot = rpc("evm_snapshot")
+            mined(rpc, rpc.pay())
+            rpc("anvil_mine", 200)
+            rpc("evm_setAutomine", is_automining)
+            self.assertIs(rpc("evm_revert", snapshot), True)
+            self.assertEqual([rpc.head("number"), rpc("eth_getBalance", STRANGER), rpc("anvil_getAutomine")], [1, "0x1", is_automining])
+
     def test_no_tag_means_a_block_below_the_first_number(self):
         rpc = start(self.addCleanup, "--number", "500")
         for count, expected in [(3, [500, 500, 500]), (37, [500, 508, 500])]:

@@ -91,8 +91,10 @@ extension DevelopmentChain {
     private func keepMiningMode(in request: inout RollbackRequest) throws(RPCError) {
         let (height, slot): (Height, UInt256) = (request.height, DevelopmentOrder.rhythmSlot)
         let current: UInt64 = try clockWord(slot, at: chain.headHeight)
-        let sealed: UInt256 = try reading { () throws(ChainReadError) in
-            try chain.withoutOverrides.storage(SystemAddress.development, slot, at: height)
+        // A pruned state is kept for the rollback but cannot be queried, so the mode is then set in any case.
+        let sealed: UInt256? = try reading { () throws(ChainReadError) in
+            guard height >= chain.oldestState else { return nil }
+            return try chain.withoutOverrides.storage(SystemAddress.development, slot, at: height)
         }
         request.restoring.removeAll { if case .miningMode = $0 { true } else { false } }
         if sealed != UInt256(current) { request.restoring.append(.miningMode(ChainClock.Rhythm(current))) }
