@@ -7,6 +7,7 @@ package import Primitives
 extension AnvilDump {
     /// The text of a dump of what anvil holds after it has loaded this one over `current`.
     package func merged(over current: AnvilDump, above origin: Origin.Pin?) throws(JSONMismatch) -> Bytes {
+        try requireHeadOfHistory()
         let now: UInt64 = current.environment?.timestamp ?? 0
         let running: DumpedChain = try .init(current, above: origin, now: now)
         let loaded: DumpedChain = try .init(self, above: origin, continuing: running, now: now)
@@ -29,27 +30,16 @@ extension AnvilDump {
         ]).dumpText
     }
 
-    package func hasBlocks() throws(JSONMismatch) -> Bool { try !DumpList.blocks.items(in: document).isEmpty }
+    /// Whether it has blocks or transactions, besides its accounts.
+    package func hasHistory() throws(JSONMismatch) -> Bool {
+        try DumpList.blocks.items(in: document).count + DumpList.transactions.items(in: document).count > 0
+    }
 
-    /// Why its blocks cannot take the place of those of `current`. Nil if that loses no height, time or transaction,
-    /// or if its transactions replace only empty blocks.
-    package func conflict(with current: AnvilDump, above origin: Origin.Pin?) throws(JSONMismatch) -> String? {
-        func hashes(in dump: AnvilDump) throws(JSONMismatch) -> Set<JSONValue?> {
-            Set(try DumpList.transactions.items(in: dump.document).map(DumpList.transactions.identity))
-        }
-        // The time of a genesis only says when the network was started.
-        let hasMined: Bool = try DumpList.blocks.items(in: current.document).contains {
-            $0["header"]?["number"]?.unsigned != 0
-        }
-        guard try hasBlocks() else { return "the dump has no blocks" }
-        let (running, loaded): (Set<JSONValue?>, Set<JSONValue?>) = try (hashes(in: current), hashes(in: self))
-        if running.isEmpty, !loaded.isEmpty, height ?? 0 > origin?.number ?? 0 { return nil }
-        guard running.isSubset(of: loaded) else {
-            return "the dump lacks a transaction of the running chain"
-        }
-        guard height ?? 0 > current.height ?? 0 else { return "the dump is not ahead of the running chain" }
-        return hasMined && environment?.timestamp ?? 0 < current.environment?.timestamp ?? 0
-            ? "the dump is older than the latest block" : nil
+    /// Transactions are served through the blocks that lead to the latest one.
+    func requireHeadOfHistory() throws(JSONMismatch) {
+        guard try !DumpList.transactions.items(in: document).isEmpty else { return }
+        guard try !DumpList.blocks.items(in: document).isEmpty else { throw .unserved("it has no blocks") }
+        guard height != nil else { throw .unserved("it does not name its latest block") }
     }
 
     private func mergedAccounts(over current: AnvilDump) throws(JSONMismatch) -> JSONValue {

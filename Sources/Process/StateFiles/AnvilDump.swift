@@ -14,6 +14,10 @@ package struct AnvilDump: Sendable {
     package static let bytesMax: Int = 256 << 20
     package static let fileBytesMax: Int = 2 << 30
 
+    /// What to do about a dump whose blocks cannot be loaded.
+    package static let accountsOnlyAdvice: String =
+        "To load only the accounts, remove the fields \"blocks\" and \"transactions\" from the dump"
+
     /// The hash of its text.
     package let id: Hash32
     let document: JSONValue
@@ -168,6 +172,12 @@ enum DumpList: String, CaseIterable {
             throw JSONMismatch(expected: "an array", found: field, at: rawValue)
         }
         return items
+    }
+}
+
+extension JSONMismatch {
+    static func unserved(_ reason: String) -> JSONMismatch {
+        JSONMismatch("the dump's transactions cannot be served: \(reason). \(AnvilDump.accountsOnlyAdvice)")
     }
 }
 

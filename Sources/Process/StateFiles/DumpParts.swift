@@ -10,7 +10,6 @@ package import NodeAPI
 package import Primitives
 package import RPCServer
 import Synchronization
-import ToolProfiles
 import Validation
 
 /// Writes a node's chain in anvil's format.
@@ -137,7 +136,7 @@ private struct DumpPartWriter {
     mutating func write(including required: [Address], isFirst: Bool) throws(RPCError) -> Bool {
         if isFirst { text = try opening() }
         let lists: [DumpList] = DumpList.allCases.filter {
-            $0 == .states ? withStates || outline[$0.rawValue]?.isNull == false : context.cheatCodes.tool.dumpsBlocks
+            $0 != .states || withStates || outline[$0.rawValue]?.isNull == false
         }
         guard cursor.list <= lists.count, cursor.height <= chain.headHeight else { throw Self.spoiled }
         while true {

@@ -30,7 +30,7 @@ struct DumpedBlock: Sendable {
         (block, isDerived) = (EthereumBlock(header: header, transactions: []).named(hash), true)
     }
 
-    /// - Parameter entries: Its items of `transactions`, in order. A transaction without one has no receipt, and is left out.
+    /// - Parameter entries: Its items of `transactions`, in order.
     init(_ item: JSONValue, hash: Hash32, entries: [JSONValue]) throws(JSONMismatch) {
         let (header, bodies): (EthereumHeader, [JSONValue]) = (
             try Self.header(of: item), item["transactions"]?.array ?? []

@@ -35,8 +35,6 @@ package struct DumpedChain: Sendable {
     private(set) var problems: [JSONMismatch] = []
     /// The items of `blocks`, or the block that stands in for them if the dump has none.
     private(set) var items: [JSONValue]
-    /// Whether the dump's blocks do not descend from the pinned block of the fork.
-    private(set) var isDetached: Bool = false
 
     package var head: (header: EthereumHeader, hash: Hash32)? { links.last.map { ($0.header, $0.hash) } }
 
@@ -52,7 +50,7 @@ package struct DumpedChain: Sendable {
         guard height <= Origin.numberMax else { throw JSONMismatch("its height is above \(Origin.numberMax)") }
         var all: [Link]
         (all, problems) = try Self.links(of: items)
-        // Like anvil, a running chain refuses blocks that lack the best one. A start still loads the accounts.
+        // Like anvil, a running chain refuses blocks that lack the best one. A start puts an empty block in its place.
         if items.isEmpty || ((current == nil || !problems.isEmpty) && !all.contains { $0.header.number == height }) {
             let previous: Link? =
                 current?.links.last { $0.header.number < height }
@@ -80,21 +78,28 @@ package struct DumpedChain: Sendable {
         // Its blocks were built on another parent. They stay in the file, and empty blocks lead to its height.
         let head: JSONValue = Self.checkpoint(
             dump.environment, at: height, parent: origin.derivedHash(at: height - 1), now: now)
-        (items, links, isDetached) = (items + [head], [try Link(head)], true)
+        (items, links) = (items + [head], [try Link(head)])
     }
 
     /// The parent of the oldest block from which the best block descends. Nil if the dump has no blocks or its own genesis.
     package static func base(of dump: AnvilDump) throws(JSONMismatch) -> Origin.Pin? {
-        guard let height = dump.height, height <= Origin.numberMax else { return nil }
+        guard let header = try lineage(of: dump).last?.header, header.number > 0 else { return nil }
+        return Origin.Pin(number: header.number - 1, hash: header.parentHash)
+    }
+
+    /// The best block and those of its ancestors to which the dump's hashes lead, in descending order.
+    static func lineage(of dump: AnvilDump) throws(JSONMismatch) -> [Link] {
+        guard let height = dump.height, height <= Origin.numberMax else { return [] }
         let all: [Link] = try links(of: DumpList.blocks.items(in: dump.document)).links
-        guard all.contains(where: { $0.header.number == height }) else { return nil }
-        var oldest: Link = try best(among: all, at: height, of: dump)
-        for link in all.sorted(by: { $0.header.number > $1.header.number })
-        where link.precedes(oldest.header) || link.hash == oldest.previous?.hash {
-            oldest = link
+        guard all.contains(where: { $0.header.number == height }) else { return [] }
+        var found: [Link] = [try best(among: all, at: height, of: dump)]
+        for link in all.sorted(by: { $0.header.number > $1.header.number }) {
+            guard let oldest = found.last, link.precedes(oldest.header) || link.hash == oldest.previous?.hash else {
+                continue
+            }
+            found.append(link)
         }
-        let header: EthereumHeader = oldest.header
-        return header.number == 0 ? nil : Origin.Pin(number: header.number - 1, hash: header.parentHash)
+        return found
     }
 
     /// The parent hashes tell how the version of anvil that wrote the file has encoded headers.

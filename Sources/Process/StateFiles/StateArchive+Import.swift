@@ -1,5 +1,5 @@
 import Blobs
-import Chain
+package import Chain
 import EthereumChain
 import JSON
 import NodeAPI
@@ -10,17 +10,16 @@ extension StateArchive {
     /// Fills a new archive. It decodes every block of the chain, so that damage is reported before a node starts.
     ///
     /// - Returns: Warnings about what is written back but cannot be served as it is.
-    package func store(_ dump: AnvilDump, _ chain: DumpedChain, onFork: Bool) throws -> [String] {
-        let entries: [JSONValue] = try DumpList.transactions.items(in: dump.document)
-        var warnings: [String] = try index(chain, entries) + index(blobsOf: chain)
-        if chain.isDetached {
-            warnings.append("its blocks do not descend from the pinned block, so empty blocks take their place")
-        }
+    /// - Throws: If a transaction of the dump's chain, or its receipt, would not be served.
+    package func store(_ dump: AnvilDump, _ chain: DumpedChain, above origin: Origin.Pin?) throws -> [String] {
+        try dump.requireHeadOfHistory()
+        var warnings: [String] = try index(chain, of: dump, above: origin) + index(blobsOf: chain)
         warnings += try index(states: DumpList.states.items(in: dump.document))
         for list in DumpList.allCases {
             let items: [JSONValue] = list == .blocks ? chain.items : try list.items(in: dump.document)
             try add(items.enumerated().map { (Key.item(UInt64($0), of: list), $1.dumpText) })
         }
+        let onFork: Bool = origin != nil
         var records: [SharedRecords.Record] = [(Key.outline, try Self.outline(of: dump, onFork: onFork).dumpText)]
         for account in onFork ? dump.accounts : [] {
             let leaf: AccountLeaf = .init(
@@ -68,7 +67,38 @@ extension StateArchive {
         ])
     }
 
-    private func index(_ chain: DumpedChain, _ entries: [JSONValue]) throws -> [String] {
+    /// Counts the entries that belong to replaced blocks. The node that wrote the dump did not serve those either.
+    ///
+    /// - Parameter entries: The items of `transactions` that are in none of the blocks to be served.
+    /// - Throws: If one belongs to the dump's own chain, unless the origin of the fork serves it.
+    private static func countReplaced(among entries: [JSONValue], of dump: AnvilDump, above origin: Origin.Pin?)
+        throws(JSONMismatch) -> Int
+    {
+        guard !entries.isEmpty else { return 0 }
+        let lineage: [DumpedChain.Link] = try DumpedChain.lineage(of: dump)
+        let own: Set<Hash32?> = Set(lineage.flatMap { [$0.hash, $0.header.parentHash] })
+        let listed: Set<Height?> = Set(
+            try DumpList.blocks.items(in: dump.document).map { $0["header"]?["number"]?.unsigned })
+        // The hashes tell nothing about the blocks below a missing one.
+        let lastUnlinked: Height = lineage.last.map { max($0.header.number, 1) - 1 } ?? dump.height ?? 0
+        let inherited: Height? = origin.flatMap { own.contains($0.hash) ? $0.number : nil }
+        var replaced: Int = 0
+        for entry in entries {
+            let height: Height = entry["block_number"]?.unsigned ?? 0
+            let isMissing: Bool = height <= lastUnlinked && !listed.contains(height)
+            guard isMissing || own.contains(entry.hash(named: "block_hash")) else {
+                replaced += 1
+                continue
+            }
+            if let inherited, height <= inherited { continue }
+            guard let origin, inherited == nil else { throw .unserved("its block \(height) is missing") }
+            throw .unserved("its block \(height) does not descend from block \(origin.number) of the fork's origin")
+        }
+        return replaced
+    }
+
+    private func index(_ chain: DumpedChain, of dump: AnvilDump, above origin: Origin.Pin?) throws -> [String] {
+        let entries: [JSONValue] = try DumpList.transactions.items(in: dump.document)
         let byBlock: [Hash32?: [Int]] = Dictionary(grouping: entries.indices) { entries[$0].hash(named: "block_hash") }
         let byHash: [Hash32?: [Int]] = Dictionary(grouping: entries.indices) {
             entries[$0]["info"]?.hash(named: "transaction_hash")
@@ -78,8 +108,7 @@ extension StateArchive {
             entries[index]["info"]?["transaction_index"]?.unsigned ?? UInt64(index)
         }
         var (records, numbers): ([SharedRecords.Record], [String: [UInt64]]) = ([], [Key.heights: []])
-        var (served, foreign, bare, unread): (Int, Int, Int, Int) = (0, 0, 0, 0)
-        var problems: [JSONMismatch] = chain.problems
+        var (served, foreign): (Set<Int>, Int) = ([], 0)
         for link in chain.links {
             let (height, bodies): (Height, Int) = (link.header.number, link.item["transactions"]?.array?.count ?? 0)
             // A newer anvil may have hashed the block again, after an older one wrote its receipts.
@@ -92,15 +121,15 @@ extension StateArchive {
             let indices: [Int] =
                 bodies == 0 || (named.count != bodies && matched.count == bodies)
                 ? matched : named.sorted { position($0) < position($1) }
-            var own: [JSONValue] = indices.map {
+            let own: [JSONValue] = indices.map {
                 entries[$0].setting(["info": entries[$0]["info"]?.removing(fields: ["traces", "out"]) ?? .null])
+            }
+            guard own.count >= bodies else {
+                throw JSONMismatch.unserved("a transaction of block \(height) has no receipt")
             }
             let block: DumpedBlock
             do { block = try .init(link.item, hash: link.hash, entries: own) } catch {
-                // The gas and the log indexes of a receipt depend on the others in its block.
-                problems.append(error)
-                (unread, own) = (unread + own.count, [])
-                block = try .init(link.item, hash: link.hash, entries: own)
+                throw JSONMismatch.unserved("block \(height): \(error)")
             }
             let record: JSONValue = ["hash": .string(link.hash.hex), "block": link.item, "entries": .array(own)]
             records.append((Key.block(height), record.dumpText))
@@ -117,16 +146,21 @@ extension StateArchive {
                     numbers[Key.transaction(hash)] = [height, UInt64(place), UInt64(indices[place])]
                 }
             }
-            (served, foreign, bare) = (served + own.count, foreign + block.foreignCount, bare + bodies - own.count)
+            served.formUnion(indices)
+            foreign += block.foreignCount
         }
-        try add(records + numbers.map { ($0.key, Self.encoded($0.value)) })
+        let others: [JSONValue] = entries.indices.filter { !served.contains($0) }.map { entries[$0] }
+        if !others.isEmpty, let problem = chain.problems.first { throw JSONMismatch.unserved(problem.description) }
         let notes: [(count: Int, text: String)] = [
-            (entries.count - served - unread, "in blocks that are not part of this chain, and will not be served"),
-            (bare - unread, "without a receipt, and will not be served"),
+            (
+                try Self.countReplaced(among: others, of: dump, above: origin),
+                "in replaced blocks, and will not be served"
+            ),
             (foreign, "not in one of Ethereum's formats, and will be shown as legacy"),
         ]
-        let damage: [String] = problems.prefix(1).map {
-            "\(problems.count.counted("block", "blocks")) cannot be read, and will be shown as empty: \($0)"
+        try add(records + numbers.map { ($0.key, Self.encoded($0.value)) })
+        let damage: [String] = chain.problems.prefix(1).map {
+            "\(chain.problems.count.counted("block", "blocks")) cannot be read, and will be shown as empty: \($0)"
         }
         return damage
             + notes.filter { $0.count > 0 }.map {

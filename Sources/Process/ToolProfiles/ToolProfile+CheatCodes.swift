@@ -33,14 +33,11 @@ extension ToolProfile {
     /// Whether any object of options makes a reset fork, whatever its fields. Hardhat needs `forking`.
     package var forksOnAnyResetOptions: Bool { tool == .anvil }
 
-    /// Whether a loaded dump replaces the chain even if that loses height, time or transactions.
+    /// Whether a dump without blocks also moves the head back to the height and time that it names.
     package var rewindsOnLoad: Bool { tool == .anvil }
 
     /// Whether the clock continues from the latest block after a dump of accounts only is loaded.
     package var restartsClockOnLoad: Bool { tool == .anvil }
-
-    /// Whether state dumps have blocks and transactions, and loading one replaces the chain's.
-    package var dumpsBlocks: Bool { isDevelopmentNode }
 
     /// Whether a reset may give a chain without fees a base fee, and may lower the gas limit.
     package var resetsGasTerms: Bool { tool == .anvil }

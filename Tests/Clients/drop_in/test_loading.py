@@ -4,7 +4,7 @@ import shutil
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
-from drop_in.state_files import BLOCK_HASH, PROBE, WithFile, block, encoded, send
+from drop_in.state_files import BLOCK_HASH, PROBE, WithFile, block, dump, encoded, send
 from support.blob_transactions import Sidecar
 from support.bytecode import STORE, store
 from support.client import DEADLINE, Client, word
@@ -41,6 +41,7 @@ class Listeners(WithFile):
         receipt, packed = store(rpc, 1, 2), rpc("anvil_dumpState")
         expect((1, False), (2, False))
         rpc("evm_revert", snapshot)
+        snapshot = rpc("evm_snapshot")
         expect((2, True))
         blocks, sent = rpc("eth_newBlockFilter"), [receipt["transactionHash"]]
         for value in (3, 4):
@@ -51,6 +52,7 @@ class Listeners(WithFile):
             sent.append(store(rpc, 1, value)["transactionHash"])
             expect((value, False))
             rpc("evm_revert", snapshot)
+            snapshot = rpc("evm_snapshot")
             expect((2, True), (value, True))
         self.assertEqual(rpc("eth_getFilterChanges", pending), sent)
         rpc("anvil_mine", 10_000_000)
@@ -95,6 +97,7 @@ class Listeners(WithFile):
             store(rpc, 1, value)
             expect((value, False))
             self.assertIs(rpc("evm_revert", snapshot), True)
+            snapshot = rpc("evm_snapshot")
             expect((1, True), (value, True))
         self.assertEqual(notes(network), "")
 
@@ -134,20 +137,36 @@ class Notes(WithFile):
         rpc("anvil_mine", 2, 1_000)
         rpc("anvil_loadState", packed)
         self.assertEqual((rpc("eth_getTransactionReceipt", receipt["transactionHash"]), rpc.head("number"), notes(network)), (receipt, 1, ""))
-        rpc("evm_mine")
-        rpc("anvil_loadState", packed)
-        self.assertRegex(notes(network), "Note: .*not ahead of the running chain.*--exact")
         rpc("anvil_reset")
-        self.assertEqual(notes(network), "")
         rpc("evm_setAutomine", False)
         outdated = rpc.pay()
         rpc("anvil_loadState", packed)
         self.assertRegex(notes(network), f"dropped the pending transaction {outdated}.*nonce")
-        run("reset", "--dir", network)
-        network, nodes = self.up(*ONE_VALIDATOR)
+        rpc("anvil_reset")
         self.assertEqual(notes(network), "")
-        nodes["cn1"]("anvil_loadState", packed)
-        self.assertIn("not like anvil", notes(network))
+
+
+class WithoutATool(WithFile):
+    def test_a_dump_has_the_blocks_and_a_load_serves_them(self):
+        rpc = self.up(*ONE_VALIDATOR, "--block-time", "200ms")[1]["cn1"]
+        snapshot, receipt, packed = rpc("evm_snapshot"), send(rpc, to=STRANGER, value="0x5"), rpc("anvil_dumpState")
+        rpc("evm_revert", snapshot)
+        self.assertIsNone(rpc("eth_getTransactionReceipt", receipt["transactionHash"]))
+        self.assertIs(rpc("anvil_loadState", packed), True)
+        self.assertEqual(rpc("eth_getTransactionReceipt", receipt["transactionHash"]), receipt)
+        send(rpc, to=STRANGER, value="0x1")
+        self.assertEqual(rpc("eth_getBalance", STRANGER), "0x6")
+
+    def test_a_chain_that_cannot_be_replaced_takes_only_a_dump_without_blocks(self):
+        rpc = self.up(*ONE_VALIDATOR, "--economy", "--block-time", "200ms")[1]["cn1"]
+        sent, state = send(rpc, to=STRANGER, value="0x5")["transactionHash"], dump(rpc)
+        self.assertIn(sent, [entry["info"]["transaction_hash"] for entry in state["transactions"]])
+        send(rpc, to=STRANGER, value="0x1")
+        self.assertRegex(rpc.answer("anvil_loadState", encoded(state))["error"]["message"], "nothing was loaded.*economy")
+        self.assertEqual(rpc("eth_getBalance", STRANGER), "0x6")
+        del state["blocks"], state["transactions"]
+        self.assertIs(rpc("anvil_loadState", encoded(state)), True)
+        self.assertEqual(rpc("eth_getBalance", STRANGER), "0x5")
 
 
 class AbsentNodes(WithFile):

@@ -10,7 +10,7 @@ from contextlib import suppress
 from http.client import HTTPException
 
 from drop_in.state_files import WithFile, block, dump, encoded, history, send
-from support.anvil import expect_no_remains
+from support.anvil import ONE_NODE, expect_no_remains
 from support.bytecode import store
 from support.client import DEADLINE, Client, wait_until
 from support.constants import DEV0, DEV1, STRANGER
@@ -81,7 +81,7 @@ class Saving(WithFile):
             self.assertIn(side.name, warnings[number])
             self.assertEqual(json.loads(side.read_bytes()), saved[number - 1])
 
-    def test_the_console_says_once_that_blocks_were_not_loaded(self):
+    def test_the_console_says_once_that_a_load_has_replaced_a_transaction(self):
         rpc = self.launch()
         send(rpc, to=DEV1)
         packed = rpc("anvil_dumpState")
@@ -91,10 +91,10 @@ class Saving(WithFile):
             self.assertIs(rpc("anvil_loadState", packed), True)
         rpc("anvil_reset")
         self.stop()
-        self.assertEqual(self.process.stderr.read().count("the dump lacks a transaction"), 1)
+        self.assertEqual(self.process.stderr.read().count("1 transaction is in replaced blocks"), 1)
 
     def test_blocks_before_paris_stay_the_same(self):
-        for options in (["berlin"], ["berlin"], ["london"]):
+        for options in (["berlin"], ["london"]):
             with self.subTest(options):
                 self.file.unlink(missing_ok=True)
                 rpc = self.start("--hardfork", *options)
@@ -163,15 +163,24 @@ class AdvancedOrigin(WithFile, WithOrigin):
             self.assertEqual(history(rpc, heights), expected)
             self.expect_continuation(rpc, head)
 
-    def test_blocks_of_another_parent_are_kept_but_not_served(self):
+    def test_transactions_on_another_parent_are_refused(self):
         rpc = self.start("--fork-url", f"{self.proxy.url}@4")
-        sent = [send(rpc, to=STRANGER, value="0x1")["transactionHash"] for _ in range(4)]
+        for _ in range(4):
+            send(rpc, to=STRANGER, value="0x1")
+        state = self.stop()
+        done = run("anvil", *ONE_NODE, "--state", self.file, "--fork-url", f"{self.proxy.url}@5", check=False)
+        self.assertEqual((done.returncode, json.loads(self.file.read_bytes())), (1, state))
+        self.assertIn("does not descend from block 5 of the fork's origin", done.stderr)
+
+    def test_empty_blocks_of_another_parent_are_kept_but_not_served(self):
+        rpc = self.start("--fork-url", f"{self.proxy.url}@4")
+        rpc("anvil_setBalance", STRANGER, 4)
+        rpc("anvil_mine", 4)
         state = self.stop()
         for _ in range(2):
             rpc = self.start("--fork-url", f"{self.proxy.url}@5")
             blocks = [block(rpc, height) for height in range(4, 9)]
             self.assertEqual([one["parentHash"] for one in blocks[1:]], [one["hash"] for one in blocks[:-1]])
-            self.assertEqual((rpc("eth_getBalance", STRANGER), rpc("eth_getTransactionReceipt", sent[2])), ("0x4", None))
+            self.assertEqual(rpc("eth_getBalance", STRANGER), "0x4")
             self.expect_continuation(rpc, block(rpc))
-            saved = self.stop()
-            self.assertEqual((saved["blocks"][:4], saved["transactions"]), (state["blocks"], state["transactions"]))
+            self.assertEqual(self.stop()["blocks"][:4], state["blocks"])

@@ -25,7 +25,7 @@ class Restarts(WithFile):
         rpc("anvil_setBalance", STRANGER, 10**18)
         rpc("anvil_impersonateAccount", STRANGER)
         store(rpc, 1, 5, sender=STRANGER)
-        send(rpc, to=CALLER, data=word(2) + word(6)[2:], gasPrice="0x1", gas="0x30000")
+        send(rpc, to=CALLER, data=word(2) + word(6)[2:], gasPrice=hex(GWEI), gas="0x30000")
         send(rpc, data="0x5f5ffd", gas="0x30000")
         send(rpc, data="0x33ff")
         klaytn = send(rpc, "klay_sendTransaction", **{"typeInt": 32, "from": DEV1, "key": "0x03c0"})["transactionHash"]
@@ -129,11 +129,11 @@ class Restarts(WithFile):
             self.assertIn(cause, done.stderr)
 
     def test_the_highest_gas_used_has_a_fee_history(self):
-        price = send(self.start(), to=DEV1)["effectiveGasPrice"]
+        send(self.start(), to=DEV1)
         state = self.stop()
         state["blocks"][1]["header"]["gasUsed"] = hex(2**64 - 1)
         self.file.write_text(json.dumps(state))
-        self.assertEqual(self.start()("eth_feeHistory", "0x1", "0x1", [100])["reward"], [[price]])
+        self.assertEqual(self.start()("eth_feeHistory", "0x1", "0x1", [100])["reward"], [[hex(GWEI)]])
 
     def test_a_file_without_blocks_gets_a_lasting_head(self):
         blob = {"excess_blob_gas": 10**8, "blob_gasprice": 2**75}
@@ -198,22 +198,16 @@ class Loading(WithFile):
         self.assertEqual(block(other)["baseFeePerGas"], fee)
         self.expect_block_hash(other, 1)
 
-    def test_by_default_a_dump_takes_neither_height_nor_transactions_away(self):
+    def test_a_dump_replaces_the_transactions_of_the_running_chain(self):
         rpc = self.start()
         snapshot, first = rpc("evm_snapshot"), send(rpc, to=STRANGER, value="0x1")
         rpc("anvil_mine", 2)
         packed = rpc("anvil_dumpState")
         rpc("evm_revert", snapshot)
+        own, watcher = send(rpc, to=STRANGER, value="0x5"), rpc("eth_newBlockFilter")
         rpc("anvil_loadState", packed)
-        self.assertEqual(rpc("eth_getTransactionReceipt", first["transactionHash"]), first)
-        for height in (4, 3):
-            own = send(rpc, to=STRANGER, value="0x5")
-            rpc("anvil_loadState", packed)
-            found = rpc.head("number"), rpc("eth_getBalance", STRANGER), rpc("eth_getTransactionReceipt", own["transactionHash"])
-            self.assertEqual(found, (height, "0x1", own))
-            self.assertIs(rpc("evm_revert", snapshot), True)
-        watcher = rpc("eth_newBlockFilter")
-        rpc("anvil_loadState", packed)
+        receipts = [rpc("eth_getTransactionReceipt", one["transactionHash"]) for one in (first, own)]
+        self.assertEqual((rpc.head("number"), rpc("eth_getBalance", STRANGER), receipts), (3, "0x1", [first, None]))
         self.assertEqual(len(rpc("eth_getFilterChanges", watcher)), 3)
 
     def test_replaced_blocks_are_saved_but_stay_off_the_chain(self):
@@ -240,6 +234,7 @@ class Loading(WithFile):
         snapshot, receipt, packed = rpc("evm_snapshot"), store(rpc, 1, 5), rpc("anvil_dumpState")
         for _ in range(2):
             self.assertIs(rpc("evm_revert", snapshot), True)
+            snapshot = rpc("evm_snapshot")
             self.assertEqual({(node.head("number"), slot_of(node, 1), node("eth_getCode", CONTRACT)) for node in nodes.values()}, {(0, 0, STORE)})
             rpc("evm_setAutomine", False)
             pending = rpc.pay(DEV1)
@@ -283,6 +278,9 @@ class Forks(WithFile, WithOrigin):
         rpc("anvil_setCode", CONTRACT, "0x435f55")
         send(rpc, **{"from": DEV1, "to": STRANGER, "value": "0x7"})
         state = self.stop()
+        refused = run("anvil", *ONE_NODE, "--state", self.file, "--fork-url", f"{self.proxy.url}@4", check=False)
+        self.assertIn("its block 4 does not descend from block 4 of the fork's origin", refused.stderr)
+        del state["blocks"], state["transactions"]
         for height in (4, 5):
             self.file.write_text(json.dumps(state))
             rpc, pinned = self.start("--fork-url", f"{self.proxy.url}@{height}"), block(self.origin, height)
@@ -295,4 +293,4 @@ class Forks(WithFile, WithOrigin):
                 rpc("evm_setNextBlockTimestamp", rpc.head("timestamp") + YEAR)
                 rpc("anvil_loadState", encoded({"block": None, "accounts": {}, "best_block_number": None}))
             self.expect_continuation(rpc, pinned)
-            self.assertEqual(self.stop()["transactions"].count(state["transactions"][0]), 1)
+            self.stop()

@@ -1,12 +1,12 @@
-"""Tests that the irregularities of anvil's state files neither prevent a start nor lose history."""
+"""Tests that the irregularities of anvil's state files lose no history: a file is served whole, or refused."""
 
 import json
 import subprocess
 
-from drop_in.state_files import BLOCK_HASH, PROBE, WithFile, block, send
-from support.anvil import ONE_NODE
+from drop_in.state_files import BLOCK_HASH, PROBE, WithFile, block, encoded, send
+from support.anvil import ONE_NODE, start_anvil
 from support.client import Client, word
-from support.program import program_path
+from support.program import program_path, run
 
 
 def logs(rpc):
@@ -56,11 +56,30 @@ class Shapes(WithFile):
     def test_wide_gas_limits_and_skipped_indexes_are_read(self):
         bodies = self.blocks[2]["transactions"]
         self.blocks[2]["header"]["gasLimit"] = bodies[0]["transaction"]["gas"] = hex(10**20)
-        bodies.append({"transaction": bodies[0]["transaction"] | {"hash": word(9)}})
         self.entries[1]["info"]["transaction_index"] = 2
         self.state["historical_states"] = {}
-        self.assertIn("1 transaction is without a receipt", self.expect_logs(self.logs))
+        self.expect_logs(self.logs)
 
-    def test_unreadable_blocks_are_reported_and_kept(self):
-        del self.blocks[3]["header"]["miner"], self.entries[0]["receipt"]["status"]
-        self.assertRegex(self.expect_logs(self.logs[1:2]), r"2 blocks cannot be read.*blocks\[3\].header.miner")
+    def test_an_unreadable_empty_block_is_reported_and_kept(self):
+        del self.blocks[0]["header"]["miner"]
+        self.assertRegex(self.expect_logs(self.logs), r"1 block cannot be read.*blocks\[0\].header.miner")
+
+    def test_a_transaction_that_cannot_be_served_fails_the_load(self):
+        blocks, entries = self.blocks, self.entries
+        unreadable = blocks[3] | {"header": blocks[3]["header"] | {"miner": None}}
+        _, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE)
+        head = block(rpc)
+        for change, cause in [
+            ({"blocks": []}, "it has no blocks"), ({"blocks": [blocks[0], blocks[1], blocks[3]]}, "its block 2 is missing"),
+            ({"blocks": blocks[3:], "transactions": [entries[0], entries[2]]}, "its block 1 is missing"),
+            ({"blocks": [*blocks[:3], unreadable]}, "header.miner"), ({"transactions": entries[1:]}, "block 1 has no receipt"),
+            ({"transactions": [entries[0] | {"receipt": {}}, *entries[1:]]}, "block 1: transaction"),
+        ]:
+            with self.subTest(cause):
+                text = json.dumps(self.state | change)
+                self.file.write_text(text)
+                done = run("anvil", *ONE_NODE, "--state", self.file, check=False)
+                self.assertEqual((done.returncode, self.file.read_text()), (1, text))
+                self.assertIn(cause, done.stderr)
+                self.assertIn(cause, rpc.answer("anvil_loadState", encoded(self.state | change))["error"]["message"])
+                self.assertEqual((block(rpc), rpc("eth_getCode", PROBE)), (head, "0x"))

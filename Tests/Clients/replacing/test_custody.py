@@ -13,9 +13,12 @@ from support.network import Network
 CHILD = ("--validators", 1, "--rangers", 1, "--block-time", "100ms", "--base-port", 0)
 
 
-def only(dump, *addresses):
-    state = json.loads(gzip.decompress(bytes.fromhex(dump[2:])))
-    state["accounts"] = {address: state["accounts"][address] for address in (one.lower() for one in addresses)}
+def dump_accounts(rpc, *addresses):
+    """A dump without blocks, which would replace the chain. It has all accounts unless some are named."""
+    state = json.loads(gzip.decompress(bytes.fromhex(rpc("anvil_dumpState")[2:])))
+    del state["blocks"], state["transactions"]
+    if addresses:
+        state["accounts"] = {address: state["accounts"][address] for address in (one.lower() for one in addresses)}
     return "0x" + json.dumps(state).encode().hex()
 
 
@@ -37,7 +40,7 @@ class Custody(unittest.TestCase):
     def expect_other_contracts_to_load(self):
         """Also with the contracts of the custody in the dump, as long as they have not changed."""
         self.network.wait()
-        dump = self.rpc("anvil_dumpState")
+        dump = dump_accounts(self.rpc)
         store(self.rpc, 1, 8, sender=DEV1)
         self.assertEqual((self.rpc("anvil_loadState", dump), slot_of(self.rpc, 1)), (True, 7))
 
@@ -45,7 +48,7 @@ class Custody(unittest.TestCase):
         network = self.start()
         for line in ("up --challenge-period 8", "deposit alice 15 --coins 3", "pay alice bob 15"):
             network.run("plasma", *line.split())
-        dump = self.rpc("anvil_dumpState")
+        dump = dump_accounts(self.rpc)
         network.run("plasma", "exit", "bob", "--all")
         self.expect_refused(dump)
         self.expect_other_contracts_to_load()
@@ -54,7 +57,7 @@ class Custody(unittest.TestCase):
         network = self.start(like="anvil")
         network.run("channel", "up")
         network.run("channel", "pay", "alice", "bob", 1)
-        dump = self.rpc("anvil_dumpState")
+        dump = dump_accounts(self.rpc)
         network.run("channel", "close", "bob", "hub2")
         self.expect_refused(dump)
         self.expect_other_contracts_to_load()
@@ -62,13 +65,13 @@ class Custody(unittest.TestCase):
     def test_bridged_tokens_on_both_chains(self):
         network = self.start()
         token = deploy_token(network.nodes["cn1"])
-        before_the_bridge = only(self.rpc("anvil_dumpState"), token.address)
+        before_the_bridge = dump_accounts(self.rpc, token.address)
         (network.directory / "child.json").write_text('{"development": true}')
         network.run("up", "--child", "shop", "--manifest", "child.json", *CHILD)
         network.run("bridge", "deploy")
         network.run("bridge", "send", token.address, 100, "--to", "child")
         child = Client(json.loads((network.folder / "children/shop/network.json").read_text())["nodes"][0]["rpcUrl"])
-        on_the_child = child("anvil_dumpState")
+        on_the_child = dump_accounts(child)
         self.expect_refused(before_the_bridge)
         network.run("bridge", "send", token.address, 40, "--to", "parent")
         self.expect_refused(on_the_child, child)
@@ -78,7 +81,7 @@ class Custody(unittest.TestCase):
     def test_a_deposit_of_klay_until_its_chain_is_closed(self):
         network = self.start()
         network.run("up", "--child", "shop", *CHILD)
-        dump = self.rpc("anvil_dumpState")
+        dump = dump_accounts(self.rpc)
         node = network.nodes["cn1"]
         [mailbox] = [node.eth.contract(one["address"], abi=one["abi"]) for one in self.rpc("council_contracts") if one["name"] == "Mailbox"]
         deposit = mailbox.functions.send(node.eth.chain_id + 1, node.eth.accounts[1], 0, b"")
@@ -90,7 +93,7 @@ class Custody(unittest.TestCase):
     def test_a_longer_dump_of_another_chain(self):
         network = self.start(like="anvil")
         self.rpc("anvil_mine", hex(1000))
-        dump = self.rpc("anvil_dumpState")
+        dump = dump_accounts(self.rpc)
         self.rpc("anvil_reset")
         network.run("channel", "up")
         self.expect_refused(dump)
@@ -100,5 +103,6 @@ class Custody(unittest.TestCase):
         self.addCleanup(network.exit_code, "reset", "--force", "--dir", "apart")
         network.run("up", "--dir", "apart", "--parent", network.url, *CHILD)
         genesis = (network.folder / "genesis.json").read_bytes()
+        self.expect_refused(self.rpc("anvil_dumpState"))
         self.expect_other_contracts_to_load()
         self.assertEqual((network.folder / "genesis.json").read_bytes(), genesis)

@@ -16,7 +16,7 @@ extension TestnetManifest {
         )
         let chain: DumpedChain = try .init(dump, above: origin, now: now)
         let archive: StateArchive = try .init(at: folder.archivePath, id: dump.id, network: folder.path)
-        let warnings: [String] = try archive.store(dump, chain, onFork: origin != nil)
+        let warnings: [String] = try archive.store(dump, chain, above: origin)
         if var head = chain.head {
             head.header.timestamp = max(head.header.timestamp, dump.environment?.timestamp ?? 0)
             // A chain without fees may have had a base fee in its last block only.

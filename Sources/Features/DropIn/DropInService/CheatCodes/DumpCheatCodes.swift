@@ -18,7 +18,7 @@ func stateDumpCheatCodes(_ context: any ChainQueries, _ timeline: ChainTimeline)
     return CheatCodeMethod.anvil_dumpState.withAliases.map { method in
         RPCMethod(
             method,
-            "Returns the accounts in anvil's format, with the blocks on a network like a tool, and optionally earlier states.",
+            "Returns the accounts, blocks and transactions in anvil's format, and optionally earlier states.",
             [.optional("withHistory", .flag)], result: "bytes",
             .asking { arguments, writer throws(RPCError) in
                 let text: Bytes = try dumper.whole(withStates: arguments.flag(0) ?? false, bytesMax: AnvilDump.bytesMax)
@@ -28,7 +28,7 @@ func stateDumpCheatCodes(_ context: any ChainQueries, _ timeline: ChainTimeline)
     }
         + context.cheatCode(
             CheatCodeMethod.anvil_loadState.withAliases,
-            "Sets the accounts of a dump, and continues from its height and time, or on a network like a tool from its blocks.",
+            "Sets the accounts of a dump, and continues from its blocks if it has any.",
             [.required("dump", .data)], trueFor: CheatCodeMethod.anvil_loadState.withAliases.map(\.name)
         ) { arguments throws(RPCError) in try await timeline.load(arguments.read(0, AnvilDump.init(argument:))) }
         + [

@@ -15,8 +15,8 @@ import StateFiles
 import ToolProfiles
 import Validation
 
-/// `anvil_loadState` for a dump with a latest block. Validators cannot seal blocks that another chain has hashed, so the
-/// network starts again from its own dump with the loaded one laid over it.
+/// `anvil_loadState`. Validators cannot seal blocks that another chain has hashed, so for a dump with blocks the network
+/// starts again from its own dump with the loaded one laid over it.
 struct StateLoading: Sendable {
     let replacer: ChainReplacer
     let context: DevelopmentChain
@@ -30,21 +30,26 @@ struct StateLoading: Sendable {
 
     /// Why no load can replace this chain. Nil if one may.
     var lastingObstacle: String? {
-        guard context.cheatCodes.tool.dumpsBlocks else { return "the network is not like anvil or Hardhat" }
+        guard node.chain.rules.shards == nil else { return "the network has shards" }
         guard node.network?.hasOwnProcesses == true else { return "the network was not started by `up` or `anvil`" }
-        return node.chain.rules.allowsEmptyRuns ? nil : "the rules of this chain need every block to be sealed"
+        return node.chain.rules.allowsEmptyRuns
+            ? nil : "every block of this chain must be sealed, as with an economy or a parent chain"
     }
 
     func load(_ dump: AnvilDump) async throws {
-        guard let obstacle = try await replaceChain(with: dump) else { return }
-        try await requireNoProvenFault()
-        let height: Height = context.chain.headHeight
-        try await context.setAccounts(of: dump, except: try await requireIntactCustody(after: dump))
-        if lacksBlocks(of: dump) {
-            replacer.note(["anvil_loadState has set the accounts, but not the blocks, receipts and logs: \(obstacle)"])
-        } else if dump.environment != nil, lastingObstacle == nil, dump.height ?? height < height {
-            replacer.note(["anvil_loadState has set the accounts, but kept the later blocks and logs: \(obstacle)"])
+        let hasHistory: Bool = try dump.hasHistory()
+        if hasHistory || (context.cheatCodes.tool.rewindsOnLoad && dump.environment != nil && dump.height != nil) {
+            let obstacle: String? = if let lastingObstacle { lastingObstacle } else { await replacer.obstacle() }
+            guard let obstacle else { return try await replaceChain(with: dump) }
+            if hasHistory {
+                throw RPCError.server(
+                    "nothing was loaded, because the dump's blocks would replace the chain: \(obstacle). To return to an "
+                        + "earlier state, use evm_revert or `firetower snapshot restore`. \(AnvilDump.accountsOnlyAdvice)"
+                )
+            }
         }
+        try await requireNoProvenFault()
+        try await context.setAccounts(of: dump, except: try await requireIntactCustody(after: dump))
     }
 
     /// - Returns: The contracts that must be left as they are.
@@ -74,34 +79,15 @@ struct StateLoading: Sendable {
         try await requireNoProvenFault()
     }
 
-    private func lacksBlocks(of dump: AnvilDump) -> Bool {
-        do {
-            guard try dump.hasBlocks(), dump.height != 0 else { return false }
-            guard let head = try DumpedChain(dump, above: node.chain.genesis.origin?.pin, now: 0).head else {
-                return true
-            }
-            return try context.chain.height(ofBlock: head.hash) == nil
-        } catch {
-            // The accounts are valid, and blocks that cannot be read are missing like any others.
-            return true
+    private func replaceChain(with dump: AnvilDump) async throws {
+        guard dump.height != nil else {
+            throw RPCError.server("the dump does not name its latest block. \(AnvilDump.accountsOnlyAdvice)")
         }
-    }
-
-    /// - Returns: Why the running chain must stay. Nil if it was replaced.
-    private func replaceChain(with dump: AnvilDump) async throws -> String? {
-        if let lastingObstacle { return lastingObstacle }
-        guard dump.environment != nil, dump.height != nil else { return "the dump does not name its latest block" }
-        if let obstacle = await replacer.obstacle() { return obstacle }
         let (genesis, pending): (Genesis, PendingWork?) = (node.chain.genesis, try await pendingWork())
         RequestTimer.suspend()
         defer { RequestTimer.resume() }
         node.log.notice("loading a state of \(dump.accounts.count.counted("account"))")
         let current: AnvilDump = try .init(dumper.whole(bytesMax: AnvilDump.fileBytesMax))
-        if !context.cheatCodes.tool.rewindsOnLoad,
-            let conflict = try dump.conflict(with: current, above: genesis.origin?.pin)
-        {
-            return "\(conflict) (call anvil_reset first)"
-        }
         let fork: ForkSettings? = try forks?.currentOrigin()
         var changes: [Override.Change] = dump.coinbase(besides: genesis.council).map { [.coinbase($0)] } ?? []
         if let seconds = await context.cheatCodes.overrides?.clock().timestampInterval {
@@ -112,7 +98,6 @@ struct StateLoading: Sendable {
             with: .genesis(fork: fork, state: dump.merged(over: current, above: genesis.origin?.pin)), then: changes
         ) { if let pending { try await requireNoWork(besides: pending) } }
         try await submitAgain(kept)
-        return nil
     }
 
     /// Of all nodes. A cheat code is confirmed only when every quorum has it, so no absent node has one to add.
