@@ -174,7 +174,7 @@ final class EventFeed: NotificationSource {
         _ block: (inout JSONWriter) throws(RPCError) -> Void
     ) throws(RPCError) {
         func isKlaytn(_ listener: Subscription<Topic>) -> Bool {
-            context.profile.hasKlaytnTransactions && ["klay_", "kaia_"].contains(where: listener.method.hasPrefix)
+            ["klay_", "kaia_"].contains(where: listener.method.hasPrefix)
         }
         try piece.add(listeners.filter { !isKlaytn($0) }, block)
         try piece.add(listeners.filter(isKlaytn)) { writer throws(RPCError) in

@@ -59,7 +59,7 @@ class BlobRules(unittest.TestCase):
             self.start(blobSchedule=STEEP | {"max": 22})
 
     def test_the_fee_follows_derived_blocks_reverts_and_state_files(self):
-        network, rpc, ranger = self.start(like="anvil", blobSchedule=STEEP)
+        network, rpc, ranger = self.start(like="anvil", baseFeePerGas="0", blobSchedule=STEEP)
         rpc("anvil_setCode", CONTRACT, PROBE)
         first, second = send(rpc, 6), send(rpc, 3)
         self.assertEqual([int(one["logs"][0]["data"], 16) for one in (first, second)], [1, 148])
@@ -92,11 +92,11 @@ class BlobRules(unittest.TestCase):
         before, after = (rpc("klay_getTotalSupply", hex(int(height, 16) - back)) for back in (1, 0))
         rewards, burned = rpc("klay_getRewards", height), fees - fees // 2 + blob_fee
         self.assertEqual([int(after[name], 16) - int(before[name], 16) for name in ("totalBurnt", "burntFee")], [burned] * 2)
-        self.assertEqual([int(rewards[name], 16) for name in ("totalFee", "burntFee")], [fees + blob_fee, burned])
+        self.assertEqual([rewards[name] for name in ("totalFee", "burntFee")], [fees + blob_fee, burned])
         self.assert_agreed(network)
 
     def test_a_fork_continues_the_fee_and_replays_blob_transactions(self):
-        source, origin = self.start(like="anvil", rangers=0, blobSchedule=STEEP)
+        source, origin = self.start(like="anvil", baseFeePerGas="0", rangers=0, blobSchedule=STEEP)
         origin("anvil_setCode", CONTRACT, PROBE)
         send(origin, 6)
         receipt = send(origin, 3)

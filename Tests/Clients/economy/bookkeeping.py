@@ -182,7 +182,7 @@ def compare_council(chain):
     chain.refuse("votes for no member", chain.council.voteToRemove(nodes[0], True), chain.investor)
     info = same(chain.nodes, "klay_getStakingInfo", lambda node: node.ask("klay_getStakingInfo", hex(height)))
     stakes = [
-        chain.staking.staking(node, owner).call(block_identifier=height) // KLAY for node, owner in zip(nodes, owners)]
+        chain.staking.staking(node, owner).call(block_identifier=info["blockNum"]) // KLAY for node, owner in zip(nodes, owners)]
     told = zip(info["councilNodeAddrs"], info["councilRewardAddrs"], info["councilStakingAmounts"])
     equal(
         "klay_getStakingInfo", sorted(told), sorted(zip(map(str.lower, nodes), map(str.lower, owners), stakes)))
@@ -421,10 +421,10 @@ class Books:
     def reward(self, height):
         """Half of the fees is burnt; the rest and what is new are divided by the ratio of the chain."""
         chain, told = self.chain, self.told[height]
-        amounts = {name: int(told[name], 16) for name in ("minted", "totalFee", "burntFee", "proposer", "kif", "kef")}
+        amounts = {name: told[name] for name in ("minted", "totalFee", "burntFee", "proposer", "kif", "kef")}
         paid = sum(map(self.cost, self.receipts[height]))
         equal(f"the fees of block {height}", amounts["totalFee"], paid)
-        shares = {account: int(amount, 16) for account, amount in told["rewards"].items()}
+        shares = told["rewards"]
         equal(f"what block {height} has given", sum(shares.values()), amounts["minted"] + paid - amounts["burntFee"])
         if paid:
             proposer = to_checksum_address(self.blocks[height]["miner"])
@@ -505,21 +505,21 @@ class Books:
         supplies = chain.many("klay_getTotalSupply", [(hex(height),) for height in range(first - 1, last + 1)])
         supplies = [[int(each[name], 16) for name in ("totalSupply", "totalMinted", "totalBurnt")] for each in supplies]
         for height, before, after in zip(self.heights, supplies, supplies[1:]):
-            equal(f"the supply after block {height}", after[0], genesis + after[1] - after[2])
+            equal(f"the supply after block {height}", after[0], after[1] - after[2])
             grown = (after[1] - before[1], after[2] - before[2])
             equal(f"what block {height} has made and burnt", grown, self.made[height])
-        equal("supply()", chain.rewards.supply().call(block_identifier=last), supplies[-1])
+        # Kaia counts the genesis balances as minted.
+        total, made, destroyed = supplies[-1]
+        equal("supply()", chain.rewards.supply().call(block_identifier=last), [total, made - genesis, destroyed])
         minted, burnt = (sum(column) for column in zip(*self.made.values()))
         before, after = (chain.rewards.minted(height).call() for height in (first - 1, last))
         equal("what minted() says of these blocks", after - before, minted)
         found = chain.node.ask("klay_getRewardsAccumulated", hex(first), hex(last))
-        equal(
-            "klay_getRewardsAccumulated", [int(found[name], 16) for name in ("totalMinted", "totalBurntTxFee")],
-            [minted, burnt])
+        equal("klay_getRewardsAccumulated", [found["totalMinted"], found["totalBurntTxFee"]], [minted, burnt])
         shares = Counter()
         for told in self.told.values():
-            shares.update({account: int(amount, 16) for account, amount in told["rewards"].items()})
-        equal("its rewards", {account: int(amount, 16) for account, amount in found["rewards"].items()}, shares)
+            shares.update(told["rewards"])
+        equal("its rewards", found["rewards"], shares)
 
 
 def compare_roll_call(chain, last):

@@ -116,7 +116,7 @@ class Partners(unittest.TestCase):
         # Each validator earns the gas for its vote.
         self.node.ask("anvil_mine", "0x4")
         for count, name in enumerate(("cn1", "cn2", "cn3")):
-            motions = [(one["key"], one["value"], len(one["agreeing"])) for one in self.node.ask("governance_votes")]
+            motions = [(one["Key"], one["Value"], len(one["agreeing"])) for one in self.node.ask("governance_votes")]
             self.assertEqual(motions, [("poc.addpartner", service.lower(), count)] if count else [])
             self.mined(self.network.nodes[name].ask("governance_vote", "poc.addpartner", service))
         self.use(service, self.accounts[2])

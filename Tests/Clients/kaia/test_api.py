@@ -145,14 +145,14 @@ class Default(WithNetwork):
             self.assertLessEqual(head.items(), self.rpc(f"{family}_getBlockByNumber", head["number"], False).items())
             for block in (head, self.rpc(f"{family}_getBlockByNumber", "pending", False)):
                 self.assertEqual(KLAYTN_FIELDS & block.keys(), set() if family == "eth" else KLAYTN_FIELDS)
-        self.assertIsNone(self.rpc("klay_getHeaderByNumber", "0xffffffff"))
+        self.assertIn("the block does not exist", refusal(self.rpc, "klay_getHeaderByNumber", "0xffffffff"))
 
     def checked_supply(self):
         head = self.rpc("eth_blockNumber")
         supply = amounts(self.rpc("klay_getTotalSupply", head))
-        self.assertEqual(supply["burntFee"], int(self.rpc("klay_getRewardsAccumulated", "0x0", head)["totalBurntTxFee"], 16))
+        self.assertEqual(supply["burntFee"], self.rpc("klay_getRewardsAccumulated", "0x0", head)["totalBurntTxFee"])
         balances = amounts(self.rpc("debug_getBalances", head))
-        self.assertEqual(supply["totalSupply"], sum(balances.values()))
+        self.assertEqual(supply["totalSupply"] + supply["zeroBurn"] + supply["deadBurn"], sum(balances.values()))
         self.assertEqual((supply["zeroBurn"], supply["deadBurn"]), (balances.get(ZERO, 0), balances.get(DEAD, 0)))
         return supply
 

@@ -4,6 +4,7 @@ The laws run side by side, each with new accounts. A development account gives t
 A failure names each law that is broken.
 """
 
+import base64
 import json
 import pathlib
 import secrets
@@ -194,7 +195,7 @@ def read_as_klaytn(chain, one, receipt):
     if one.is_delegated:
         has(title, klay, {"feePayer": chain.payer.address, "feePayerSignatures": signatures(one.fee_payer_signatures)})
     equal(f"{title} by other methods", others, [klay] * 3)
-    has(f"the receipt of {title}", receipt, klay | {"status": "0x1", "txError": "missing"})
+    has(f"the receipt of {title}", receipt, klay | {"hash": "missing", "transactionHash": one.hash, "status": "0x1", "txError": "missing"})
     has(f"{title} in eth_x", eth, as_legacy(one) | {"typeInt": "missing"})
     equal(f"the bytes of {title}", klaytn.decode(decode_hex(raw)), one)
 
@@ -272,7 +273,7 @@ def failures_have_numbers(chain):
     sent = [chain.next(DEPLOY + DELEGATED, gas=6_000_000, input=bytes.fromhex(code)) for code in FAILING.values()]
     for number, receipt in zip(FAILING, chain.send(*sent)):
         has("a receipt of a failure", receipt, {"status": "0x0", "txError": hex(number)})
-        has("the same in eth_x", chain.ask("eth_getTransactionReceipt", receipt["hash"]), {"txError": "missing"})
+        has("the same in eth_x", chain.ask("eth_getTransactionReceipt", receipt["transactionHash"]), {"txError": "missing"})
 
 
 def anchors_are_decoded(chain):
@@ -386,7 +387,7 @@ def ethereum_comes_in_an_envelope(chain):
         signed = Account.sign_transaction(fields | {"nonce": nonce}, chain.sender.key)
         hash = chain.ask("klay_sendRawTransaction", shown(prefix + bytes(signed.raw_transaction)))
         equal("the hash of Ethereum's transaction", hash, shown(signed.hash))
-        has("its receipt", chain.sealed(hash)[0], {"type": "0x2", "typeInt": 0x7802})
+        has("its receipt", chain.sealed(hash)[0], {"type": "TxTypeEthereumDynamicFee", "typeInt": 0x7802})
 
 
 def estimates_are_enough(chain):
@@ -484,7 +485,7 @@ def accounts_are_described(chain):
         exists, is_contract, told = chain.agreed(*((method, address) for method in methods))
         equal(f"what {address} is", (exists, is_contract, told["accType"]), (True, kind == 2, kind))
         balance = chain.ask("eth_getBalance", address, "latest")
-        has("its account", told["account"], {"nonce": 1, "balance": balance, "codeHash": shown(keccak(code))})
+        has("its account", told["account"], {"nonce": 1, "balance": balance, "codeHash": base64.b64encode(keccak(code)).decode()})
     nobody = chain.agreed(*((method, chain.friend.address) for method in (*methods, "klay_getAccountKey")))
     equal("an account that is not there", nobody, [False, False, None, None])
 

@@ -71,10 +71,18 @@ class AnyNetwork(Case):
         with gateway(program_path(), f"--upstream={self.rpc.url}") as front:
             self.check_integers(Client(front.url))
 
-    def test_a_transaction_needs_no_tip_and_keeps_its_released_fields(self):
-        receipt = mined(self.rpc, TRANSFER | {"maxPriorityFeePerGas": "0x0"})
-        self.assertEqual((receipt["status"], receipt["type"]), ("0x1", "0x2"))
-        self.assertLessEqual({"hash", "v", "cumulativeGasUsed"}, receipt.keys())
+    def test_a_transaction_needs_no_tip(self):
+        self.assertEqual(mined(self.rpc, TRANSFER | {"maxPriorityFeePerGas": "0x0"})["status"], "0x1")
+
+    def test_results_have_kaias_form_with_and_without_klaytns_types(self):
+        for rpc in (self.rpc, start(self.enterContext, klaytnTransactions=False).rpc):
+            receipt = mined(rpc, TRANSFER)
+            self.assertEqual((receipt["type"], {"hash", "v", "cumulativeGasUsed"} & receipt.keys()), ("TxTypeEthereumDynamicFee", set()))
+            raw = rpc("kaia_getRawTransactionByHash", receipt["transactionHash"])
+            self.assertEqual(raw, "0x78" + rpc("eth_getRawTransactionByHash", receipt["transactionHash"])[2:])
+            self.assertIn("nonce too low", refusal(rpc, "kaia_sendRawTransaction", raw))
+            self.assertEqual(rpc("klay_getRewards", 1)["minted"], 96 * 10**17)
+            self.assertEqual(refusal(rpc, "kaia_getBlockByNumber", 99_999, False), "the block does not exist (block number: 99999)")
 
     def test_signing_fills_in_ethereums_types(self):
         for fields, number in [({}, 0), ({"typeInt": 0x7801}, 0x7801), ({"type": "TxTypeEthereumDynamicFee"}, 0x7802)]:

@@ -14,9 +14,9 @@ import Testing
         try await TestServer.run { world in
             try world.growChain()
             for (name, params) in [
-                ("blockNumber", "[]"), ("chainId", "[]"), ("getBlockByNumber", #"["0x1",true]"#),
+                ("blockNumber", "[]"), ("chainId", "[]"),
                 ("getBalance", "[\"\(World.stranger)\",\"latest\"]"), ("gasPrice", "[]"),
-                ("getLogs", #"[{"fromBlock":"0x0"}]"#), ("getBlockReceipts", #"["0x1"]"#),
+                ("getLogs", #"[{"fromBlock":"0x0"}]"#),
             ] {
                 let ours = try await world.result("\(family)_\(name)", params)
                 #expect(try await world.result("eth_\(name)", params) == ours)
@@ -56,16 +56,19 @@ import Testing
         try await TestServer.run { world in
             try world.growChain()
             let hash = try #require(world.chain.block(at: 1)).hash
-            let plain = try await world.result("eth_getBlockByNumber", #"["0x1",true]"#)
+            let plain = try await world.result("\(family)_getBlockByNumber", #"["0x1",true]"#)
             let told = try await world.result("\(family)_getBlockWithConsensusInfoByNumber", #"["0x1"]"#)
             #expect(try await world.result("\(family)_getBlockWithConsensusInfoByHash", "[\"\(hash)\"]") == told)
-            for name in plain.names { #expect(told[name] == plain[name]) }
+            for name in plain.names where name != "transactions" { #expect(told[name] == plain[name]) }
+            #expect(try await world.result("\(family)_getBlockReceipts", #"["0x1"]"#) == told["transactions"])
             let own: Set = ["committee", "committers", "originProposer", "proposer", "round", "sigHash"]
             #expect(told.names == plain.names.union(own))
             let committee = world.chain.council.committee(at: 1, parent: .zero, sizeMax: 22)
             #expect(try told.address("proposer") == committee.proposer(height: 1, round: 0).address)
             #expect(try told.member("committee").array?.count == 4 && told.hash("sigHash") == hash)
-            #expect(try await world.result("\(family)_getBlockWithConsensusInfoByNumber", #"["0x9"]"#) == .null)
+            #expect(
+                try await world.error("\(family)_getBlockWithConsensusInfoByNumber", #"["0x9"]"#)
+                    == (-32000, "the block does not exist (block number: 9)"))
             let genesis = try await world.result("\(family)_getBlockWithConsensusInfoByNumber", #"["0x0"]"#)
             #expect(try genesis.member("proposer").isNull && genesis.member("committee").isNull)
 
@@ -81,18 +84,22 @@ import Testing
             try world.growChain()
             let rewards = try await world.result("klay_getRewards", #"["0x1"]"#)
             let received = try #require(try rewards.member("rewards").object).members.reduce(UInt256.zero) {
-                sum, member in
-                sum + (try UInt256(hex: try #require(member.value.string)))
+                try $0 + amount($1.value)
             }
-            #expect(
-                try received + rewards.quantity("burntFee")
-                    == rewards.quantity("minted") + rewards.quantity("totalFee"))
-            #expect(try rewards.quantity("minted") == World.rules.blockReward)
+            let (minted, burnt) = try (amount(rewards["minted"]), amount(rewards["burntFee"]))
+            #expect(try received + burnt == minted + amount(rewards["totalFee"]))
+            #expect(minted == World.rules.blockReward)
             let header = try #require(world.chain.header(at: 1))
-            #expect(try rewards.quantity("burntFee") == header.baseFee * UInt256(header.gasUsed))
-            #expect(try await world.result("klay_getRewards", #"["0x0"]"#).quantity("minted") == 0)
+            #expect(burnt == header.baseFee * UInt256(header.gasUsed))
+            #expect(try await world.result("klay_getRewards", #"["0x0"]"#)["minted"] == 0)
             #expect(try await world.error("kaia_getRewards", #"["0x99"]"#) == (-32000, "unknown block"))
         }
+    }
+
+    /// Kaia writes rewards as JSON numbers.
+    private func amount(_ value: JSONValue?) throws -> UInt256 {
+        let digits: String? = if case .number(let digits) = value { digits } else { nil }
+        return try UInt256(decimal: #require(digits))
     }
 
     @Test func `an account is there once it has something, and is a contract once it has code`() async throws {

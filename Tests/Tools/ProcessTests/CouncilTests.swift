@@ -111,7 +111,7 @@ extension Processes {
                 for name in [watcher.name, "cn2", "cn3"] {
                     try await until("the motion is open on \(name)", within: TestNetwork.blockDeadline) {
                         let motions = try await network.call(network.node(name), "governance_votes").array ?? []
-                        return motions.count == 1 && motions[0]["value"]?.string?.lowercased() == watcher.address.hex
+                        return motions.count == 1 && motions[0]["Value"]?.string?.lowercased() == watcher.address.hex
                     }
                 }
                 for name in ["cn2", "cn3"] {
@@ -124,7 +124,7 @@ extension Processes {
                 try await network.advance(20, network.record.nodes)
                 let block = try await network.call(watcher, "eth_getBlockByNumber", "latest", false)
                 #expect(block["gasLimit"]?.string == UInt64(60_000_000).quantity)
-                #expect(try await network.call(watcher, "klay_getRewards")["minted"] == .string(UInt64(1000).quantity))
+                #expect(try await network.call(watcher, "klay_getRewards")["minted"] == 1000)
                 #expect(try await network.call(watcher, "klay_getCommitteeSize") == 3)
                 // The proof tells by which votes three members were enough.
                 let fault = try await run(["inject", "wrong-state-root", "--level", "P", "--wait", "20s"] + place)

@@ -151,7 +151,7 @@ public struct ChainProfile: Sendable {
     public func pooledTransaction(_ envelope: Bytes) throws(TransactionError) -> Transaction {
         guard case .own(let chain) = rules else { return try Transaction(pooled: envelope) }
         // Klaytn's libraries put this byte before Ethereum's typed transactions. It is in no hash.
-        let plain: Bytes = hasKlaytnTransactions && envelope.first == 0x78 ? Bytes(envelope[1...]) : envelope
+        let plain: Bytes = envelope.first == 0x78 ? Bytes(envelope[1...]) : envelope
         do { return try Transaction(envelope: plain) } catch {
             guard error == .blobSidecar, chain.rules.blobs != nil else { throw error }
             return try Transaction(pooled: plain)

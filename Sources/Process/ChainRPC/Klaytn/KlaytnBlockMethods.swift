@@ -76,11 +76,10 @@ extension RPCError {
 }
 
 extension RPCMethod {
-    /// With `--like kaia`, the methods that return a block fail if it does not exist, instead of returning null.
+    /// As in Kaia, the methods that return a block fail if it does not exist, instead of returning null.
     func refusingMissingBlocks(_ context: RPCContext) -> RPCMethod {
         guard identity.traits.content == .block || identity.traits.content == .blockReceipts else { return self }
         @Sendable func check(_ arguments: Arguments) throws(RPCError) {
-            guard context.isLikeKaia(arguments) else { return }
             let reference: BlockReference = try arguments.looseBlock(0)
             guard try context.height(of: reference) != nil else { throw .missingKaiaBlock(reference) }
         }
@@ -111,7 +110,7 @@ extension RPCContext {
         let found = try reading { () throws(ChainReadError) in try chain.certificate(at: height) }
         let committee = height <= firstHeight ? nil : await node.sealers(at: height)?.committee
         writer.mayGrow(largeAnswers, "request the block and its receipts separately")
-        try writer.block(block, hydrated: true, asReceipts: profile.hasKlaytnTransactions) { writer in
+        try writer.block(block, hydrated: true, asReceipts: true) { writer in
             writer.name("round")
             if let found { writer.number(Int(clamping: found.round)) } else { writer.null() }
             writer.name("sigHash")

@@ -39,7 +39,7 @@ private let kaiaForks: KeyValuePairs<String, Fork> = [
 
 extension RPCContext {
     /// The result of `getParams`: the parameters that can be voted on, and the fixed ones of `getChainConfig`.
-    func klaytnParameters(at height: Height, likeKaia: Bool) throws(RPCError) -> JSONValue {
+    func klaytnParameters(at height: Height) throws(RPCError) -> JSONValue {
         guard let header = try block(.height(height))?.header else { throw .server("unknown block") }
         let config: JSONValue = try chainConfig(at: header)
         let governance: JSONValue? = config["governance"]
@@ -48,12 +48,12 @@ extension RPCContext {
             ("governance", config, ["unitPrice", "deriveShaImpl"]),
             ("governance", governance, ["governingNode", "govParamContract"]),
             ("istanbul", config["istanbul"], ["epoch"]),
-            ("kip71", governance?["kip71"], ["gastarget", "maxblockgasusedforbasefee", "lowerboundbasefee"]),
-            ("kip71", governance?["kip71"], likeKaia ? ["upperboundbasefee"] : []),
+            ("kip71", governance?["kip71"], ["gastarget", "maxblockgasusedforbasefee"]),
+            ("kip71", governance?["kip71"], ["lowerboundbasefee", "upperboundbasefee"]),
             ("reward", governance?["reward"], ["stakingUpdateInterval", "proposerUpdateInterval"]),
         ]
         // Without KIP-82, the proposer gets the council's whole share.
-        if likeKaia { values[ChainParameter.proposerPart.name] = "100/0" }
+        values[ChainParameter.proposerPart.name] = "100/0"
         for member in try parameters(at: height) { values[member.name] = member.value }
         for (prefix, object, names) in sections {
             for name in names { values["\(prefix).\(name.lowercased())"] = object?[name] }

@@ -118,11 +118,7 @@ extension RPCContext {
             writer.name("storageRoot")
             writer.hex(root ?? Header.emptyTrieRoot)
             writer.name("codeHash")
-            if writer.isKaia {
-                writer.string(Data(account.codeHash.bytes).base64EncodedString())
-            } else {
-                writer.hex(account.codeHash)
-            }
+            writer.string(Data(account.codeHash.bytes).base64EncodedString())
             writer.name("codeFormat")
             writer.number(0)
             writer.name("vmVersion")

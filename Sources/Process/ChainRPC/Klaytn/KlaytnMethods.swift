@@ -6,7 +6,6 @@ import JSON
 import NodeAPI
 import Primitives
 import RPCServer
-import ToolProfiles
 
 /// What Klaytn's users know by other names: klay_* and kaia_* for each eth_*, and the council.
 ///
@@ -34,10 +33,8 @@ func klaytnMethods(_ context: RPCContext, besides table: [RPCMethod]) -> [RPCMet
         }
     }
     rows += kaiaNetMethods(context) + personalMethods(context, reusing: rows)
-    rows = rows.map { $0.refusingMissingBlocks(context) }
-    guard context.profile.hasKlaytnTransactions else { return rows }
-    let dialect = KlaytnDialect(context)
-    return rows.map { $0.speaking(dialect) }
+    let dialect: KlaytnDialect = .init(context)
+    return rows.map { $0.refusingMissingBlocks(context).speaking(dialect) }
 }
 
 /// *_getCouncil and the like: who may seal, and who is drawn to. A node that does not know answers null.
@@ -158,9 +155,6 @@ private func klaytnAccountMethods(_ context: RPCContext, of family: String) -> [
 }
 
 extension RPCContext {
-    /// Whether the caller gets the results of `--like kaia`.
-    func isLikeKaia(_ arguments: Arguments) -> Bool { tool(arguments).tool == .kaia }
-
     /// Who seals the height of argument 0; the head's by default.
     fileprivate func sealers(_ arguments: Arguments) async throws(RPCError) -> Sealers? {
         switch try arguments.block(0) {

@@ -24,27 +24,21 @@ func klaytnRewardMethods(_ context: RPCContext, of family: String) -> [RPCMethod
             [.optional("block", .blockOrHash)], result: "object",
             .reading { arguments, writer throws(RPCError) in
                 guard let block = try context.block(arguments.blockOrHash(0)) else { throw .server("unknown block") }
-                let report: JSONValue = try context.rewards(of: block).fields
-                writer.value(context.isLikeKaia(arguments) ? report.withDecimalNumbers : report)
+                writer.value(try context.rewards(of: block).fields)
             }),
         RPCMethod(
             accumulated.description,
             .reading { arguments, writer throws(RPCError) in
                 let (first, last) = try arguments.parameters(of: accumulated)
-                let total: AccumulatedRewards = try context.accumulated(from: first, to: last)
-                guard context.isLikeKaia(arguments) else { return writer.value(total.json) }
-                let times: [String: UInt64] = [
-                    "firstBlockTime": total.firstBlockTime, "lastBlockTime": total.lastBlockTime,
-                ]
-                writer.value(total.json.withDecimalNumbers.setting(times.mapValues(goTime)))
+                writer.value(try context.accumulated(from: first, to: last).json)
             }),
         RPCMethod(
             KaiaMethod.klay_getStakingInfo.inNamespace(family),
-            "Returns each validator's stake after a block, in whole KLAY. Defaults to the latest block.",
+            "Returns each validator's stake at the start of a block, in whole KLAY. Defaults to the latest block.",
             [.optional("block", .block)], result: "object",
             .reading { arguments, writer throws(RPCError) in
                 guard let height = try context.height(of: arguments.block(0)) else { throw .server("unknown block") }
-                try context.stakingInfo(at: height, likeKaia: context.isLikeKaia(arguments), &writer)
+                try context.stakingInfo(at: height, &writer)
             }),
     ]
 }
@@ -116,30 +110,27 @@ extension RPCContext {
         for height in low...high {
             guard let block = try block(.height(height)) else { throw .server("unknown block") }
             total.sum.add(try rewards(of: block))
-            if height == low { total.firstBlockTime = block.header.timestamp }
-            total.lastBlockTime = block.header.timestamp
+            if height == low { total.firstBlockTime = goTime(block.header.timestamp) }
+            if height == high { total.lastBlockTime = goTime(block.header.timestamp) }
         }
         return total
     }
 
-    fileprivate func stakingInfo(at block: Height, likeKaia: Bool, _ writer: inout JSONWriter) throws(RPCError) {
+    fileprivate func stakingInfo(at block: Height, _ writer: inout JSONWriter) throws(RPCError) {
         let rules = try ownRules()
         guard rules.economy != nil else {
             throw .server("this chain has no staking: it was created without an economy")
         }
         // Kaia reports the stakes that apply to a block, which are those after its parent.
-        let height: Height = likeKaia && block > firstHeight ? block - 1 : block
+        let height: Height = block > firstHeight ? block - 1 : block
         let stakes = try stakes(at: height)
         let amounts: [UInt64] = stakes.map { ($0.staked / UInt64(1).klay).asUInt64 ?? 0 }
-        var inequality: Double?
-        if likeKaia {
-            guard let minimum = try JSONObject(parameters(at: block))[ChainParameter.minimumStake.name]?.unsigned else {
-                throw .server("the minimum stake at block \(block) cannot be read")
-            }
-            let owners: [Address: Double] = .init(
-                zip(stakes, amounts).map { ($0.seat.rewardAddress, Double($1)) }, uniquingKeysWith: +)
-            inequality = giniCoefficient(of: owners.values.filter { $0 >= Double(minimum) })
+        guard let minimum = try JSONObject(parameters(at: block))[ChainParameter.minimumStake.name]?.unsigned else {
+            throw .server("the minimum stake at block \(block) cannot be read")
         }
+        let owners: [Address: Double] = .init(
+            zip(stakes, amounts).map { ($0.seat.rewardAddress, Double($1)) }, uniquingKeysWith: +)
+        let inequality: Double? = giniCoefficient(of: owners.values.filter { $0 >= Double(minimum) })
         writer.object { writer in
             writer.name("blockNum")
             writer.number(Int(clamping: height))
@@ -180,9 +171,9 @@ private func giniCoefficient(of stakes: [Double]) -> Double? {
 }
 
 /// A time as Go prints it: "2024-09-30 15:57:35 +0000 UTC".
-private func goTime(_ seconds: UInt64) -> JSONValue {
+private func goTime(_ seconds: UInt64) -> String {
     let iso: String = Date(timeIntervalSince1970: Double(seconds)).formatted(.iso8601)
-    return .string(iso.dropLast().split(separator: "T").joined(separator: " ") + " +0000 UTC")
+    return iso.dropLast().split(separator: "T").joined(separator: " ") + " +0000 UTC"
 }
 
 extension RewardReport {
@@ -192,15 +183,7 @@ extension RewardReport {
             "minted": minted, "totalFee": fees, "burntFee": burnt, "proposer": proposer, "stakers": stakers,
             "kgf": poc, "kir": kir, "kff": poc, "kcf": kir, "kif": poc, "kef": kir,
         ]
-        return JSONValue.object(JSONObject(amounts.map { JSONObject.Member($0, .string($1.quantity)) }))
-            .setting(["rewards": JSONFormat.dictionary(.address, .quantity).write(payments)])
-    }
-}
-
-extension JSONValue {
-    /// Turns each quantity in these objects into a JSON number with all its digits.
-    fileprivate var withDecimalNumbers: JSONValue {
-        if let object { return .object(JSONObject(object.members.map { .init($0.name, $0.value.withDecimalNumbers) })) }
-        return string.flatMap { try? UInt256(hex: $0) }.map { .number($0.description) } ?? self
+        return JSONValue.object(JSONObject(amounts.map { JSONObject.Member($0, .number($1.description)) }))
+            .setting(["rewards": JSONFormat.dictionary(.address, .wideInteger).write(payments)])
     }
 }

@@ -15,7 +15,7 @@ private let deadAddress: Address = .init(Bytes(repeating: 0, count: 18) + [0xde,
 func klaytnSupplyMethod(_ context: RPCContext, of family: String, fees: BurntFeeTotals) -> RPCMethod {
     RPCMethod(
         KaiaMethod.klay_getTotalSupply.inNamespace(family),
-        "Returns the total supply after a block, and the amounts minted and burned since genesis, in peb.",
+        "Returns the total supply after a block, and the amounts minted and burned, in peb.",
         [.optional("block", .blockOrHash), .optional("showPartial", .flag)], result: "object",
         .reading { arguments, writer throws(RPCError) in writer.value(try context.totalSupply(arguments, fees)) })
 }
@@ -31,18 +31,14 @@ extension RPCContext {
             try reading { () throws(ChainReadError) in try chain.withoutOverrides.account(address, at: height) }?
                 .balance ?? 0
         }
-        let allowsPartial: Bool = try arguments.flag(1) ?? !isLikeKaia(arguments)
+        let allowsPartial: Bool = try arguments.flag(1) ?? false
         let (supply, zero, dead) = try (supply(at: height), balance(.zero), balance(deadAddress))
-        var amounts: [String: UInt256] = [
-            "number": UInt256(height), "totalSupply": supply.total, "totalMinted": supply.minted,
-            "totalBurnt": supply.burnt, "zeroBurn": zero, "deadBurn": dead, "kip103Burn": 0, "kip160Burn": 0,
+        let unspendable: UInt256 = zero &+ dead
+        let amounts: [String: UInt256] = [
+            "number": UInt256(height), "totalSupply": supply.total &- unspendable,
+            "totalMinted": supply.total &+ supply.burnt, "totalBurnt": supply.burnt &+ unspendable,
+            "zeroBurn": zero, "deadBurn": dead, "kip103Burn": 0, "kip160Burn": 0,
         ]
-        if isLikeKaia(arguments) {
-            let unspendable: UInt256 = zero &+ dead
-            amounts["totalMinted"] = supply.total &+ supply.burnt
-            amounts["totalBurnt"] = supply.burnt &+ unspendable
-            amounts["totalSupply"] = supply.total &- unspendable
-        }
         let known: JSONValue = .object(amounts.mapValues { .string($0.quantity) })
         do throws(RPCError) {
             let fee: UInt256 = try fees.total(through: height)

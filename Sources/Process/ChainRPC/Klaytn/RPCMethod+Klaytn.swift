@@ -9,13 +9,13 @@ extension RPCMethod {
             switch body {
             case .reading(let run):
                 .reading { arguments, writer throws(RPCError) in
-                    writer.dialect = dialect.expected(by: arguments)
+                    writer.dialect = dialect
                     defer { writer.dialect = nil }
                     try run(arguments, &writer)
                 }
             case .asking(let run):
                 .asking { arguments, writer throws(RPCError) in
-                    writer.dialect = dialect.expected(by: arguments)
+                    writer.dialect = dialect
                     defer { writer.dialect = nil }
                     try await run(arguments, &writer)
                 }

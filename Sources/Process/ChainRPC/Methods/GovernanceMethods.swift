@@ -70,16 +70,12 @@ private func motionMethods(_ context: RPCContext) -> [RPCMethod] {
             NetworkMethod.governance_votes, "Returns all open proposals and the validators that voted for each.",
             [.optional("block", .block)], result: "array of objects",
             .reading { arguments, writer throws(RPCError) in
-                writer.motions(
-                    try context.motions(at: context.stateHeight(arguments.block(0))),
-                    likeKaia: context.isLikeKaia(arguments))
+                writer.motions(try context.motions(at: context.stateHeight(arguments.block(0))))
             }),
         RPCMethod(
             NetworkMethod.governance_myVotes, "Returns the open proposals that this validator has voted for.",
             result: "array of objects",
-            .reading { arguments, writer throws(RPCError) in
-                writer.motions(try context.ownMotions(), likeKaia: context.isLikeKaia(arguments))
-            }),
+            .reading { _, writer throws(RPCError) in writer.motions(try context.ownMotions()) }),
     ]
         + ["governance", "klay", "kaia"].map { family in
             RPCMethod(
@@ -88,7 +84,7 @@ private func motionMethods(_ context: RPCContext) -> [RPCMethod] {
                 [.optional("block", .block)], result: "object",
                 .reading { arguments, writer throws(RPCError) in
                     let height = try context.height(of: arguments.blockOrHash(0)) ?? context.chain.headHeight
-                    writer.value(try context.klaytnParameters(at: height, likeKaia: context.isLikeKaia(arguments)))
+                    writer.value(try context.klaytnParameters(at: height))
                 })
         }
 }
@@ -282,15 +278,14 @@ extension EconomyRules {
 }
 
 extension JSONWriter {
-    fileprivate mutating func motions(_ motions: [OpenMotion], likeKaia: Bool) {
+    fileprivate mutating func motions(_ motions: [OpenMotion]) {
         array(motions) { writer, motion in
             writer.object { writer in
                 let (name, value, height) = motion.decision.inKlaytnsTerms
-                // Never both spellings: some JSON decoders ignore the case of names.
-                writer.name(text: likeKaia ? "Key" : "key")
+                writer.name("Key")
                 writer.string(name)
-                writer.name(text: likeKaia ? "Value" : "value")
-                writer.value(likeKaia && ChainParameter(name: name)?.isText == false ? .number(value) : .string(value))
+                writer.name("Value")
+                writer.value(ChainParameter(name: name)?.isText == false ? .number(value) : .string(value))
                 if let height {
                     writer.name("height")
                     writer.quantity(height)

@@ -14,7 +14,7 @@ package func txpoolMethods(_ context: RPCContext) -> [RPCMethod] {
         RPCMethod(
             DebugMethod.txpool_content, "Returns all transactions in the pool, by sender and nonce.", result: "object",
             .asking { arguments, writer throws(RPCError) in
-                if context.tool(arguments).tool == .kaia { writer.dialect = KlaytnDialect(context, isKaia: true) }
+                if context.tool(arguments).tool == .kaia { writer.dialect = KlaytnDialect(context) }
                 defer { writer.dialect = nil }
                 try writer.poolContent(await context.node.poolContent(of: nil)) {
                     (writer: inout JSONWriter, transaction, sender) throws(RPCError) in

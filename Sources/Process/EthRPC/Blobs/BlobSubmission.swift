@@ -24,7 +24,7 @@ extension RPCContext {
         var wrapped: TransactionWithSidecar?
         // A chain that is only read keeps no sidecars, and its profile drops them.
         if case .own = profile.rules,
-            case let plain = profile.hasKlaytnTransactions ? envelope.withoutKaiaPrefix : envelope,
+            case let plain = envelope.withoutKaiaPrefix,
             TransactionWithSidecar.isNetworkForm(plain)
         {
             try requireBlobs()

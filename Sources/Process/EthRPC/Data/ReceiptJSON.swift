@@ -49,7 +49,7 @@ extension JSONWriter {
         beginObject()
         if let klaytn {
             // Klaytn's receipts repeat their transactions.
-            members(of: transaction, sender: sender, in: inclusion, at: index, showsHash: !klaytn.isKaia)
+            members(of: transaction, sender: sender, in: inclusion, at: index, showsHash: false)
             if !receipt.succeeded {
                 name("txError")
                 quantity(try klaytn.errorCode(of: sealed, gasUsed: receipt.cumulativeGasUsed - gasBefore))
@@ -70,7 +70,7 @@ extension JSONWriter {
         } else {
             null()
         }
-        if !isKaia { quantities([("cumulativeGasUsed", UInt256(receipt.cumulativeGasUsed))]) }
+        if klaytn == nil { quantities([("cumulativeGasUsed", UInt256(receipt.cumulativeGasUsed))]) }
         name("effectiveGasPrice")
         quantity(
             inclusion.waivesTips

@@ -69,7 +69,7 @@ extension JSONWriter {
         of content: Transaction.Content, sender: Address, in inclusion: Inclusion?, at index: Int?
     ) {
         // Kaia gives a pending transaction zeros in place of nulls.
-        let isKaia: Bool = isKaia
+        let isKaia: Bool = klaytn != nil
         name("blockHash")
         if let inclusion { hex(inclusion.blockHash) } else if isKaia { hex(Hash32.zero) } else { null() }
         name("blockNumber")
@@ -92,7 +92,7 @@ extension JSONWriter {
     ///
     /// - Parameter signature: Nil where nobody signed.
     package mutating func members(of content: Transaction.Content, hash: Hash32?, _ signature: AccountSignature?) {
-        let isKaia: Bool = isKaia
+        let isKaia: Bool = klaytn != nil
         name("gas")
         quantity(content.gasLimit)
         fees(content)

@@ -4,21 +4,13 @@ import EVM
 import EthereumChain
 import JSON
 import Primitives
-package import RPCServer
-import ToolProfiles
+import RPCServer
 
 /// Knows what Klaytn's answers tell beyond blocks and receipts as they are stored.
 package final class KlaytnDialect: JSONDialect {
     private let context: RPCContext
-    /// Whether answers have exactly Kaia's fields. If not, they also keep those of earlier releases.
-    let isKaia: Bool
 
-    package init(_ context: RPCContext, isKaia: Bool = false) { (self.context, self.isKaia) = (context, isKaia) }
-
-    /// The dialect that this call expects.
-    package func expected(by arguments: Arguments) -> KlaytnDialect {
-        context.tool(arguments).tool == .kaia ? KlaytnDialect(context, isKaia: true) : self
-    }
+    package init(_ context: RPCContext) { self.context = context }
 
     /// `txError` of a transaction that has failed, by Kaia's numbers.
     func errorCode(of sealed: SealedTransaction, gasUsed: Gas) throws(RPCError) -> UInt64 {
@@ -54,6 +46,4 @@ package final class KlaytnDialect: JSONDialect {
 extension JSONWriter {
     /// Set while a method of Klaytn answers: blocks, transactions and receipts have its members then.
     package var klaytn: KlaytnDialect? { dialect as? KlaytnDialect }
-    /// Whether a method of Klaytn answers under `--like kaia`.
-    package var isKaia: Bool { klaytn?.isKaia == true }
 }

@@ -53,7 +53,7 @@ extension JSONWriter {
     /// The encoding of a transaction. Kaia's own methods give Ethereum's typed transactions a prefix.
     mutating func rawTransaction(_ envelope: Bytes) {
         let isTyped: Bool = envelope.first.map { $0 <= Transaction.Kind.setCode.rawValue } ?? false
-        hex(isKaia && isTyped ? [Transaction.Kind.kaiaPrefix] + envelope : envelope)
+        hex(klaytn != nil && isTyped ? [Transaction.Kind.kaiaPrefix] + envelope : envelope)
     }
 
     /// What Klaytn adds to a transaction of Ethereum.

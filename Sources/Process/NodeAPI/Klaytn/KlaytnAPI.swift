@@ -42,10 +42,19 @@ package struct RewardReport: Sendable {
     }
 }
 
+extension JSONFormat<UInt256> {
+    /// A JSON number with all its digits, which is how Kaia writes rewards.
+    package static let wideInteger: JSONFormat<UInt256> = .scalar(
+        "a non-negative integer", schema: ["type": "integer"],
+        parse: { if case .number(let digits) = $0 { try? UInt256(decimal: digits) } else { nil } },
+        write: { .number($0.description) })
+}
+
 package struct AccumulatedRewards: JSONDocument {
     package var firstBlock, lastBlock: Height
-    package var firstBlockTime: UInt64 = 0
-    package var lastBlockTime: UInt64 = 0
+    /// As Go prints a time: "2024-09-30 15:57:35 +0000 UTC".
+    package var firstBlockTime: String = ""
+    package var lastBlockTime: String = ""
     package var sum: RewardReport = .nothing
 
     package init(of blocks: ClosedRange<Height>) {
@@ -53,17 +62,17 @@ package struct AccumulatedRewards: JSONDocument {
     }
 
     package static let format: JSONFormat<Self> = .object("AccumulatedRewards", blank: .init(of: 0...0)) { fields in
-        fields.required("firstBlock", \.firstBlock, .quantity)
-        fields.required("lastBlock", \.lastBlock, .quantity)
-        fields.required("firstBlockTime", \.firstBlockTime, .quantity)
-        fields.required("lastBlockTime", \.lastBlockTime, .quantity)
-        fields.required("totalMinted", \.sum.minted, .quantity)
-        fields.required("totalTxFee", \.sum.fees, .quantity)
-        fields.required("totalBurntTxFee", \.sum.burnt, .quantity)
-        fields.required("totalProposerRewards", \.sum.proposer, .quantity)
-        fields.required("totalStakingRewards", \.sum.stakers, .quantity)
-        fields.required("totalKIFRewards", \.sum.poc, .quantity)
-        fields.required("totalKEFRewards", \.sum.kir, .quantity)
-        fields.required("rewards", \.sum.payments, .dictionary(.address, .quantity))
+        fields.required("firstBlock", \.firstBlock, .integer)
+        fields.required("lastBlock", \.lastBlock, .integer)
+        fields.required("firstBlockTime", \.firstBlockTime, .string)
+        fields.required("lastBlockTime", \.lastBlockTime, .string)
+        fields.required("totalMinted", \.sum.minted, .wideInteger)
+        fields.required("totalTxFee", \.sum.fees, .wideInteger)
+        fields.required("totalBurntTxFee", \.sum.burnt, .wideInteger)
+        fields.required("totalProposerRewards", \.sum.proposer, .wideInteger)
+        fields.required("totalStakingRewards", \.sum.stakers, .wideInteger)
+        fields.required("totalKIFRewards", \.sum.poc, .wideInteger)
+        fields.required("totalKEFRewards", \.sum.kir, .wideInteger)
+        fields.required("rewards", \.sum.payments, .dictionary(.address, .wideInteger))
     }
 }

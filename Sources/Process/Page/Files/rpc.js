@@ -110,17 +110,8 @@ function send([method, ...params], token) {
       reject(new RequestError(`${method} timed out`));
     }, callTimeout);
     pending.set(id, { resolve, reject, timer });
-    socket.send(JSON.stringify(requestOf(id, method, params, token)));
+    socket.send(JSON.stringify({ jsonrpc: "2.0", id, method, params, token }));
   });
-}
-
-/**
- * Asks for the default format of the results that `--like kaia` changes. JavaScript would round its rewards.
- * @param {number} id @param {string} method @param {unknown[]} params @param {string} [token]
- */
-function requestOf(id, method, params, token) {
-  const dialect = /^(klay|governance|txpool)_/.test(method) ? "geth" : undefined;
-  return { jsonrpc: "2.0", id, method, params, token, dialect };
 }
 
 /**
@@ -135,7 +126,7 @@ export const tryCall = (method, ...params) => call(method, ...params).catch(() =
  * @returns {Promise<any[]>}
  */
 async function post(url, requests, timeout, token) {
-  const batch = requests.map(([method, ...params], id) => requestOf(id, method, params, token));
+  const batch = requests.map(([method, ...params], id) => ({ jsonrpc: "2.0", id, method, params, token }));
   const path = requests.some(([method]) => unrelayed.includes(method)) ? undefined : relayPaths.get(url);
   if (path) return relay(path, batch, timeout, token);
   const body = JSON.stringify(batch);

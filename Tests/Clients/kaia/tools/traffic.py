@@ -74,9 +74,7 @@ class Traffic:
     def ethereum_transfer(self):
         fields = {"to": self.payer.address, "value": 3, "gas": GAS, "nonce": len(self.transactions)}
         raw = self.sender.sign_transaction(fields | fees(self.node) | {"chainId": self.chain_id}).raw_transaction
-        # Of the networks that this test runs on, only the one with `--like kaia` has a minimum base fee.
-        is_kaia = self.node.eth.w3.manager.request_blocking("klay_lowerBoundGasPrice", []) != "0x0"
-        self.submit(raw, raw, SENDER, tx_type="TxTypeEthereumDynamicFee" if is_kaia else "0x2", tx_type_int=0x7802, value=3)
+        self.submit(raw, raw, SENDER, tx_type="TxTypeEthereumDynamicFee", tx_type_int=0x7802, value=3)
 
     def submit(self, raw, handed, paying, **columns):
         self.node.ask("klay_sendRawTransaction", to_hex(raw))
