@@ -14,8 +14,10 @@ let basics: [Target] = [
     library("CSQLite", "sqlite3", apt: "libsqlite3-dev", brew: "sqlite"),
     library("CZlib", "zlib", apt: "zlib1g-dev", brew: "zlib"),
     .systemLibrary(name: "CMachine"),
+    // A function of glibc that Swift does not import.
+    .systemLibrary(name: "CSpawn"),
     // All differences between Linux and macOS: system imports and calls, process look-ups.
-    shell("Platform", uses: []),
+    shell("Platform", uses: ["CSpawn"]),
     // `ChangeSignal` waits for an event, and `Poll` for a condition that has no event.
     shell("Waiting", uses: []),
     // The sample files and the dashboard, as text in the program.
@@ -229,7 +231,7 @@ let process: [Target] = [
         "StateFiles",
         uses: [
             "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Blobs", "Validation", "EthereumChain",
-            "Calls", "Storage", "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles", "EthRPC", .nio,
+            "Calls", "Storage", "RPCServer", "NodeAPI", "EthJSON", "EthRPC", .nio,
         ]),
     // `debug_`, `trace_`, `txpool_`, `ots_`, anvil's queries and simulation.
     shell(
@@ -515,8 +517,8 @@ let featureCommands: [Target] = [
         "CourtCommands",
         uses: [
             "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Wasm", "ChainAccess",
-            "CourtContracts", "CourtAgents", "Configuration", "ChainClient", "NodeHost", "CourtService", "Simulator",
-            "Scenarios", "Launcher", "LabRunner", "Commands", "CourtSimulator", .arguments,
+            "CourtContracts", "CourtAgents", "NodeAPI", "Configuration", "ChainClient", "NodeHost", "CourtService",
+            "Simulator", "Scenarios", "Launcher", "LabRunner", "Commands", "CourtSimulator", .arguments,
         ], excluding: ["Dashboard"]),
 
     // The command `dogecoin` and its demo; reads Dogecoin's blocks and Merkle proofs.
@@ -571,7 +573,7 @@ let featureCommands: [Target] = [
     shell(
         "ForkCommands",
         uses: [
-            "Primitives", "JSON", "Chain", "StateFiles", "Configuration", "ChainClient", "NodeHost", "DropInService",
+            "Primitives", "JSON", "Chain", "Configuration", "ChainClient", "NodeHost", "DropInService",
             "ForkService", "Launcher", "Commands", .arguments,
         ]),
     // The commands `shards`, the operator's duties, and `load` through the router.
@@ -741,7 +743,7 @@ let featuresTests: [Target] = [
         uses: [
             "Primitives", "Crypto", "ABI", "Chain", "Validation", "FaultProofs", "Wasm", "ChainAccess",
             "CourtContracts", "CourtAgents", "SystemContracts", "Misconduct", "Configuration", "Simulator",
-            "CourtSimulator", "SampleChain", "WasmCases", "CourtCases",
+            "CourtSimulator", "SampleChain", "ContractCases", "WasmCases", "CourtCases",
         ]),
     tests(
         "ChannelTests",
@@ -802,13 +804,14 @@ let processTests: [Target] = [
             "Ranger", "Incidents", "RPCServer", "NodeAPI", "EthJSON", "EthRPC", "ChainRPC", "SampleChain", "RPCCases",
             .nio, .nioPosix, .nioHTTP1,
         ]),
-    tests("CallDecodingTests", uses: ["Primitives", "Crypto", "JSON", "ABI", "CallDecoding"]),
+    tests("CallDecodingTests", uses: ["Primitives", "Crypto", "JSON", "ABI", "CallDecoding", "ContractCases"]),
     tests(
         "FollowerTests",
         uses: [
             "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
             "FaultProofs", "SystemContracts", "Misconduct", "Storage", "NodeAPI", "EthRPC", "ChainRPC", "ChainClient",
-            "Follower", "NodeHost", "ClientProfiles", "Commands", "SampleChain", "SealMaker", .nio, .nioPosix,
+            "Follower", "NodeHost", "ClientProfiles", "Commands", "SampleChain", "SealMaker", "RPCCases", .nio,
+            .nioPosix,
         ]),
     tests(
         "ChainClientTests",
@@ -850,8 +853,8 @@ let toolsTests: [Target] = [
             "Storage", "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles", "EthRPC", "StateFiles", "Configuration",
             "ChainClient", "NodeHost", "EconomyService", "ChildChainService", "ShardService", "GatewayService",
             "DropInService", "ForkService", "ClientProfiles", "Launcher", "Load", "Commands", "EconomyCommands",
-            "ChildChainCommands", "DropInCommands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
-            .nioWebSocket, .logging,
+            "ChildChainCommands", "ChannelCommands", "PlasmaCommands", "DropInCommands", "SampleChain", "RPCCases",
+            .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
         ]),
     tests("CommandTests", uses: ["Commands", "NodeCommand", .arguments]),
     tests("TidyTests", uses: []),

@@ -29,7 +29,7 @@ TABLE_MARKER = "<!-- scripts/references.py writes the next table. -->\n\n"
 DOCUMENTS_PAGE = "json-rpc-objects.md"
 TIMEOUT_SECONDS = 120
 # The long forms of other commands, and a command that only the program itself runs. Other hidden commands are listed.
-OMITTED_COMMANDS = ("testnet", "remove-after")
+OMITTED_COMMANDS = ("remove-after",)
 OMITTED_OPTIONS = ("help", "version")
 # The smallest network whose first node has every method.
 NETWORK = ("--validators", "1", "--rangers", "1", "--economy", "--shards", "2", "--base-port", "0")
@@ -120,7 +120,7 @@ def command_blocks(command: Declaration, parent: str = "") -> Iterator[str]:
         one for one in command.get("arguments", [])
         if one["shouldDisplay"] and not any(name["name"] in OMITTED_OPTIONS for name in one.get("names", []))
     ]
-    sentences = [command.get("abstract", ""), *(f"Also named `{alias}`." for alias in command.get("aliases", []))]
+    sentences = [command.get("abstract", "")]
     if "defaultSubcommand" in command:
         sentences.append(f"The default subcommand is `{command['defaultSubcommand']}`.")
     yield f"{'###' if parent else '##'} {path}"
@@ -139,7 +139,7 @@ def command_reference(program: pathlib.Path) -> Iterator[str]:
     names = sorted(commands.keys() - OMITTED_COMMANDS)
     yield "## All commands"
     yield table(["Command", "Description"], [
-        [", ".join(f"[{alias}](#{name})" for alias in [name, *commands[name].get("aliases", [])]),
+        [f"[{name}](#{name})",
          commands[name].get("abstract", "")]
         for name in names
     ])

@@ -63,7 +63,7 @@ def surface(program: str) -> set[str]:
     found = set(commands(json.loads(run("--experimental-dump-help"))["command"], ""))
     with tempfile.TemporaryDirectory() as home:
         folder = home + "/net"
-        run("up", "--dir", folder, "--base-port", "0", "--economy", "--council", "1", "--rangers", "1")
+        run("up", "--dir", folder, "--base-port", "0", "--economy", "--validators", "1", "--rangers", "1")
         try:
             record = json.loads(Path(folder, "network.json").read_text())
             found |= set(fields(record, "network.json"))

@@ -56,7 +56,7 @@ def main(program):
     services = compose_services()
     with tempfile.TemporaryDirectory(prefix="firetower-manifests-") as folder:
         path = pathlib.Path(folder, "kubernetes.yaml")
-        command = [program, "testnet", "prepare", "--dir", f"{folder}/net", "--kubernetes", path]
+        command = [program, "prepare", "--dir", f"{folder}/net", "--kubernetes", path]
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
         objects = kubernetes_objects(path)
         key = pathlib.Path(folder, "net/cn1/key").read_text()

@@ -189,7 +189,7 @@ class Packages(UserSession):
     def test_a_failure_under_chaos_names_its_seed_and_its_cause(self):
         home = self.user_folder()
         (home / "test_chaos.py").write_text(CHAOS_SUITE)
-        output, _ = self.pytest(home, "-o", "firetower_options=--council 1 --rangers 0", "--chaos-seed=5", "--chaos-shrink").communicate()
+        output, _ = self.pytest(home, "-o", "firetower_options=--validators 1 --rangers 0", "--chaos-seed=5", "--chaos-shrink").communicate()
         self.assertRegex(output, r"\b1 failed, 1 passed in ")
         self.assertIn("pytest --chaos-seed 5 test_chaos.py::test_one_attempt", output)
         self.assertIn("--seed 5 --fault 'bad-gateway at=1'\n", output)
@@ -197,7 +197,7 @@ class Packages(UserSession):
     def test_a_network_that_does_not_come_says_why(self):
         home = self.user_folder()
         (home / "test_one.py").write_text(SUITE)
-        output, _ = self.pytest(home, "-o", "firetower_options=--council 0").communicate()
+        output, _ = self.pytest(home, "-o", "firetower_options=--validators 0").communicate()
         self.assertIn("--validators: expected 1 to 100, found 0", output)
         self.assertNotIn("Traceback", output)
 

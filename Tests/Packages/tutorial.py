@@ -74,7 +74,7 @@ def run(wheel, directory, wrap=lambda *command: list(command), page=PAGE):
         finally:
             is_left = (directory / ".testnet").exists()
             if is_left:
-                subprocess.run(wrap(directory / "venv/bin/firetower", "reset", "--now"), cwd=directory, check=False)
+                subprocess.run(wrap(directory / "venv/bin/firetower", "reset", "--force"), cwd=directory, check=False)
         log.seek(0)
         outputs = log.read().split(MARK + "\n")
     expect(code == 0, f"exit code {code} from\n{steps[min(len(outputs), len(steps)) - 1][0]}{outputs[-1]}")

@@ -230,7 +230,7 @@ class ManualTests(unittest.TestCase):
 
     def test_tables_of_settings_have_every_key_and_no_other(self):
         configuration, scenarios = REPOSITORY / "docs/reference/configuration.md", REPOSITORY / "docs/reference/scenarios.md"
-        manifest = ["testnet", "prepare", "--manifest", "FILE"]
+        manifest = ["prepare", "--manifest", "FILE"]
         stranger = {"stranger": 1}
         for page, heading, arguments, document in [
             (configuration, "Key", manifest, stranger),
@@ -239,7 +239,7 @@ class ManualTests(unittest.TestCase):
             with self.subTest(page=page.name, heading=heading):
                 self.assertEqual(known_keys(arguments, document), keys_of_tables(page, heading))
         self.assertEqual(
-            known_keys(["testnet", "run-scenario", "FILE"], stranger),
+            known_keys(["run-scenario", "FILE"], stranger),
             keys_of_tables(scenarios, "Key") | keys_of_tables(configuration, "Key"))
         limits = set(re.findall(r"^  (\w+) \w+ \(\w+ to \w+\):", read(COMMANDS), re.MULTILINE))
         self.assertEqual(known_keys(manifest, {"limits": stranger}), limits)
@@ -251,7 +251,7 @@ class ManualTests(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             for number, block in enumerate(manifests):
                 pathlib.Path(folder, "manifest.json").write_text(block, encoding="utf-8")
-                words = ["testnet", "prepare", "--manifest", "manifest.json", "--dir", str(number)]
+                words = ["prepare", "--manifest", "manifest.json", "--dir", str(number)]
                 answer = subprocess.run([PROGRAM, *words], cwd=folder, capture_output=True, text=True, check=False)
                 self.assertEqual(0, answer.returncode, answer.stderr)
 

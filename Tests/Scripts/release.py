@@ -16,7 +16,7 @@ SCRIPTS = {
     ".venv/bin/python": "test ! -e broken",
     "bin/unshare": "true",
     "bin/buildah": 'touch "$(dirname "$2")/image.tar"',
-    "Sources/Process/NodeHost/RunningNode.swift": '    package static let version = "1.2.3"',
+    "Sources/Basics/Primitives/Release.swift": '    package static let version = "1.2.3"',
 }
 
 

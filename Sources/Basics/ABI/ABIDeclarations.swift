@@ -104,11 +104,6 @@ package func abiSelector(of signature: String) -> UInt32 {
     UInt32(truncatingIfNeeded: keccak256(Bytes(signature.utf8)).word0 >> 32)
 }
 
-/// Call data for a function without an `ABIMethod`: the selector of `signature`, then `values`.
-public func encodedCall(_ signature: String, _ values: [ABIValue]) -> Bytes {
-    abiSelector(of: signature).selectorBytes + ABIValue.encode(values)
-}
-
 extension UInt32 {
     /// Its four bytes, the most significant first.
     package var selectorBytes: Bytes { (0..<4).map { UInt8(truncatingIfNeeded: self >> (24 - 8 * UInt32($0))) } }

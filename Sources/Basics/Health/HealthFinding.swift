@@ -58,7 +58,6 @@ extension HealthFinding.Code {
     package static let chainFault = Self("chain.fault")
     package static let nodeHalted = Self("node.halted")
     package static let nodeSyncing = Self("node.syncing")
-    package static let nodeOutdated = Self("node.outdated")
     package static let keyClash = Self("node.keyClash")
     package static let validatorDown = Self("validator.down")
     package static let validatorCutOff = Self("validator.cutOff")

@@ -1,3 +1,5 @@
+import CSpawn
+
 /// Starts processes with posix_spawn.
 package enum ChildProcess {
     package enum Output {
@@ -9,26 +11,19 @@ package enum ChildProcess {
         case pipe(Int32)
     }
 
-    /// How often to try an executable that is open for writing, and the pause between attempts in microseconds.
-    private static let (busyTries, busyPause): (Int, UInt32) = (50, 5_000)
-
-    /// So many descriptors are tried if the system does not list the open ones.
-    private static let unlistedFilesMax: Int32 = 4_096
-
     /// Returns the process id. The process inherits no other file and no signal setting.
     package static func start(
         _ executable: String, _ arguments: [String], adding variables: [String: String], output: Output
     ) throws(PlatformError) -> Int32 {
-        closeOnExec()
         #if canImport(Glibc)
             var actions = unsafe posix_spawn_file_actions_t()
             var attributes = posix_spawnattr_t()
             // glibc ≥ 2.26 has POSIX_SPAWN_SETSID; its header hides the name from Swift behind _GNU_SOURCE.
-            let newSession: Int32 = 0x80
+            let (newSession, closingOthers): (Int32, Int32) = (0x80, 0)
         #else
             var actions: posix_spawn_file_actions_t? = nil
             var attributes: posix_spawnattr_t? = nil
-            let newSession: Int32 = POSIX_SPAWN_SETSID | POSIX_SPAWN_CLOEXEC_DEFAULT
+            let (newSession, closingOthers): (Int32, Int32) = (POSIX_SPAWN_SETSID, POSIX_SPAWN_CLOEXEC_DEFAULT)
         #endif
         unsafe posix_spawn_file_actions_init(&actions)
         unsafe posix_spawnattr_init(&attributes)
@@ -36,7 +31,10 @@ package enum ChildProcess {
             unsafe posix_spawn_file_actions_destroy(&actions)
             unsafe posix_spawnattr_destroy(&attributes)
         }
-        var flags: Int32 = POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK
+        var flags: Int32 = POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK | closingOthers
+        #if canImport(Darwin)
+            for file in STDIN_FILENO...STDERR_FILENO { unsafe posix_spawn_file_actions_addinherit_np(&actions, file) }
+        #endif
         switch output {
         case .inherited: break
         case .pipe(let file): unsafe posix_spawn_file_actions_adddup2(&actions, file, STDOUT_FILENO)
@@ -50,6 +48,10 @@ package enum ChildProcess {
             unsafe posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, log, O_WRONLY | O_CREAT | O_APPEND, 0o644)
             unsafe posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO)
         }
+        #if canImport(Glibc)
+            // A node must not hold the pipe or the lock of whoever called the launcher.
+            _ = unsafe posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1)
+        #endif
 
         var everySignal = sigset_t()
         var noSignal = sigset_t()
@@ -64,16 +66,7 @@ package enum ChildProcess {
         var id: pid_t = 0
         let code = unsafe withCStrings([executable] + arguments) { arguments in
             unsafe withCStrings(environment) { environment in
-                var code: Int32
-                var tries = 0
-                repeat {
-                    // A program written a moment ago is still open for writing in any process that was started
-                    // meanwhile, until that process runs its own program.
-                    if tries > 0 { usleep(busyPause) }
-                    code = unsafe posix_spawn(&id, executable, &actions, &attributes, arguments, environment)
-                    tries += 1
-                } while code == ETXTBSY && tries < busyTries
-                return code
+                unsafe posix_spawn(&id, executable, &actions, &attributes, arguments, environment)
             }
         }
         guard code == 0 else {
@@ -86,13 +79,6 @@ package enum ChildProcess {
     package static func exitCode(ofStatus status: Int32) -> Int32 {
         let signal: Int32 = status & 0x7f
         return signal == 0 ? status >> 8 & 0xff : 128 + signal
-    }
-
-    /// Marks every open file of this process beyond the standard three as closed for programs it starts:
-    /// a node must not hold the pipe or the lock of whoever called the launcher.
-    private static func closeOnExec() {
-        let open: [Int32] = Syscall.names(in: "/dev/fd")?.compactMap { Int32($0) } ?? Array(0..<unlistedFilesMax)
-        for file in open where file > STDERR_FILENO { _ = fcntl(file, F_SETFD, FD_CLOEXEC) }
     }
 
     /// `texts` as a null-terminated array of C strings for the duration of `body`.

@@ -25,7 +25,7 @@ struct ProcFileSystem: ProcessTable {
     }
 
     private static func numbers(in directory: String) -> [Int32] {
-        (Syscall.names(in: "/proc/\(directory)") ?? []).compactMap { Int32($0) }
+        ((try? FileManager.default.contentsOfDirectory(atPath: "/proc/\(directory)")) ?? []).compactMap { Int32($0) }
     }
 
     private func processes() throws(PlatformError) -> [Int32] {
@@ -50,7 +50,9 @@ struct ProcFileSystem: ProcessTable {
     }
 
     func standardOutput(of process: Int32) -> OpenFilePath? {
-        Syscall.target(ofLink: "/proc/\(process)/fd/1").map { OpenFilePath(listed: $0) }
+        (try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/\(process)/fd/1")).map {
+            OpenFilePath(listed: $0)
+        }
     }
 
     func memory(of process: Int32) -> ProcessMemory? {
@@ -70,7 +72,10 @@ struct ProcFileSystem: ProcessTable {
         let table: [Substring] = Self.lines("net/tcp") + Self.lines("net/tcp6")
         for process in try processes() {
             for file in Self.numbers(in: "\(process)/fd") {
-                guard let target = Syscall.target(ofLink: "/proc/\(process)/fd/\(file)") else { continue }
+                guard
+                    let target = try? FileManager.default.destinationOfSymbolicLink(
+                        atPath: "/proc/\(process)/fd/\(file)")
+                else { continue }
                 holders[target, default: []].append(process)
             }
         }

@@ -42,65 +42,18 @@ package enum Syscall {
         _ = unsafe setrlimit(resource, &limit)
     }
 
-    /// The target of the symbolic link at `path`; nil if there is no link.
-    package static func target(ofLink path: String) -> String? {
-        var buffer: [CChar] = Array(repeating: 0, count: Int(PATH_MAX))
-        let count: Int = unsafe readlink(path, &buffer, buffer.count)
-        return count > 0 ? String(decoding: buffer[..<count].map { UInt8(bitPattern: $0) }, as: UTF8.self) : nil
-    }
-
-    /// The names in a directory, without "." and ".."; nil if it cannot be opened.
-    package static func names(in directory: String) -> [String]? {
-        guard let stream = unsafe opendir(directory) else { return nil }
-        defer { unsafe closedir(stream) }
-        var names: [String] = []
-        while let entry = unsafe readdir(stream) {
-            let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) { pointer in
-                unsafe pointer.withMemoryRebound(to: CChar.self, capacity: 256) { unsafe String(cString: $0) }
-            }
-            if name != "." && name != ".." { names.append(name) }
-        }
-        return names
-    }
-
     /// Reads until the end of the file. Nil on failure; `errno` is `EFBIG` if there are more than `bytesMax` bytes.
     package static func readAll(_ file: Int32, bytesMax: Int) -> [UInt8]? {
-        var bytes: [UInt8] = []
-        let isWhole: Bool = readChunks(of: file, bytesMax: bytesMax) { chunk in
-            bytes += chunk
-            return true
-        }
-        return isWhole ? bytes : nil
-    }
-
-    /// Like `readAll`, but collects the bytes in a temporary file until the stream has ended.
-    package static func spoolAll(_ file: Int32, bytesMax: Int) -> [UInt8]? {
-        guard let stream = unsafe tmpfile() else { return readAll(file, bytesMax: bytesMax) }
-        let spool: Int32 = unsafe fileno(stream)
-        defer {
-            let code: Int32 = errno
-            _ = unsafe fclose(stream)
-            errno = code
-        }
-        guard readChunks(of: file, bytesMax: bytesMax, { writeAll(Array($0), to: spool) }),
-            lseek(spool, 0, SEEK_SET) == 0
-        else { return nil }
-        return readAll(spool, bytesMax: bytesMax)
-    }
-
-    /// False if reading or `consume` has failed, with the reason in `errno`.
-    private static func readChunks(of file: Int32, bytesMax: Int, _ consume: (ArraySlice<UInt8>) -> Bool) -> Bool {
-        var (chunk, total): ([UInt8], Int) = (Array(repeating: 0, count: 16 << 10), 0)
+        var (bytes, chunk): ([UInt8], [UInt8]) = ([], Array(repeating: 0, count: 16 << 10))
         while true {
             let count: Int = unsafe read(file, &chunk, chunk.count)
             if count < 0, errno == EINTR { continue }
-            guard count > 0 else { return count == 0 }
-            total += count
-            guard total <= bytesMax else {
+            guard count > 0 else { return count == 0 ? bytes : nil }
+            guard bytes.count + count <= bytesMax else {
                 errno = EFBIG
-                return false
+                return nil
             }
-            guard consume(chunk[..<count]) else { return false }
+            bytes += chunk[..<count]
         }
     }
 

@@ -44,7 +44,9 @@ package enum ThisMachine {
 
         /// The path of the running program, even if a build has replaced the file since.
         package static var executablePath: String? {
-            guard let path = Syscall.target(ofLink: "/proc/self/exe") else { return nil }
+            guard let path = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe") else {
+                return nil
+            }
             return unsafe access(path, F_OK) == 0 ? path : OpenFilePath(listed: path).path
         }
 

@@ -110,8 +110,10 @@ package struct NodeFacts: Hashable, Sendable {
     /// The nodes that an injected fault separates from it.
     package var cut: [Address] = []
     package var banned: [Address] = []
-    /// The addresses of the keys whose recovery records it accepts. Earlier releases do not report them.
-    package var deciders: [Address]?
+    /// The addresses of the keys whose recovery records it accepts.
+    package var deciders: [Address] = []
+    /// The release of a node that was asked by JSON-RPC. Nil if it is too old to say.
+    package var release: String?
 
     package init(_ address: Address, headHash: Hash32, council: VotingSet) {
         (self.address, self.headHash, self.council) = (address, headHash, council)

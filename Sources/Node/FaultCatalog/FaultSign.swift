@@ -13,8 +13,6 @@ public enum NoticeKind: String, Sendable, Hashable, CaseIterable {
     case blobArrived = "blob-arrived"
     case peerDropped = "peer-dropped"
     case reportRejected = "report-rejected"
-
-    public var isAboutBlobs: Bool { self == .blobRejected || self == .blobUnavailable || self == .blobArrived }
 }
 
 /// A count that a node keeps for each validator. The raw value is its name in scenario files.

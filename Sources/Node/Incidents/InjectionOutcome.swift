@@ -101,16 +101,15 @@ public struct InjectionOutcome: Sendable, Hashable {
     /// The proposers that stay silent so that its round is reached.
     var silenced: [Address] { turn.flatMap(\.silenced).distinct }
 
-    /// The initiator first.
+    /// The initiator first. A node that reports its own misbehavior is one, even if it names no others.
     public var culprits: [Address] {
-        // Nodes of earlier releases report only their own part.
         (turn.flatMap { $0.culprits ?? [] } + turn.filter { $0.culprits == nil && $0.hasMisbehaved }.map(\.node))
             .distinct
     }
 
-    /// The chosen culprits that have had no part in a fault that has occurred, and never will.
+    /// The chosen culprits that have had no part in a fault that others have begun, and never will.
     func idleCulprits(isHalted: (Address) -> Bool) -> [Address] {
-        guard hasOccurred else { return [] }
+        guard turn.contains(where: \.hasMisbehaved) else { return [] }
         return culprits.filter { node in
             let own: [InjectionRecord] = records.filter { $0.node == node }
             return !own.isEmpty && !own.contains { $0.hasMisbehaved || ($0.status == .waiting && !isHalted(node)) }

@@ -76,7 +76,7 @@ public struct MergedConduct: Sendable {
 }
 
 extension ValidatorScore {
-    /// Nodes of earlier releases report only the latest of each kind.
+    /// The start of each silence, and the latest miss of each kind.
     fileprivate var misses: [FaultSign] {
         func signs(_ kind: ScoreKind, onsets: [Height], last: Height?) -> [FaultSign] {
             (onsets + [last].compactMap(\.self)).distinct.map { height in

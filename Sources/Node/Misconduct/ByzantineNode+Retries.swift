@@ -3,35 +3,12 @@ import Incidents
 import Node
 import Primitives
 
-/// Tells the other nodes at which height an injection that missed its turn is tried again.
-private struct InjectionRetry: RLPEncodable {
-    let id: UInt64
-    let height: Height
-
-    /// The encoded message is shorter.
-    static let frameBytesMax: Int = 64
-
-    var message: Message { .accessList(block: MessageTag.injectionRetry.block, list: rlp) }
-
-    func encode(into encoder: inout RLPEncoder) {
-        encoder.list { list in
-            list.append(id)
-            list.append(height)
-        }
-    }
-}
-
-extension InjectionRetry: RLPDecodable {
-    init(from decoder: inout RLPDecoder) throws(RLPError) {
-        var list: RLPDecoder = try decoder.list()
-        (id, height) = try (list.uint64(), list.uint64())
-    }
-}
-
 // Only the first culprit knows that consensus went past its turn, and the next turn may need other nodes.
 extension ByzantineNode {
     /// How many blocks after the head the next attempt comes at the earliest, so that every node learns of it in time.
     private static var retryLead: Height { 3 }
+    /// An encoded `Message.injectionRetry` is shorter.
+    private static var retryBytesMax: Int { 64 }
 
     /// Prepares to try a missed injection again, if this node is its first culprit.
     ///
@@ -47,8 +24,10 @@ extension ByzantineNode {
         guard !missedTurns.isEmpty, node.peers.isEmpty || node.silentPeers.count < node.peers.count else { return }
         let head: Height = node.peers.map(\.head).reduce(node.tail.height, max)
         while let missed = missedTurns.popLast() {
-            let retry: InjectionRetry = .init(id: missed.id, height: max(missed.height, head) + Self.retryLead)
-            if take(retry) { perform(.send(retry.message, to: node.peers.map(\.number))) }
+            let height: Height = max(missed.height, head) + Self.retryLead
+            if takeRetry(of: missed.id, at: height) {
+                perform(.send(.injectionRetry(id: missed.id, height: height), to: node.peers.map(\.number)))
+            }
             // Its record now shows the miss.
             orders.update(missed) { _ in }
         }
@@ -60,22 +39,20 @@ extension ByzantineNode {
         let message: Message? =
             switch event {
             case .heard(let message, _): message
-            case .received(let frame, _) where frame.count <= InjectionRetry.frameBytesMax:
+            case .received(let frame, _) where frame.count <= Self.retryBytesMax:
                 try? Message(decoding: frame)
             default: nil
             }
-        guard case .accessList(MessageTag.injectionRetry.block, let bytes) = message,
-            let retry = try? InjectionRetry(rlp: bytes)
-        else { return false }
-        return take(retry)
+        guard case .injectionRetry(let id, let height) = message else { return false }
+        return takeRetry(of: id, at: height)
     }
 
     /// A peer can only move what this node's own client has injected and not cancelled.
-    private mutating func take(_ retry: InjectionRetry) -> Bool {
-        guard let last = orders.reports.last(where: { $0.injection.id == retry.id }), last.retriesLeft > 0,
-            last.era == era, retry.height > max(last.injection.height, node.tail.height)
+    private mutating func takeRetry(of id: UInt64, at height: Height) -> Bool {
+        guard let last = orders.reports.last(where: { $0.injection.id == id }), last.retriesLeft > 0,
+            last.era == era, height > max(last.injection.height, node.tail.height)
         else { return false }
-        var next: Injection = last.injection.moved(to: retry.height)
+        var next: Injection = last.injection.moved(to: height)
         (next.slack, next.retriesMax) = (Injection.slackMax, last.retriesLeft - 1)
         take(next)
         return true

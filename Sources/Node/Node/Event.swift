@@ -18,7 +18,7 @@ public enum Event: Sendable {
     /// The host is up: begin.
     case started
     case peerUp(PeerNumber, key: NodePublicKey, isInbound: Bool)
-    /// The peer is in this node's roster. It needs no proof of the token, which earlier releases do not send.
+    /// The peer is in this node's roster. It needs no proof of the token.
     case peerListed(PeerNumber)
     case peerDown(PeerNumber)
     case connectFailed(endpoint: String)

@@ -47,6 +47,12 @@ public indirect enum Message: Sendable, Hashable {
     /// Answers the hello of a peer that the sender's roster lacks, if the sender has an `rpcToken`.
     case tokenRequired
     case admission(AdmissionMessage)
+    /// A position request or its response, as JSON. The host handles it.
+    case position(Bytes)
+    /// The block of the oldest valid `evm_snapshot`, whose state pruning must keep. The host handles it.
+    case snapshotHold(height: Height, era: UInt64)
+    /// An injection that missed its turn is tried again at this height. `ByzantineNode` handles it.
+    case injectionRetry(id: UInt64, height: Height)
 
     public static let transactionsMax = 4_096
     public static let blocksMax = 64
@@ -56,14 +62,13 @@ public indirect enum Message: Sendable, Hashable {
     public static let votesMax = 2 * Council.memberMax
     /// A list that is longer is not sent, and a longer one is refused.
     public static let accessListBytesMax = 8 << 20
+    public static let positionBytesMax: Int = 64 << 10
 }
 
 /// The first thing a node says on a connection.
 public struct Hello: Sendable, Hashable {
-    public static let version: UInt64 = 1
     public static let nameBytesMax = 64
 
-    public var version = Self.version
     public let name: String
     public let isRanger: Bool
     public let head: Height
@@ -119,11 +124,21 @@ extension Message {
         case .peers: 10
         case .votes: 11
         case .getAccessList: 12
-        case .accessList, .evidence, .announced, .getCertificate, .sidecars, .tokenProof, .tokenRequired, .admission: 13
+        case .accessList: 13
         case .decisions: 14
         case .getDecisions: 15
         case .overrides: 16
         case .overridesReceived: 17
+        case .evidence: 18
+        case .announced: 19
+        case .getCertificate: 20
+        case .sidecars: 21
+        case .tokenProof: 22
+        case .tokenRequired: 23
+        case .admission: 24
+        case .position: 25
+        case .snapshotHold: 26
+        case .injectionRetry: 27
         }
     }
 
@@ -150,7 +165,7 @@ extension Message {
             list.append(count)
         case .blocks(let blocks): list.append(list: blocks)
         case .fault(let proof): list.append(proof)
-        case .getPeers: break
+        case .getPeers, .getDecisions, .tokenRequired: break
         case .peers(let endpoints):
             list.list { inner in for endpoint in endpoints { inner.append(Bytes(endpoint.utf8)) } }
         case .votes(let votes): list.append(list: votes)
@@ -163,22 +178,18 @@ extension Message {
         case .decisions(let decisions, let areAll):
             list.append(list: decisions)
             list.append(areAll)
-        case .evidence(let message): MessageTag.evidence.encode(message.rlp, into: &list)
-        case .sidecars(let message): MessageTag.sidecars.encode(message.rlp, into: &list)
-        case .admission(let message): MessageTag.admission.encode(message.rlp, into: &list)
-        case .announced(let announcement): MessageTag.announcement.encode(announcement.rlp, into: &list)
-        case .getCertificate(let height):
-            list.append(MessageTag.certificateRequest.block)
-            list.append(height)
-        case .tokenProof(let proof):
-            list.append(MessageTag.tokenProof.block)
-            list.append(proof)
-        case .tokenRequired: MessageTag.tokenRequired.encode([], into: &list)
-        case .getDecisions: break
+        case .evidence(let message): list.append(message)
+        case .sidecars(let message): list.append(message)
+        case .admission(let message): list.append(message)
+        case .announced(let announcement): list.append(announcement)
+        case .getCertificate(let height): list.append(height)
+        case .tokenProof(let proof): list.append(proof)
+        case .position(let json): list.append(json)
         case .overrides(let batch): list.append(batch)
-        case .overridesReceived(let serial, let height):
-            list.append(serial)
-            list.append(height)
+        case .overridesReceived(let first, let second), .snapshotHold(let first, let second),
+            .injectionRetry(let first, let second):
+            list.append(first)
+            list.append(second)
         }
     }
 
@@ -232,32 +243,23 @@ extension Message {
         case 10: .peers(try endpoints(from: &list))
         case 11: .votes(try list.array(of: SignedVote.self, max: votesMax))
         case 12: .getAccessList(height: try list.uint64(), block: try list.hash())
-        case 13: try accessListOrTagged(from: &list)
+        case 13: .accessList(block: try list.hash(), list: try list.bytes(max: accessListBytesMax))
         case 14: .decisions(try list.array(of: Decision.self, max: Eras.countMax), areAll: try list.bool())
         case 15: .getDecisions
         case 16: .overrides(try OverrideBatch(from: &list))
         case 17: .overridesReceived(serial: try list.uint64(), height: try list.uint64())
+        case 18: .evidence(try EvidenceMessage(from: &list))
+        case 19: .announced(try BlockAnnouncement(from: &list))
+        case 20: .getCertificate(try list.uint64())
+        case 21: .sidecars(try SidecarMessage(from: &list))
+        case 22: .tokenProof(try list.hash())
+        case 23: .tokenRequired
+        case 24: .admission(try AdmissionMessage(from: &list))
+        case 25: .position(try list.bytes(max: positionBytesMax))
+        case 26: .snapshotHold(height: try list.uint64(), era: try list.uint64())
+        case 27: .injectionRetry(id: try list.uint64(), height: try list.uint64())
         default: nil
         }
-    }
-
-    private static func accessListOrTagged(from list: inout RLPDecoder) throws(RLPError) -> Message {
-        switch try list.hash() {
-        case MessageTag.evidence.block:
-            try .evidence(EvidenceMessage(rlp: list.bytes(max: FaultBundle.encodedBytesMax)))
-        case MessageTag.announcement.block: try .announced(BlockAnnouncement(rlp: list.bytes(max: accessListBytesMax)))
-        case MessageTag.certificateRequest.block: try .getCertificate(list.uint64())
-        case MessageTag.sidecars.block: try .sidecars(SidecarMessage(rlp: list.bytes(max: accessListBytesMax)))
-        case MessageTag.admission.block: try .admission(AdmissionMessage(rlp: list.bytes(max: accessListBytesMax)))
-        case MessageTag.tokenProof.block: try .tokenProof(list.hash())
-        case MessageTag.tokenRequired.block: try tokenRequirement(from: &list)
-        case let block: try .accessList(block: block, list: list.bytes(max: accessListBytesMax))
-        }
-    }
-
-    private static func tokenRequirement(from list: inout RLPDecoder) throws(RLPError) -> Message {
-        _ = try list.bytes(max: 0)
-        return .tokenRequired
     }
 
     private static func envelopes(from list: inout RLPDecoder) throws -> [Bytes] {
@@ -285,7 +287,6 @@ extension Message {
 extension Hello: RLPEncodable {
     public func encode(into encoder: inout RLPEncoder) {
         encoder.list { list in
-            list.append(version)
             list.append(Bytes(name.utf8))
             list.append(isRanger)
             list.append(head)
@@ -296,7 +297,6 @@ extension Hello: RLPEncodable {
 
     init(from decoder: inout RLPDecoder) throws {
         var list = try decoder.list()
-        version = try list.uint64()
         name = try Self.text(from: &list, max: Self.nameBytesMax)
         isRanger = try list.bool()
         head = try list.uint64()

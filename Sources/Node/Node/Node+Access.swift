@@ -44,15 +44,9 @@ extension Node {
         // Every node repeats the pending overrides until its peers confirm them. Known ids have no effect.
         case .overrides(let batch):
             batch.overrides.allSatisfy { overrides.isPending($0.id) || overrides.height(of: $0.id) != nil }
-        case .accessList(let block, _):
-            switch MessageTag(block: block) {
-            // A real access list must match its block. Over a link, a position request pauses nothing.
-            case nil, .positionRequest, .positionResponse: true
-            case .injectionRetry, .snapshotHold: false
-            // The decoder turns these into the cases above.
-            case .evidence, .announcement, .certificateRequest, .sidecars, .tokenProof, .tokenRequired, .admission:
-                false
-            }
+        // An access list must match its block. Over a link, a position request pauses nothing.
+        case .accessList, .position: true
+        case .injectionRetry, .snapshotHold: false
         }
     }
 

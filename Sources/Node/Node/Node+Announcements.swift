@@ -7,19 +7,13 @@ import Ranger
 extension Node {
     /// Tells peers that a block is sealed.
     mutating func announce(_ certificate: CommitCertificate, to numbers: [PeerNumber]) {
-        guard certificate.seals.count > BlockAnnouncement.inlineSealsMax else {
-            return send(.sealed(certificate), to: numbers)
-        }
-        send(.sealed(certificate), to: numbers.filter { table[$0]?.readsAnnouncements != true })
-        // From this, the others learn that they need not send certificates here.
-        send(.announced(BlockAnnouncement(certificate)), to: numbers)
+        let isSmall: Bool = certificate.seals.count <= BlockAnnouncement.inlineSealsMax
+        send(isSmall ? .sealed(certificate) : .announced(BlockAnnouncement(certificate)), to: numbers)
     }
 
     /// Requests the seals if they complete a block that is executed here, or show a fork.
     mutating func heard(_ announcement: BlockAnnouncement, from number: PeerNumber) {
         let height: Height = announcement.height
-        if isFrozen { explainStandstill(to: number) }
-        table.update(number) { $0.readsAnnouncements = true }
         guard height <= followedHeight || lacksOnlySeals(of: announcement.block, at: height) else {
             return behind(number, of: height)
         }

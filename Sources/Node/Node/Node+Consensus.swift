@@ -314,7 +314,7 @@ extension Node {
             // Too late for the height, not for the archive.
             guard let number, hear([message.signedVote], from: number) else { return }
             // Late votes are normal. A round change shows that the announcement has not been enough.
-            if vote.kind == .roundChange || table[number]?.readsAnnouncements != true { help(number, at: vote.height) }
+            if vote.kind == .roundChange { help(number, at: vote.height) }
             return
         }
         guard vote.height == height else {

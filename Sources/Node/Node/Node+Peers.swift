@@ -109,8 +109,6 @@ extension Node {
             for endpoint in endpoints where endpoint != settings.listen { table.learn(endpoint) }
             if isOfOurEra(peer) { wasReminded(by: number) }
         case .votes(let votes): hear(votes, from: number)
-        // Rangers of earlier releases take the response for a sign that this node could include their transaction.
-        case .getAccessList(0, _) where !replay.isEmpty: break
         case .getAccessList(_, let block): serve(accessListOf: block, to: number)
         case .accessList(let block, let list): receive(accessListOf: block, list, from: number)
         case .admission(let message): receive(message, from: peer)
@@ -120,6 +118,7 @@ extension Node {
         case .sidecars(let message): receive(message, from: peer)
         case .overrides(let batch): receive(batch, from: number)
         case .overridesReceived(let serial, let height): confirmed(overridesThrough: serial, height: height, by: number)
+        case .position, .snapshotHold, .injectionRetry: break
         }
     }
 
@@ -132,10 +131,6 @@ extension Node {
     }
 
     private mutating func greet(_ hello: Hello, from peer: Peer) {
-        guard hello.version == Hello.version else {
-            return penalise(
-                peer.number, because: "uses protocol version \(hello.version), this node uses \(Hello.version)")
-        }
         let isNew = peer.hello == nil
         table.update(peer.number) {
             $0.hello = hello

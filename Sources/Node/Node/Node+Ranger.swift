@@ -54,7 +54,7 @@ extension Node {
     mutating func verified(_ proof: FaultProof, from number: PeerNumber?, _ outcome: ProofOutcome) {
         switch outcome {
         case .proven(let fault):
-            // Its sender is not penalized, because earlier releases pass such proofs on.
+            // Its sender is not penalized, because it may know a recovery that this node lacks.
             guard number == nil || hasHadEra(of: fault) else { return ranger.desk.setAside(proof.id) }
             let entry: ProofRetention.Entry = entry(for: proof.id, fault, bytes: proof.rlp.count)
             guard

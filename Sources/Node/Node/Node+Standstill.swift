@@ -51,17 +51,6 @@ extension Node {
         stopIfFrozen()
     }
 
-    /// Resends the proof to a peer that continues past the fault, because earlier releases ignore offers.
-    mutating func explainStandstill(to number: PeerNumber) {
-        guard let stop = ranger.frozen, let peer = table[number],
-            let proof = proofQueue.published[stop.fault]
-        else { return }
-        let count = peer.untrustedBlocks + 1
-        table.update(number) { $0.untrustedBlocks = count }
-        // Whoever knows it and looks away is not told for ever.
-        if count == 4 || count == 16 || count == 64 { send(.fault(proof), to: [number]) }
-    }
-
     /// Goes no further, once: timers end, and what is sealed above is followed by its seals alone.
     mutating func stopIfFrozen() {
         guard let (head, stop) = standstill, runState.stopAtFault() else { return }

@@ -255,7 +255,6 @@ extension Node {
 
     /// Somebody says that a block is sealed. Where it is executed already, its seals are all that is missing.
     mutating func heard(_ certificate: CommitCertificate, from number: PeerNumber) {
-        if isFrozen { explainStandstill(to: number) }
         guard certificate.height > followedHeight else {
             table.raiseHead(of: number, to: certificate.height)
             _ = isRival(certificate, from: number)

@@ -27,10 +27,6 @@ public struct Peer: Sendable {
     var accessListsServed: [Hash32] = []
     /// Blocks of this height were sent to it unasked, because it spoke of an old one.
     var helpedAt: Height?
-    /// Whether it has sent a `BlockAnnouncement`. Earlier releases ignore those.
-    var readsAnnouncements: Bool = false
-    /// How many blocks it has announced since this node trusts the chain no more.
-    var untrustedBlocks = 0
     /// Whether it is in the roster, or has proven that it has the token.
     var isAuthorized: Bool = false
     /// Whether it has a token, and a roster without this node.

@@ -20,7 +20,7 @@ public struct ValidatorScore: Sendable, Hashable {
     /// Proofs of its conflicting votes.
     public var equivocations: Int = 0
     public var observed: [ConductObservation] = []
-    /// Apart from `observed`, whose readers of earlier releases do not know this kind.
+    /// Transactions that it has refused to admit to its pool.
     public var refusals: [ConductObservation] = []
     /// The latest heights of `unheard` and of `proposalsMissed`, in ascending order, except those that continue a silence.
     public var unheardHeights: [Height] = []

@@ -153,14 +153,6 @@ extension ChainClient {
         try await request(EthAPI.block(.height(height))).map { ($0.transactions, $0.lastHeightOfRun) }
     }
 
-    /// The first block above `height` that may have transactions. Nodes of earlier releases cannot skip any.
-    package func skipEmptyBlocks(above height: Height) async throws(ChainError) -> Height? {
-        do { return try await request(CouncilAPI.skipEmptyBlocks(height)) } catch {
-            guard error.rejection == .unknownMethod else { throw error }
-            return height + 1
-        }
-    }
-
     /// How many of these transactions are pending or in a block.
     package func countKnown(_ hashes: [Hash32]) async throws(ChainError) -> Int {
         try await request(hashes.map { EthAPI.transaction($0).raw }).count { !$0.isNull }

@@ -6,10 +6,11 @@ package import NodeAPI
 extension PositionReport {
     /// The report that stands for a failed request.
     package init(failure: ChainError) {
-        self.init(failure.rejection == .unknownMethod ? Self.outdated : .behind(failure.description))
+        self.init(failure.rejection == .unknownMethod ? Self.unsupported : .behind(failure.description))
     }
 
-    package static let outdated: Progress = .blocked("it runs an older version")
+    /// For a server of another project, such as the upstream of a gateway.
+    package static let unsupported: Progress = .blocked("it does not report its position")
 }
 
 extension RPCClient {

@@ -1,8 +1,8 @@
 import Calls
 import Chain
 import DebugRPC
-import EthRPC
-import RPCServer
+package import EthRPC
+package import RPCServer
 import Validation
 
 /// The one table: what the server dispatches by and what it documents.
@@ -46,7 +46,7 @@ private func unsupportedMethods(_ context: RPCContext) -> [UnsupportedMethods] {
 
 extension Dispatcher {
     /// Dispatches to all methods that exist for the chain of `context`.
-    convenience init(_ context: RPCContext, testnet: (any TestnetService)?) {
+    package convenience init(_ context: RPCContext, testnet: (any TestnetService)?) {
         self.init(
             methodTable(context, testnet: testnet).map(\.takingKaiaIntegers), limits: context.limits,
             dialect: context.requestDialect,

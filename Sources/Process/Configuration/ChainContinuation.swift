@@ -60,7 +60,7 @@ package struct ChainBaseline: Hashable, Sendable {
 extension ChainBaseline {
     package init(file: String) throws(ConfigurationError) { self = try Self.format.load(file: file) }
 
-    /// For a network of an earlier release, which has no such file. It keeps its chain id, and stays without fees.
+    /// For the migration of a directory that has no such file. It keeps its chain id, and stays without fees.
     package init(_ genesis: Genesis, keepsHardfork: Bool) {
         self.init(
             chainID: genesis.rules.chainID, gasLimit: genesis.gasLimit, baseFee: genesis.baseFeePerGas,

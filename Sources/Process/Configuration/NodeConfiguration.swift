@@ -103,7 +103,9 @@ public struct NodeConfiguration: Hashable, Sendable {
 
     /// Reads `file`; paths in it are relative to its folder and come out resolved.
     public init(file: String) throws(ConfigurationError) {
-        self = try Self.format.load(file: file)
+        self = try JSONValue.reading(file) { document throws(ConfigurationError) in
+            try Self.format.load(Release.acceptsAny ? RemovedSettings.migrating(document) : document, file: file)
+        }
         func resolve(_ path: String) -> String { SettingsPath.resolve(path, besides: file) }
         (keyPath, genesisPath) = (resolve(keyPath), resolve(genesisPath))
         (dataDirectory, ipcPath) = (resolve(dataDirectory), ipcPath.map(resolve))
@@ -197,8 +199,7 @@ extension NodeConfiguration {
                 throw reader.mismatch(
                     SettingTable.key(\.rpcToken), expected: "a token; only a manifest can generate one")
             }
-            try node.values.checkIdlePeriod(reader)
-            node.idlePeriod = node.values.effectiveIdlePeriod
+            try node.values.checkEmptyBlockPeriod(reader)
             if let announced = node.announced, announced.description.utf8.count > announceBytesMax {
                 throw reader.mismatch(
                     node.announce == nil ? "listen" : "announce", expected: "at most \(announceBytesMax) bytes")

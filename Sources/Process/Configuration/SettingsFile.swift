@@ -23,9 +23,7 @@ public enum SettingsFile {
         guard unsafe fstat(file, &status) == 0 else { throw refusal(path) }
         // A pipe has no size, so reading checks the limit too.
         if status.st_mode & S_IFMT != S_IFREG || status.st_size <= bytesMax {
-            // An endless stream must reach a large limit without using that much memory.
-            let isSpooled: Bool = status.st_mode & S_IFMT != S_IFREG && bytesMax > Self.bytesMax
-            if let bytes = (isSpooled ? Syscall.spoolAll : Syscall.readAll)(file, bytesMax) { return bytes }
+            if let bytes = Syscall.readAll(file, bytesMax: bytesMax) { return bytes }
             guard errno == EFBIG else { throw refusal(path) }
         }
         throw .inaccessible(file: path, reason: "larger than \(bytesMax.grouped) bytes")
@@ -59,13 +57,16 @@ public enum SettingsFile {
 
     /// Makes the name of what is at `path` durable. Without this a new file may be gone after a loss of power.
     public static func syncFolder(of path: String) throws(ConfigurationError) {
+        try sync(path.lastIndex(of: "/").map { $0 == path.startIndex ? "/" : String(path[..<$0]) } ?? ".")
+    }
+
+    /// Makes a file durable, or the names in a directory.
+    package static func sync(_ path: String) throws(ConfigurationError) {
         guard !TemporaryDirectories.contain(path) else { return }
-        let parent = path.lastIndex(of: "/").map { $0 == path.startIndex ? "/" : String(path[..<$0]) } ?? "."
-        let folder = unsafe open(parent, O_RDONLY | O_CLOEXEC)
-        guard folder >= 0 else { throw refusal(parent) }
-        defer { close(folder) }
-        // Some file systems keep names without being asked, and refuse the question.
-        guard fsync(folder) == 0 || errno == EINVAL || errno == ENOTSUP else { throw refusal(parent) }
+        let file: Int32 = unsafe open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
+        defer { if file >= 0 { close(file) } }
+        // Some file systems cannot sync a directory.
+        guard file >= 0, Syscall.sync(file) || errno == EINVAL || errno == ENOTSUP else { throw refusal(path) }
     }
 
     /// The permission bits of the file at `path`, or nil if there is none.

@@ -88,7 +88,7 @@ public struct TestnetManifest: Hashable, Sendable {
 
     private func checkCombinations(_ reader: JSONReader) throws(JSONMismatch) {
         let table: SettingTable = .shared
-        try values.checkIdlePeriod(reader)
+        try values.checkEmptyBlockPeriod(reader)
         for name in (0..<self.council + self.rangers).map(nodeName) {
             guard let hosts = self.hosts else { break }
             guard let host = hosts.host(of: name) else {
@@ -144,35 +144,22 @@ public struct TestnetManifest: Hashable, Sendable {
     public var effectiveRangersChallenge: ChallengePolicy {
         self.rangersChallenge ?? (self.court && self.parent == nil ? .fallback : .never)
     }
-
-    /// The idle period that nodes get.
-    public var effectiveIdlePeriod: Duration { values.effectiveIdlePeriod }
-
-    /// Why an `idlePeriod` that was set has no effect. Nil if it has one.
-    package var idlePeriodWarning: String? {
-        guard let idle = self.idlePeriod, isChosen(\.idlePeriod) else { return nil }
-        if self.emptyBlockPeriod != nil { return "idlePeriod has no effect, because emptyBlockPeriod is set" }
-        guard self.blockTime > .zero, idle > self.blockTime else { return nil }
-        return "idlePeriod has no effect unless the block time is 0. To skip empty blocks, set emptyBlockPeriod"
-    }
 }
 
 extension SettingValues {
+    static let emptyBlockPeriodWithoutBlockTime: Duration = .seconds(1)
+
     private var blockTime: Duration { self[SettingTable.shared.blockTime] }
 
-    var effectiveIdlePeriod: Duration { self[SettingTable.shared.idlePeriod] ?? max(blockTime, .seconds(1)) }
-
     /// The longest time between two blocks.
-    var blockIntervalMax: Duration { self[SettingTable.shared.emptyBlockPeriod] ?? effectiveIdlePeriod }
+    var blockIntervalMax: Duration {
+        self[SettingTable.shared.emptyBlockPeriod] ?? max(blockTime, Self.emptyBlockPeriodWithoutBlockTime)
+    }
 
-    func checkIdlePeriod(_ reader: JSONReader) throws(JSONMismatch) {
-        let periods: [(key: String, value: Duration)] = [
-            (SettingTable.key(\.idlePeriod), effectiveIdlePeriod),
-            (SettingTable.key(\.emptyBlockPeriod), blockIntervalMax),
-        ]
-        for (key, period) in periods where period < blockTime || period == .zero {
-            throw reader.mismatch(
-                key, expected: "a duration above 0 and no shorter than the block time (\(blockTime.text))")
-        }
+    func checkEmptyBlockPeriod(_ reader: JSONReader) throws(JSONMismatch) {
+        guard blockIntervalMax < blockTime || blockIntervalMax == .zero else { return }
+        throw reader.mismatch(
+            SettingTable.key(\.emptyBlockPeriod),
+            expected: "a duration above 0 and no shorter than the block time (\(blockTime.text))")
     }
 }

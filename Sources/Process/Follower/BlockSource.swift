@@ -116,7 +116,7 @@ final class BlockSource: Sendable {
         } catch {
             guard error.kind == .unknownMethod else { throw error }
             throw RemoteFailure(
-                .unknownMethod, "it does not serve sealed blocks: it is not a Firetower node, or an older version")
+                .unknownMethod, "it does not serve sealed blocks: it is not a Firetower node")
         }
         var blocks: [PreparedBlock] = []
         for (height, (request, value)) in zip(heights, zip(requests, values)) {
@@ -143,15 +143,7 @@ final class BlockSource: Sendable {
 
     private func decision(behind height: Height) async throws(RemoteFailure) -> Decision? {
         let request: RPCRequest<Decision?> = CouncilAPI.decision(.height(height))
-        let answer: JSONValue
-        do throws(RemoteFailure) {
-            answer = try await node.ask(request.raw)
-        } catch {
-            // Older nodes never go back.
-            guard error.kind == .unknownMethod else { throw error }
-            return nil
-        }
-        return try request.value(of: answer, at: height)
+        return try request.value(of: await node.ask(request.raw), at: height)
     }
 
     private static func decoded<Value: RLPDecodable>(

@@ -62,8 +62,7 @@ package struct NetworkInquiry: Sendable {
             try await answer.view.readProofs(client, verify)
             do throws(RPCClientError) {
                 answer.view.conduct = try await client.conduct(of: answer.view.address)
-                answer.view.notices =
-                    try await client.notices(after: 0)?.flatMap { $0.signs(among: members.map(\.address)) } ?? []
+                answer.view.notices = try await client.call(IncidentAPI.notices(nil)).map(\.sign)
             } catch {
                 throw .unavailable(reason: error.description)
             }
@@ -82,7 +81,7 @@ package struct NetworkInquiry: Sendable {
         return InjectionOutcome.all(in: answers.flatMap(\.records))
     }
 
-    /// The nodes whose clocks are skewed. Nodes of earlier releases cannot do that.
+    /// The nodes whose clocks are skewed. Nodes that allow no fault injection lack the method.
     package func skews() async throws(ChainError) -> [(node: String, skew: Duration)] {
         try await ask { client, answer throws(ChainError) in
             do throws(ChainError) {
@@ -153,11 +152,7 @@ extension HeightView {
         }
         let council: CouncilReport? = try await client.result(of: CouncilAPI.members(block))
         committee = council.map { ($0.committee, $0.quorum) }
-        do throws(ChainError) { records = try await client.result(of: CouncilAPI.heightRecords(block)) } catch {
-            guard error.rejection == .unknownMethod else { throw error }
-            guard let council, let summary = try await client.result(of: CouncilAPI.roundSummary(block)) else { return }
-            records = [HeightRecord(summary, of: council)]
-        }
+        records = try await client.result(of: CouncilAPI.heightRecords(block))
     }
 
     fileprivate mutating func readProofs(_ client: RPCClient, _ verify: NetworkInquiry.Verification)

@@ -87,7 +87,6 @@ final class Connection: ChannelInboundHandler {
         }
         guard phase == .connecting else { return }
         key = proof.key
-        if proof.hasHeartbeats { (monitor.mode, decoder.allowsEmptyFrames) = (.negotiating, true) }
         phase = .awaitingVerdict
         switchboard.authenticated(self, as: proof.key)
     }
@@ -98,7 +97,7 @@ final class Connection: ChannelInboundHandler {
         phase = .live
         deadline?.cancel()
         deadline = nil
-        if monitor.mode == .negotiating { sendControl(observedPorts ?? []) }
+        sendControl(observedPorts ?? [])
     }
 
     /// Whether TCP has connected.

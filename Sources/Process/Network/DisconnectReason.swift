@@ -5,14 +5,15 @@ public enum DisconnectReason: Error, Hashable, Sendable {
     case closedByPeer
     /// A frame announced more bytes than allowed; nothing was allocated for it.
     case frameTooLarge(limit: Int, found: Int)
-    case emptyFrame
     /// A frame was begun and not finished in time.
     case frameTimedOut
     /// TLS, certificate or key were not what this network speaks.
     case handshakeFailed(String)
     case handshakeTimedOut
-    /// The peer follows another genesis (or protocol version). `found` is what it offered, where it told.
+    /// The peer follows another genesis. `found` is what it offered, where it told.
     case wrongChain(expected: Hash32, found: String?)
+    /// The peer has another `ChainProtocol.version`.
+    case otherVersion(ours: UInt64, theirs: UInt64)
     /// The key is already connected, as `of` where we are the ones who know.
     case duplicate(of: PeerID?)
     /// The peer holds our own key: it is this node, or a second process with the same key.
@@ -39,12 +40,15 @@ extension DisconnectReason: CustomStringConvertible {
         case .closedByPeer: "closed by the peer"
         case .frameTooLarge(let limit, let found):
             "frame too large: limit \(limit.grouped) bytes, announced \(found.grouped)"
-        case .emptyFrame: "empty frame"
         case .frameTimedOut: "timed out in the middle of a frame"
         case .handshakeFailed(let why): "handshake failed: \(why)"
         case .handshakeTimedOut: "the handshake timed out"
         case .wrongChain(let expected, let found?): "wrong chain: ours has genesis \(expected), the peer is on \(found)"
-        case .wrongChain(let expected, nil): "wrong chain: the peer does not follow our genesis \(expected)"
+        case .wrongChain(let expected, nil):
+            "wrong chain: the peer does not follow our genesis \(expected), or runs a later release"
+        case .otherVersion(let ours, let theirs):
+            "the peer runs another release: it uses protocol version \(theirs), and this node version \(ours). "
+                + "Stop all nodes, and start them with the same release"
         case .duplicate(let peer?): "duplicate: this key is already connected as \(peer)"
         case .duplicate(nil): "duplicate: this key is already connected"
         case .selfConnection: "the peer has this node's key: it is this node or another process with the same key"

@@ -8,8 +8,6 @@ struct FrameDecoder {
     static let headerBytes = 4
 
     let frameBytesMax: Int
-    /// Whether an empty frame is a heartbeat instead of an error.
-    var allowsEmptyFrames: Bool = false
     private var header: UInt32 = 0
     private var headerBytesSeen = 0
     private var frame = Bytes()
@@ -25,7 +23,7 @@ struct FrameDecoder {
 
     /// The next whole frame in `input`, or nil once `input` is used up.
     ///
-    /// - Throws: `.emptyFrame` or `.frameTooLarge`; the stream cannot be read any further.
+    /// - Throws: `.frameTooLarge`; the stream cannot be read any further.
     mutating func next(_ input: inout ByteBuffer) throws(DisconnectReason) -> Bytes? {
         if headerBytesSeen < Self.headerBytes {
             guard try readHeader(&input) else { return nil }
@@ -57,7 +55,6 @@ struct FrameDecoder {
             header = header << 8 | UInt32(byte)
             headerBytesSeen += 1
         }
-        guard header != 0 || allowsEmptyFrames else { throw .emptyFrame }
         guard header <= UInt32(frameBytesMax) else {
             throw .frameTooLarge(limit: frameBytesMax, found: Int(header))
         }

@@ -10,19 +10,16 @@ import Primitives
 /// connection, TCP keepalive is the heartbeat. Through a proxy, both nodes send empty frames, to which injected delay
 /// and loss do not apply.
 ///
-/// A node offers the ALPN names `firetower/1/GENESIS` and `firetower/1/GENESIS/heartbeat`. With the second, each node's
-/// first frame has the dialer's and the listener's port as that node sees them, two bytes each. The connection is
-/// direct if both frames are equal. A node whose system does not report acknowledgments, such as macOS, sends an empty
-/// frame instead, and both nodes then use heartbeats. A proxy that discards data goes unnoticed if it preserves both
-/// ports, or if the peer has no heartbeats.
+/// Each node's first frame has the dialer's and the listener's port as that node sees them, two bytes each. The
+/// connection is direct if both frames are equal. A node whose system does not report acknowledgments, such as macOS,
+/// sends an empty frame instead, and both nodes then use heartbeats. A proxy that discards data goes unnoticed if it
+/// preserves both ports.
 ///
 /// If the reset that closes a dead connection is lost, the peer still holds that connection. It accepts a new one once
 /// the old one has failed its latest check (two through a proxy), or has been silent for 10 s. Until then, the new one
 /// looks like a second process with the same key.
 struct LinkLiveness {
     enum Mode {
-        /// The peer runs an earlier release, so only TCP acknowledgments can be observed.
-        case legacy
         /// The peer's first frame has not arrived yet.
         case negotiating
         /// TCP acknowledgments come from the peer's own machine, even while the peer is paused.
@@ -35,19 +32,17 @@ struct LinkLiveness {
     static let missesMax: Int = 4
     /// A heartbeat can arrive just after a check, so this many missing ones mean nothing.
     static let lateHeartbeatsMax: Int = 1
-    /// Earlier releases refuse a new connection, and report a duplicate key, until the old one was silent for 10 s.
-    static let legacyMissesMax: Int = 11
 
-    var mode: Mode = .legacy
+    var mode: Mode = .negotiating
     /// Whether bytes have arrived since the last check.
     var hasRead: Bool = true
     private var misses: Int = 0
 
-    private var expectsData: Bool { mode == .negotiating || mode == .proxied }
+    private var expectsData: Bool { mode != .direct }
 
     /// Whether the peer may have closed its end, so that a new connection from it replaces this one.
     var isSuspect: Bool { !hasRead && misses > (expectsData ? Self.lateHeartbeatsMax : 0) }
-    var isDead: Bool { misses >= (mode == .legacy ? Self.legacyMissesMax : Self.missesMax) }
+    var isDead: Bool { misses >= Self.missesMax }
 
     mutating func check(isUnacknowledged: @autoclosure () -> Bool) {
         misses = !hasRead && (expectsData || isUnacknowledged()) ? misses + 1 : 0
@@ -57,13 +52,15 @@ struct LinkLiveness {
 
 extension Channel {
     private static var keepaliveSeconds: Int32 { 1 }
+    /// More than `LinkLiveness.missesMax`, so that the node ends a dead connection before the kernel does.
+    private static var keepaliveProbesMax: Int32 { 11 }
 
     /// Has the kernel probe the connection while it is idle, which wakes neither process.
     func enableKeepalive() throws(DisconnectReason) {
         let options: [(ChannelOptions.Types.SocketOption, Int32)] = [
             (.tcpOption(.init(rawValue: TCPState.keepaliveIdleOption)), Self.keepaliveSeconds),
             (.tcpOption(.init(rawValue: TCP_KEEPINTVL)), Self.keepaliveSeconds),
-            (.tcpOption(.init(rawValue: TCP_KEEPCNT)), Int32(LinkLiveness.legacyMissesMax)),
+            (.tcpOption(.init(rawValue: TCP_KEEPCNT)), Self.keepaliveProbesMax),
             (.socketOption(.so_keepalive), 1),
         ]
         do {

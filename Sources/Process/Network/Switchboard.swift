@@ -58,7 +58,7 @@ final class Switchboard {
         guard life == .new else { return eventLoop.makeFailedFuture(NetworkFailure.notStartable) }
         let tls: TLSContext
         do throws(NetworkFailure) {
-            tls = try TLSContext(key: configuration.key, genesisHash: configuration.genesisHash, offersHeartbeats: true)
+            tls = try TLSContext(key: configuration.key, genesisHash: configuration.genesisHash)
         } catch {
             return eventLoop.makeFailedFuture(error)
         }

@@ -9,17 +9,14 @@ import Primitives
 final class TLSContext: TLSTerms {
     let pointer: OpaquePointer
     let chain: ChainProtocol
-    /// The protocols that this node offers. It prefers the last.
-    private let variants: [ChainProtocol]
     private let identity: TLSIdentity
 
     /// Set by the two callbacks below.
     var finding: DisconnectReason?
 
-    init(key: NodeKey, genesisHash: Hash32, offersHeartbeats: Bool = false) throws(NetworkFailure) {
+    init(key: NodeKey, genesisHash: Hash32) throws(NetworkFailure) {
         identity = try TLSIdentity(key)
         chain = ChainProtocol(genesisHash: genesisHash)
-        variants = offersHeartbeats ? [chain, ChainProtocol(genesisHash: genesisHash, hasHeartbeats: true)] : [chain]
         guard let context = unsafe SSL_CTX_new(TLS_method()) else { throw .openSSL("TLS", opensslError()) }
         unsafe pointer = unsafe context
         guard restrict() else { throw .openSSL("TLS", opensslError()) }
@@ -90,7 +87,7 @@ final class TLSContext: TLSTerms {
     }
 
     private func bindChain() {
-        let wire = variants.flatMap(\.wire)
+        let wire = chain.offer
         // Here 0 is success.
         let isSet = unsafe SSL_CTX_set_alpn_protos(pointer, wire, UInt32(wire.count)) == 0
         precondition(isSet, "the protocol's name is well formed")
@@ -99,15 +96,14 @@ final class TLSContext: TLSTerms {
             { _, name, nameCount, list, listCount, argument in
                 guard let argument = unsafe argument, let list = unsafe list else { return SSL_TLSEXT_ERR_ALERT_FATAL }
                 let context = unsafe Unmanaged<TLSContext>.fromOpaque(argument).takeUnretainedValue()
-                let offered = unsafe UnsafeBufferPointer(start: list, count: Int(listCount))
-                let variant: ChainProtocol? = context.variants.last { unsafe $0.position(in: offered) != nil }
-                guard let variant, let position = unsafe variant.position(in: offered) else {
-                    context.finding = unsafe .wrongChain(
-                        expected: context.chain.genesisHash, found: ChainProtocol.firstName(in: offered))
+                let offered = unsafe ChainProtocol.firstName(
+                    in: UnsafeBufferPointer(start: list, count: Int(listCount)))
+                if let refusal = context.chain.refusal(of: offered) {
+                    context.finding = refusal
                     return SSL_TLSEXT_ERR_ALERT_FATAL
                 }
-                unsafe name?.pointee = unsafe list + position
-                unsafe nameCount?.pointee = UInt8(variant.wire.count - 1)
+                unsafe name?.pointee = unsafe list + 1
+                unsafe nameCount?.pointee = UInt8(offered.count)
                 return SSL_TLSEXT_ERR_OK
             }, unsafe Unmanaged.passUnretained(self).toOpaque())
     }
@@ -120,13 +116,11 @@ final class TLSContext: TLSTerms {
         var nameCount: UInt32 = 0
         unsafe SSL_get0_alpn_selected(session, &name, &nameCount)
         let selected = unsafe Bytes(UnsafeBufferPointer(start: name, count: Int(nameCount)))
-        guard variants.map(\.name).contains(selected) else {
-            throw .wrongChain(expected: chain.genesisHash, found: nil)
-        }
+        if let refusal = chain.refusal(of: selected) { throw refusal }
         guard let certificate = unsafe SSL_get0_peer_certificate(session) else {
             throw .handshakeFailed("the peer presented no certificate")
         }
-        return TLSHandler.Authenticated(key: try unsafe nodeKey(in: certificate), hasHeartbeats: selected != chain.name)
+        return TLSHandler.Authenticated(key: try unsafe nodeKey(in: certificate))
     }
 
     func reason(_ session: OpaquePointer, code: UInt, _ text: String) -> DisconnectReason {

@@ -15,8 +15,6 @@ final class TLSHandler: ChannelDuplexHandler {
     /// The peer holds the secret of `key` and means our chain.
     struct Authenticated: Sendable {
         let key: NodePublicKey
-        /// Whether both sides support heartbeats.
-        let hasHeartbeats: Bool
     }
 
     private enum Phase { case idle, handshaking, open, over }
@@ -74,14 +72,22 @@ final class TLSHandler: ChannelDuplexHandler {
 
     private func handshake(_ context: ChannelHandlerContext) {
         do throws(DisconnectReason) {
-            let progress = try session.handshake()
+            guard try session.handshake() == .done else { return answer(context) }
+            let proof = try provenPeer()
             answer(context)
-            guard progress == .done else { return }
-            let proof = try session.proof()
             phase = .open
             context.fireUserInboundEventTriggered(proof)
         } catch {
             fail(context, error)
+        }
+    }
+
+    /// A client that refuses the server keeps its last message of the handshake, so that the server never admits it.
+    private func provenPeer() throws(DisconnectReason) -> any Sendable {
+        do { return try session.proof() } catch {
+            var unsent: ByteBuffer = .init()
+            session.drain(into: &unsent)
+            throw error
         }
     }
 

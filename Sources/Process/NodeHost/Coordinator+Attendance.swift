@@ -94,8 +94,6 @@ extension Coordinator {
             return report.node?.address ?? node.address == node.address
                 ? Sighting(report: report) : Sighting(absence: .stopped)
         } catch {
-            // Earlier releases lack the method.
-            if case .refused = error { return Sighting() }
             return Sighting(absence: ProcessAbsence(error, hasPeers: await !host.peers.isEmpty))
         }
     }

@@ -153,9 +153,6 @@ final class Coordinator: BarrierService {
                     request in
                     if let report = await host.askOverLink(node.address, request) { return report }
                     let report: PositionReport = await self.client(of: node, in: roster).reportOrFailure(on: request)
-                    if report.progress == PositionReport.outdated {
-                        return await host.report(ofPeer: node.address, on: request)
-                    }
                     return report.node?.address ?? node.address == node.address
                         ? report : PositionReport(.behind("another node has its port"))
                 })

@@ -15,7 +15,6 @@ import Waiting
 /// Only a response that ends the wait is sent, so after silence the coordinator asks by JSON-RPC.
 struct PositionExchange {
     fileprivate static let timeout: Duration = .milliseconds(80)
-    fileprivate static let bytesMax: Int = 64 << 10
     /// With more, the oldest is dropped.
     fileprivate static let heldRequestsMax: Int = 32
 
@@ -52,24 +51,19 @@ extension Host {
         positionExchange.lastID += 1
         let id: Int64 = positionExchange.lastID
         positionExchange.asked[id] = (peer.number, nil)
-        send(PositionMessage(id: id, request: request), as: MessageTag.positionRequest.block, to: peer.number)
+        send(PositionMessage(id: id, request: request), to: peer.number)
         _ = await changes.wait(atMost: timeout ?? PositionExchange.timeout) {
             positionExchange.asked[id]?.report != nil
         }
         return positionExchange.asked.removeValue(forKey: id)?.report
     }
 
-    /// Returns false if `message` is neither a position request nor a response.
-    func exchangePosition(_ message: Message, with peer: PeerNumber) -> Bool {
-        guard case .accessList(let tag, let bytes) = message,
-            tag == MessageTag.positionRequest.block || tag == MessageTag.positionResponse.block
-        else { return false }
-        guard bytes.count <= PositionExchange.bytesMax, positionExchange.isOpen, !hasStopped else { return true }
+    func receivePosition(_ bytes: Bytes, from peer: PeerNumber) {
+        guard positionExchange.isOpen, !hasStopped else { return }
         do {
             let received: PositionMessage = try .init(json: JSONParser.parse(bytes))
             let id: Int64 = received.id
-            if tag == MessageTag.positionRequest.block {
-                guard let request = received.request else { throw JSONMismatch("the request is missing") }
+            if let request = received.request {
                 if positionExchange.held.count == PositionExchange.heldRequestsMax {
                     positionExchange.held.removeFirst()
                 }
@@ -83,7 +77,6 @@ extension Host {
         } catch {
             log.debug("a peer sent an invalid position message: \(error.readableDescription)")
         }
-        return true
     }
 
     /// Responds to the held requests whose position this node has reached.
@@ -98,16 +91,17 @@ extension Host {
             }
             let response: PositionMessage = .init(id: entry.id, report: currentReport(on: entry.request))
             let respond: @Sendable (isolated Host) -> Void = { [peer = entry.peer] in
-                $0.send(response, as: MessageTag.positionResponse.block, to: peer)
+                $0.send(response, to: peer)
             }
             if board.head < node.tail.height { onceStored(respond) } else { respond(self) }
         }
     }
 
-    private func send(_ message: PositionMessage, as tag: Hash32, to peer: PeerNumber) {
+    private func send(_ message: PositionMessage, to peer: PeerNumber) {
         var writer: JSONWriter = JSONWriter()
         writer.value(message.json)
-        send(Message.accessList(block: tag, list: Bytes(writer.finish().readableBytesView)).encoded, to: [peer])
+        let json: Bytes = Bytes(writer.finish().readableBytesView)
+        if json.count <= Message.positionBytesMax { send(Message.position(json).encoded, to: [peer]) }
     }
 
     func openPositionExchange() { positionExchange.isOpen = true }

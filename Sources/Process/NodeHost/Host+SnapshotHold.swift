@@ -1,5 +1,4 @@
 import Chain
-import Logging
 import NIOCore
 import Node
 import Primitives
@@ -23,22 +22,17 @@ extension Host {
     func announceSnapshotHold(to peer: PeerNumber? = nil) {
         guard let hold = crew.reader.history.snapshot else { return }
         let peers: [PeerNumber] = peer.map { [$0] } ?? node.peers.filter { $0.hello != nil }.map(\.number)
-        send(Message.accessList(block: MessageTag.snapshotHold.block, list: hold.rlp).encoded, to: peers)
+        send(Message.snapshotHold(height: hold.height, era: hold.era).encoded, to: peers)
     }
 
-    func receiveSnapshotHold(_ encoded: Bytes) {
+    func receive(_ hold: SnapshotHold) {
         // A network without rollbacks has no snapshots, and a stranger must not stop its pruning.
         guard crew.reader.history.limit != nil, node.allowsRollbacks, !isStoringSnapshotHold else { return }
-        do throws(RLPError) {
-            let hold: SnapshotHold = try SnapshotHold(rlp: encoded)
-            guard hold != crew.reader.history.snapshot else { return }
-            isStoringSnapshotHold = true
-            ledger.hold(hold) { failure in
-                if let failure { self.post(.storageFailed(failure)) }
-                self.loop.execute { self.assumeIsolated { $0.isStoringSnapshotHold = false } }
-            }
-        } catch {
-            log.debug("a peer sent an invalid snapshot hold: \(error)")
+        guard hold != crew.reader.history.snapshot else { return }
+        isStoringSnapshotHold = true
+        ledger.hold(hold) { failure in
+            if let failure { self.post(.storageFailed(failure)) }
+            self.loop.execute { self.assumeIsolated { $0.isStoringSnapshotHold = false } }
         }
     }
 }

@@ -3,6 +3,7 @@ import Crypto
 import NIOCore
 import Node
 import Primitives
+import Storage
 
 // Blocks that were asked for pass by the crew first, which checks their signatures while earlier ones are executed. It decides
 // nothing: the node checks all as ever, and finds the answers remembered.
@@ -19,12 +20,15 @@ extension Host {
         // The node penalizes the sender of a frame that is no message.
         guard let message = try? Message(decoding: frame) else { return handle(.received(frame, from: number)) }
         if case .decisions(_, areAll: false) = message { lastRecoveryMessage = (frame, message) }
-        // The host and `ByzantineNode` take some tagged messages before the node can check them.
-        if case .accessList = message, !node.permits(message, from: number) { return }
-        if case .accessList(MessageTag.snapshotHold.block, let encoded) = message {
-            return receiveSnapshotHold(encoded)
+        switch message {
+        // These are handled before the node could check their sender.
+        case .snapshotHold where !node.permits(message, from: number),
+            .injectionRetry where !node.permits(message, from: number):
+            break
+        case .snapshotHold(let height, let era): receive(SnapshotHold(height: height, era: era))
+        case .position(let json): receivePosition(json, from: number)
+        default: handle(.heard(message, from: number))
         }
-        if !exchangePosition(message, with: number) { handle(.heard(message, from: number)) }
         if case .hello = message { announceSnapshotHold(to: number) }
     }
 

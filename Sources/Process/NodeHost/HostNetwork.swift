@@ -3,12 +3,15 @@ import Logging
 import Network
 import Node
 import Primitives
+import Synchronization
 
 /// Hands what happens on the network to the host, on whose loop it happens.
 final class HostNetwork: NetworkEvents {
     private let host: Host
     /// Its roster lists the peers that need no proof of the token. Nil if the node has no roster.
     private let members: (any LaunchedNetwork)?
+    /// A peer of another release dials again every second, so only the first refusal is a warning.
+    private let hasRefusedRelease: Atomic<Bool> = .init(false)
 
     init(host: Host, members: (any LaunchedNetwork)?) {
         (self.host, self.members) = (host, members)
@@ -51,8 +54,10 @@ final class HostNetwork: NetworkEvents {
     }
 
     func inboundRefused(from remote: Endpoint, key: NodePublicKey?, reason: DisconnectReason) {
-        host.assumeIsolated { host in
-            host.log.debug("refused a connection from \(remote): \(reason)")
+        var level: Logger.Level = .debug
+        if case .otherVersion = reason, !hasRefusedRelease.exchange(true, ordering: .relaxed) { level = .warning }
+        host.assumeIsolated { [level] host in
+            host.log.log(level: level, "refused a connection from \(remote): \(reason)")
             guard let key else { return }
             switch reason {
             case .duplicate, .selfConnection: host.handle(.keyClash(key, endpoint: remote.description))

@@ -15,10 +15,7 @@ extension Coordinator {
             .asking(IncidentAPI.explain) { height throws(RPCError) in
                 try await self.inquire { try await $0.explanation(of: height) }
             },
-            .asking(IncidentAPI.notices) { number, droppedPeers, all in
-                self.host.board.notices.reports(
-                    after: number ?? 0, droppedPeers: droppedPeers == true, all: all == true)
-            },
+            .asking(IncidentAPI.notices) { self.host.board.notices.reports(after: $0 ?? 0) },
         ]
     }
 

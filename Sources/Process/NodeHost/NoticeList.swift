@@ -19,10 +19,5 @@ struct NoticeList: Sendable {
         reports.append(NoticeReport(sign, number: number, time: time))
     }
 
-    /// Clients of earlier releases reject the kinds that they do not know, so those must be asked for.
-    func reports(after number: UInt64, droppedPeers: Bool, all: Bool) -> [NoticeReport] {
-        reports.filter {
-            $0.number > number && (all || $0.notice != .reportRejected && (droppedPeers || $0.notice != .peerDropped))
-        }
-    }
+    func reports(after number: UInt64) -> [NoticeReport] { reports.filter { $0.number > number } }
 }

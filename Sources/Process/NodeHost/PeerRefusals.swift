@@ -24,7 +24,7 @@ struct PeerRefusals {
 extension DisconnectReason {
     fileprivate var isRefusal: Bool {
         switch self {
-        case .wrongChain, .handshakeFailed, .tooManyPeers, .tooManyFromAddress: true
+        case .wrongChain, .otherVersion, .handshakeFailed, .tooManyPeers, .tooManyFromAddress: true
         default: false
         }
     }

@@ -47,8 +47,6 @@ enum StartError: Error, CustomStringConvertible {
 
 /// Everything that runs in one node's process, put together and taken apart in the right order.
 package struct RunningNode: Sendable {
-    package static let version = "0.4.0"
-
     private let group: MultiThreadedEventLoopGroup
     private let host: Host
     private let network: PeerNetwork
@@ -267,7 +265,8 @@ package struct RunningNode: Sendable {
         let profile: ToolProfile = settings.emulation.profile
         let (tool, shared) = (profile.clientVersionPrefix, neighbours?.impersonationPath ?? settings.dataDirectory)
         var configuration = RPCConfiguration(
-            port: settings.rpc.port, clientVersion: "\(tool)Firetower/\(Self.version)/\(settings.name)", chain: chain)
+            port: settings.rpc.port, clientVersion: "\(tool)Firetower/\(Release.version)/\(settings.name)", chain: chain
+        )
         if chain.rules.isForDevelopment {
             configuration.cheatCodes = settings.cheatCodes
             configuration.cheatCodes.barrier = coordinator

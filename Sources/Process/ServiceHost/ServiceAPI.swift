@@ -73,7 +73,7 @@ package struct ServiceHealth: JSONDocument {
         $0.defaulted(
             "findings", \.findings, .array(ServiceFinding.format.described(as: "a finding", schema: JSONSchema.object)))
     }
-    /// The status field of a service that can wait for a payout. Earlier releases lack it.
+    /// The status field of a service that can wait for a payout.
     package static let blocksNeeded: JSONFormat<UInt64> = .object("PayoutWait", blank: 0) {
         $0.defaulted("blocksNeeded", \.self, .integer)
     }

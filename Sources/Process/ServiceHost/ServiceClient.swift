@@ -46,7 +46,6 @@ package struct ServiceClient: Sendable {
 
     func report(on wanted: PositionRequest) async -> PositionReport {
         do throws(ChainError) { return try await request(ServiceAPI.position(wanted)) } catch {
-            if case .failed = error { return PositionReport(PositionReport.outdated) }
             return PositionReport(failure: error)
         }
     }

@@ -84,7 +84,9 @@ extension StateArchive {
         let inherited: Height? = origin.flatMap { own.contains($0.hash) ? $0.number : nil }
         var replaced: Int = 0
         for entry in entries {
-            let height: Height = entry["block_number"]?.unsigned ?? 0
+            guard let height: Height = entry["block_number"]?.unsigned else {
+                throw .unserved("it has no block_number")
+            }
             let isMissing: Bool = height <= lastUnlinked && !listed.contains(height)
             guard isMissing || own.contains(entry.hash(named: "block_hash")) else {
                 replaced += 1

@@ -17,8 +17,6 @@ struct BenchCommand: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("How long to send transfers.", valueName: "time"))
     var duration: DurationArgument = DurationArgument(.seconds(60))
-    @Option(help: .hidden)
-    var seconds: Int?
     @Option(help: "The number of transfers to send one at a time to measure latency.")
     var probes = 300
     @Option(help: ArgumentHelp("The JSON-RPC port of the first node.", valueName: "port"))
@@ -35,7 +33,6 @@ struct BenchCommand: AsyncParsableCommand {
     @OptionGroup var program: ExecutableOptions
 
     func validate() throws {
-        try checkOption(seconds, 1...3_600, "seconds")
         try checkOption(duration.duration, .seconds(1) ... .seconds(3_600), "duration")
         guard (1...100_000).contains(probes) else {
             throw ValidationError("--probes: expected 1 to 100,000, found \(probes)")
@@ -53,7 +50,7 @@ struct BenchCommand: AsyncParsableCommand {
     func run() async throws {
         var bench = Bench(
             NetworkFolder(directory), executable: try program.path(), basePort: basePort,
-            loadDuration: seconds.map { .seconds($0) } ?? duration.duration, probes: probes)
+            loadDuration: duration.duration, probes: probes)
         bench.accountsMax = accounts
         try await bench.run { say($0) }
     }

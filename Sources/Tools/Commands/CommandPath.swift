@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// The words in front of a command's own arguments: `testnet faults show`.
+/// The words in front of a command's own arguments: `faults show`.
 enum CommandPath {
     /// Gives the parser words that it knows: `help` anywhere in the path asks for the help of what the path names.
     ///
@@ -18,21 +18,16 @@ enum CommandPath {
             }
             if word == "help" {
                 asksForHelp = true
-            } else if let next = known.first(where: { $0.names.contains(word) }) {
+            } else if let next = known.first(where: { $0._commandName == word }) {
                 command = next
                 path.append(word)
             } else {
                 throw UnknownCommand(
-                    word: word, place: [root._commandName] + path, known: known.flatMap { $0.names })
+                    word: word, place: [root._commandName] + path, known: known.map { $0._commandName })
             }
         }
         return path + (asksForHelp ? ["--help"] : [])
     }
-}
-
-extension ParsableCommand {
-    /// The command's name, followed by its aliases.
-    fileprivate static var names: [String] { [_commandName] + configuration.aliases }
 }
 
 /// A word that names no command where it stands.

@@ -24,17 +24,17 @@ struct ContinueCommand: ResultCommand {
             Running nodes adopt the record from their peers if it is signed by a quorum of the council or by a key \
             that they trust. Otherwise each operator must apply it with this command, which accepts it regardless of \
             its signatures.
-            """, aliases: ["continue"])
+            """)
 
     @OptionGroup var configuration: ConfigurationOption
     @Option(
-        name: [.customLong("record"), .long],
+        name: .customLong("record"),
         help: ArgumentHelp("The recovery record, a JSON file created by --from.", valueName: "file"))
     var decision: String
     @Option(help: ArgumentHelp("Create a recovery record that keeps the chain up to this block.", valueName: "height"))
     var from: UInt64?
     @Option(
-        name: [.customLong("exclude"), .long],
+        name: .customLong("exclude"),
         help: ArgumentHelp("With --from: a validator to remove from the council.", valueName: "address"))
     var without: [String] = []
     @Flag(help: "Sign the recovery record with this node's key.")

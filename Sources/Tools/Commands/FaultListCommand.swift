@@ -186,7 +186,7 @@ struct FaultListCommand: AsyncParsableCommand {
 
 /// How `--expect` treats the faults that a rollback has undone.
 enum UndoneFaults: String, CaseIterable, ExpressibleByArgument {
-    /// They may be expected, as scripts for earlier releases had to, but need not be.
+    /// They may be expected, but need not be.
     case optional
     case ignore
     /// They count like all other faults.

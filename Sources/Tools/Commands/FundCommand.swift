@@ -14,7 +14,7 @@ struct FundCommand: ResultCommand {
             Example: fund 0x00000000000000000000000000000000000a11ce 500
 
             With shards, the account gets the amount both at the router, from a development account, and on the root chain.
-            """, aliases: ["faucet"])
+            """)
 
     @Argument(help: "An address, or the number of a development account.")
     var account: AccountArgument

@@ -42,7 +42,7 @@ struct ImportCommand: AsyncParsableCommand {
     var state: String?
 
     @Option(
-        name: [.customLong("listen"), .long],
+        name: .customLong("listen"),
         help: ArgumentHelp("The address to serve JSON-RPC on.", valueName: "host:port"))
     var rpc = "127.0.0.1:8545"
 
@@ -73,7 +73,7 @@ struct ImportCommand: AsyncParsableCommand {
             let imported = try replay(log)
             let endpoint = try Endpoint(parsing: rpc)
             var configuration = RPCConfiguration(
-                port: endpoint.port, clientVersion: "Firetower/\(RunningNode.version)/import",
+                port: endpoint.port, clientVersion: "Firetower/\(Release.version)/import",
                 profile: ChainProfile(imported.rules))
             configuration.host = endpoint.host
             configuration.featureMethods = Feature.installed.compactMap(\.methodsWithoutNode)

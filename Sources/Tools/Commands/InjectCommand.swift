@@ -73,7 +73,7 @@ struct InjectCommand: AsyncParsableCommand {
     @Flag(help: "List the faults that can be injected.")
     var list = false
     @Flag(
-        name: [.customLong("cancel"), .long],
+        name: .customLong("cancel"),
         help: "Cancel all injected faults that have not started yet, release withheld blobs, and correct skewed clocks."
     )
     var callOff = false

@@ -14,7 +14,7 @@ extension LocalNetwork {
                 _ = try await chainClient(of: node).request(CoordinationAPI.flushState())
             } catch {
                 if error == .cancelled { throw error }
-                // Nodes of earlier releases lack the method, and the file may still have what the command needs.
+                // The file may still have what the command needs.
                 Console.complain("warning: the database of \(node.name) may lack the latest blocks: \(error)\n")
             }
         }

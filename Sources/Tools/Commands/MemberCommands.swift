@@ -18,10 +18,7 @@ struct AddCommand: ResultCommand {
             """)
 
     enum Role: String, ExpressibleByArgument, CaseIterable {
-        case council, validator, ranger
-
-        static let allValueStrings: [String] = ["validator", "ranger"]
-        static let allValueDescriptions: [String: String] = [:]
+        case validator, ranger
     }
 
     @Argument(help: "The role of the node.")

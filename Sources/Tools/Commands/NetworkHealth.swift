@@ -1,8 +1,9 @@
 import ChainClient
 import Configuration
 import Health
+import JSON
 import Launcher
-import NodeHost
+import NodeAPI
 import Primitives
 import Waiting
 
@@ -106,11 +107,7 @@ struct NetworkHealth {
         let client: RPCClient = network.client(node, timeout: timeout)
         defer { client.close() }
         do throws(RPCClientError) {
-            guard let report = try await client.nodeHealth() else {
-                let finding: HealthFinding = HealthFinding(
-                    .nodeOutdated, .notice, subject: node.name, "the node runs an older version without health checks")
-                return [HealthCheck("versions", [finding])]
-            }
+            let report: HealthReport = try await client.call(CouncilAPI.nodeHealth())
             let replaced: [String] = [HealthCheck.chain, HealthCheck.nodes, HealthCheck.rangers]
             let syncing: HealthCheck = HealthCheck(
                 HealthCheck.chain, report.findings.filter { $0.code == .nodeSyncing })

@@ -61,11 +61,7 @@ extension NetworkView {
 
     private func replacedFaults(id: Hash32?) async throws -> [ReplacedFault] {
         guard local == nil else { return try ReplacedFault.served(id, by: self) }
-        do throws(ChainError) { return try await chainClient().request(ReplacedFault.method(id)) } catch {
-            // Nodes of earlier releases keep no such faults.
-            guard case .rejected(let rejection) = error, rejection.kind == .unknownMethod else { throw error }
-            return []
-        }
+        return try await chainClient().request(ReplacedFault.method(id))
     }
 
     /// Nobody is accused on the word of a node. Whichever genesis it supplies, it cannot forge the culprits' signatures.

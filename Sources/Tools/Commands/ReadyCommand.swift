@@ -3,6 +3,7 @@ import ChainClient
 import Configuration
 import JSON
 import Launcher
+import Primitives
 
 /// A health check for whatever supervises containers and services.
 struct ReadyCommand: ResultCommand {
@@ -36,7 +37,7 @@ struct ReadyCommand: ResultCommand {
 
     private func check() async throws -> (subject: String, reasons: [String]) {
         if !options.isGiven, let file = config ?? ConfigurationOption.fileFromEnvironment {
-            let settings: NodeConfiguration = try .init(file: file)
+            let settings: NodeConfiguration = try Release.acceptingAny { try NodeConfiguration(file: file) }
             return (settings.name, await Self.reasons(at: RPCAddress(settings.rpc)))
         }
         if options.place.child == nil, let entry = try options.entry() {

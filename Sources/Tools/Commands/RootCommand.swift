@@ -3,6 +3,7 @@ import ChainClient
 import EmbeddedFiles
 import Launcher
 import NodeHost
+import Primitives
 
 /// `firetower`, which is built as `node`: one binary for every process of a network and for every tool around it.
 
@@ -22,8 +23,8 @@ package struct RootCommand: AsyncParsableCommand {
         version: fullVersion,
         groupedSubcommands: coreGroups + featureGroups + [otherGroup])
 
-    /// The commit is SemVer build metadata, so that the whole still parses as a version: `0.4.0+5d1ee48c`.
-    package static let fullVersion: String = RunningNode.version + (embeddedCommit().map { "+\($0)" } ?? "")
+    /// The commit is SemVer build metadata, so that the whole still parses as a version: `1.2.3+5d1ee48c`.
+    package static let fullVersion: String = Release.version + (embeddedCommit().map { "+\($0)" } ?? "")
 
     private static var coreGroups: [CommandGroup] {
         [
@@ -49,7 +50,7 @@ package struct RootCommand: AsyncParsableCommand {
                 ExampleCommand.self, CompletionsCommand.self, RunCommand.self, ContinueCommand.self, ReadyCommand.self,
                 ImportCommand.self,
                 FollowCommand.self, RemoveAfterCommand.self,
-            ] + Feature.commands(in: "Other") + [BenchCommand.self, TestnetCommand.self])
+            ] + Feature.commands(in: "Other") + [BenchCommand.self])
     }
 
     package init() {}
@@ -84,7 +85,7 @@ package struct RootCommand: AsyncParsableCommand {
                 let complaint: String = UsageHint.added(
                     to: ValueHint.added(to: text, about: arguments), about: arguments)
                 code.isSuccess
-                    ? Console.print(HelpLayout.arranged(HelpText.withoutOlderSpellings(text), for: arguments))
+                    ? Console.print(HelpLayout.arranged(text, for: arguments))
                     : Console.complain(ArgumentSecrets(arguments).redacting(complaint) + "\n")
             }
             exit(withError: code.isSuccess && Console.hasLostOutput ? ExitCode.failure : code)
@@ -114,7 +115,9 @@ package struct RootCommand: AsyncParsableCommand {
 
     private static func run(_ command: sending any ParsableCommand) async throws {
         do {
-            if var asynchronous = command as? any AsyncParsableCommand {
+            if let lenient = command as? any AnyReleaseCommand {
+                try await lenient.runOnAnyRelease()
+            } else if var asynchronous = command as? any AsyncParsableCommand {
                 try await asynchronous.run()
             } else {
                 var synchronous = command
@@ -130,5 +133,17 @@ package struct RootCommand: AsyncParsableCommand {
         guard !(error is ExitCode), exitCode(for: error) == .failure else { return error }
         Console.complain(ArgumentSecrets(CommandLine.arguments).redacting("Error: \(error.readableDescription)\n"))
         return ExitCode.failure
+    }
+}
+
+/// A command that also works on a network of another release, and does not migrate its directory.
+protocol AnyReleaseCommand: AsyncParsableCommand {}
+
+extension AnyReleaseCommand {
+    @concurrent fileprivate func runOnAnyRelease() async throws {
+        try await Release.acceptingAny { @concurrent in
+            var command: Self = self
+            try await command.run()
+        }
     }
 }

@@ -6,6 +6,7 @@ import LabRunner
 import Launcher
 import Logging
 import NodeHost
+import Primitives
 
 /// `node run --config FILE`: one validator or ranger, in the foreground until it is told to stop.
 struct RunCommand: AsyncParsableCommand {
@@ -62,11 +63,16 @@ struct RunCommand: AsyncParsableCommand {
 }
 
 extension NodeConfiguration {
-    /// The configuration of a node that is about to open its chain, which must be a whole one.
+    /// The configuration of a node that is about to open its chain, which must be a whole one of this release.
     fileprivate init(starting file: String) throws {
         try ChainReplacement.recover(besideConfiguration: file)
-        try self.init(file: file)
-        try LocalNetwork(ofKey: keyPath, named: name)?.folder.requireWholeChain()
+        // A pod's file is read-only, so it is migrated in memory.
+        let (settings, folder): (Self, NetworkFolder?) = try Release.acceptingAny {
+            let settings: Self = try .init(file: file)
+            return (settings, LocalNetwork(ofKey: settings.keyPath, named: settings.name)?.folder)
+        }
+        _ = try folder?.record()
+        self = settings
     }
 }
 

@@ -9,13 +9,12 @@ import Storage
 struct StoredConviction: JSONDocument {
     var height: Height = 0
     var guilty: [Address] = []
-    /// Earlier releases do not report it.
-    var rule: String?
+    var rule: String = ""
 
     static let format: JSONFormat<Self> = .object("StoredConviction", blank: Self()) { fields in
         fields.required("height", \.height, .quantity)
         fields.required("guilty", \.guilty, .array(.address))
-        fields.optional("rule", \.rule, .string)
+        fields.required("rule", \.rule, .string)
     }
 
     static let method: MethodDeclaration<String, [StoredConviction]?> = .init(

@@ -116,8 +116,7 @@ struct HealCommand: ResultCommand {
         let network: any NetworkView = try await options.open()
         try await Links(network).heal()
         let absent: [Absence] =
-            try await interruptible { () throws(TestnetError) in try await network.barrier(awaiting: nil)?.absent }
-            ?? []
+            try await interruptible { () throws(TestnetError) in try await network.barrier(awaiting: nil).absent }
         say("all links are restored" + (absent.isEmpty ? "" : ", except to \(absent.text)"))
         return ["absent": absent.json]
     }

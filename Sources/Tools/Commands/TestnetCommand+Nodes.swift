@@ -6,7 +6,7 @@ import JSON
 import Launcher
 import NodeAPI
 
-struct LogsCommand: AsyncParsableCommand {
+struct LogsCommand: AnyReleaseCommand {
     static let configuration = CommandConfiguration(
         commandName: "logs", abstract: "Print the last lines of the logs of nodes and services.")
 

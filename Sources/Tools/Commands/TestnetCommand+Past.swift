@@ -18,7 +18,7 @@ struct RecoverCommand: ResultCommand {
             """)
 
     @Flag(
-        name: [.customLong("keep-validators"), .long],
+        name: .customLong("keep-validators"),
         help: "Keep the guilty validators in the council, for example after an injected fault.")
     var keep = false
     @Option(
@@ -103,7 +103,7 @@ struct RecoverCommand: ResultCommand {
 struct RollbackCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "rollback", abstract: "Roll back the chain to an earlier block and continue from there.",
-        discussion: "Stopped nodes roll back when they start again.", aliases: ["rewind"])
+        discussion: "Stopped nodes roll back when they start again.")
 
     @Argument(help: "The last block to keep.")
     var height: UInt64

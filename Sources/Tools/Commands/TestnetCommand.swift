@@ -5,13 +5,8 @@ import Configuration
 import JSON
 import Launcher
 
-/// `firetower testnet …`: the commands for networks by their longer form. All are also those of the program itself.
-struct TestnetCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "testnet",
-        abstract: "The long form of the network commands: `testnet up` is the same as `up`.", shouldDisplay: false,
-        subcommands: forNetworks + forNodes + forFaults + forTheLab)
-
+/// The commands for networks, by their sections in the help.
+enum TestnetCommand {
     static let forNetworks: [any ParsableCommand.Type] =
         [
             UpCommand.self, StatusCommand.self, WaitCommand.self, WatchCommand.self, LogsCommand.self,
@@ -47,7 +42,7 @@ struct ExecutableOptions: ParsableArguments {
     func path() throws -> String { try executable ?? ThisProgram.path() }
 }
 
-struct DownCommand: ResultCommand {
+struct DownCommand: ResultCommand, AnyReleaseCommand {
     static let configuration = CommandConfiguration(
         commandName: "down", abstract: "Stop all nodes and keep their data. `up` resumes the same chain.")
 
@@ -65,7 +60,7 @@ struct DownCommand: ResultCommand {
     }
 }
 
-struct ResetCommand: ResultCommand {
+struct ResetCommand: ResultCommand, AnyReleaseCommand {
     static let configuration = CommandConfiguration(
         commandName: "reset", abstract: "Stop all nodes and delete the network.",
         discussion:
@@ -73,7 +68,7 @@ struct ResetCommand: ResultCommand {
             + "chain for all accounts whose private keys are known to the network.")
 
     @Flag(
-        name: [.customLong("force"), .long],
+        name: .customLong("force"),
         help: "Do not first withdraw a child chain's funds, or look for nodes that run on copies of the files.")
     var now = false
     @Flag(help: "Also delete the saved snapshots.")

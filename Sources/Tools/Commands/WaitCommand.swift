@@ -30,11 +30,8 @@ struct WaitCommand: AsyncParsableCommand {
         let (network, timeout): (any NetworkView, Duration?) = (try await options.open(), timeout?.duration)
         let progress: Task<Void, Never> = network.showSyncProgress()
         defer { progress.cancel() }
-        let result = try await interruptible { () throws(TestnetError) in
+        let (position, absent) = try await interruptible { () throws(TestnetError) in
             try await network.barrier(includingServices: true, awaiting: nil, timeout: timeout)
-        }
-        guard let (position, absent) = result else {
-            throw TestnetError.operation("cannot wait", reason: "the nodes run an older version; restart them")
         }
         guard !json else { return sayJSON(BarrierReceipt(position, absent: absent).json) }
         say(

@@ -92,7 +92,7 @@ extension Observations.Act {
         _ fault: String, id: UInt64, height: Height, round: UInt64, actor: Address?, isFlexible: Bool = false
     ) {
         (self.fault, injectionID, self.actor, isConfirmed) = (fault, id, actor, false)
-        (earliest, self.height, self.round, self.isFlexible) = (height, height, round, isFlexible && id != 0)
+        (earliest, self.height, self.round, self.isFlexible) = (height, height, round, isFlexible)
     }
 
     /// Whether nodes have not yet said what came of its turn, and may try it again.
@@ -101,11 +101,9 @@ extension Observations.Act {
     /// Whether it is an injection whose turn may still be ahead.
     public var isUnplaced: Bool { fault != nil && (effect == nil || mayBeRetried) }
 
-    /// An attempt that came too late has the same id, and a lower height. Nodes of earlier releases have no ids.
+    /// An attempt that came too late has the same id, and a lower height.
     public func isMeant(by record: InjectionRecord) -> Bool {
-        guard record.id == injectionID, record.fault == fault else { return false }
-        return injectionID != 0
-            ? record.height >= earliest : record.height == earliest && record.round == round && record.actor == actor
+        record.id == injectionID && record.fault == fault && record.height >= earliest
     }
 }
 

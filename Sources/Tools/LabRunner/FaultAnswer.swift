@@ -71,9 +71,7 @@ public struct FaultAnswer: Sendable {
         let earlier: [Observations.Flag] = (outcome?.missedAttempts ?? []).flatMap { attempt in
             verified.filter { attempt.covers($0.summary) }
         }
-        // A node of an earlier release may have no record, and then only the assessment finds the proof.
-        let shown: [Hash32] = assessment.proofs.map(\.id)
-        convicted = seen.guilty(in: ownFlags + earlier + verified.filter { shown.contains($0.id) })
+        convicted = seen.guilty(in: ownFlags + earlier)
         (accused, convictedEarlier) = (seen.guilty(in: ownFlags), seen.guilty(in: earlier))
         unmatchedRules = act.map(seen.unmatchedRules) ?? []
         (expectsNothing, hasOccurred) = (

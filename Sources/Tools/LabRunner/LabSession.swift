@@ -79,7 +79,7 @@ package struct LabSession: Sendable {
 
     /// A folder of its own in the system's place for such things.
     private static func directory(of scenario: Scenario) -> String {
-        let place = ProcessInfo.processInfo.environment["TMPDIR"] ?? "/tmp"
+        let place = URL.temporaryDirectory.path
         let name: String = String(
             scenario.name.prefix(64).map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "-" })
         return "\(place)/firetower-lab-\(System.processID)-\(name)"

@@ -77,8 +77,6 @@ struct LabWatch: Sendable {
         var starts = 0
         /// The rollbacks that `head` takes into account.
         var rollbacks = 0
-        /// For a node without `council_notices`. Nil if it began after the watch.
-        var log: LogCursor?
         /// The number of the latest notice.
         var notice: UInt64 = 0
         var eventCursor: UInt64?
@@ -113,7 +111,7 @@ struct LabWatch: Sendable {
                 {
                     known.injections = injections
                 }
-                if let notices = try await newNotices(of: node, client, &known) { tell(notices, of: node) }
+                tell(try await newNotices(client, &known), of: node)
                 if readsCounts, isCounting { try await readCounts(node, client) }
             } catch {
                 // It does not answer: then nothing was read, which counts against the run.
@@ -130,7 +128,7 @@ struct LabWatch: Sendable {
         }
     }
 
-    /// - Returns: The version of the node's injection records. Nil if it is down, busy or too old, and must be polled.
+    /// - Returns: The version of the node's injection records. Nil if it is down or busy, and must be polled.
     private func nextEvent(_ client: RPCClient, _ known: inout Known) async -> UInt64? {
         do throws(ChainError) {
             let event: EventCursor = try await client.cancellableResult(
@@ -168,8 +166,7 @@ struct LabWatch: Sendable {
         known.era = era
         known.faults = UInt64(try results.value(of: RangerAPI.status()).faultCount)
         known.pastFaults = known.faults
-        known.log = network.launched.map { LogCursor(atEndOf: $0.folder.logPath(of: node.name)) }
-        _ = try await newNotices(of: node, client, &known)
+        _ = try await newNotices(client, &known)
         return known
     }
 
@@ -204,7 +201,7 @@ struct LabWatch: Sendable {
         notebook.tell { seen in
             // A node that has just come back is told old ones again.
             for fault in faults where fault.height > known.past {
-                if let first = known.era, let era = fault.era, era < first { continue }
+                if let first = known.era, fault.era < first { continue }
                 seen.tell(Observations.Flag(ProofSummary(fault), heldBy: node.name, at: seen.now))
             }
             seen.tellReading(of: .flags, at: node.name)
@@ -241,23 +238,15 @@ struct LabWatch: Sendable {
 
     // MARK: Notices and process
 
-    /// Nil if the node's release serves none, and its log is not on this machine. Its notices then count as unread.
-    private func newNotices(of node: NodeRecord, _ client: RPCClient, _ known: inout Known) async throws(RPCClientError)
-        -> [NoticeReport]?
-    {
-        if let notices = try await client.notices(after: known.notice) {
-            known.notice = notices.last?.number ?? known.notice
-            return notices
-        }
-        known.log = known.log ?? network.launched.map { LogCursor($0.folder.logPath(of: node.name)) }
-        return known.log?.nextLines().flatMap(NoticeReport.all(inLegacyLog:))
+    private func newNotices(_ client: RPCClient, _ known: inout Known) async throws(RPCClientError) -> [NoticeReport] {
+        let notices: [NoticeReport] = try await client.call(IncidentAPI.notices(known.notice))
+        known.notice = notices.last?.number ?? known.notice
+        return notices
     }
 
     private func tell(_ notices: [NoticeReport], of node: NodeRecord) {
         notebook.tell { seen in
-            for notice in notices {
-                for sign in notice.signs(among: seen.nodes.map(\.address)) { seen.tell(sign, at: node.name) }
-            }
+            for notice in notices { seen.tell(notice.sign, at: node.name) }
             seen.tellReading(of: .notices, at: node.name)
         }
     }

@@ -68,7 +68,7 @@ struct ProofReader {
         let client = network.client(node)
         defer { client.close() }
         do throws(RPCClientError) {
-            guard let fault = try await client.faultWithProof(flag.id), let evidence = fault.evidenceFile else {
+            guard let fault = try await client.faultWithProof(flag.id), let evidence = fault.evidence else {
                 let isRepeated: Bool = notebook.observations.flags.contains {
                     ($0.rule, $0.guilty) == (flag.rule, flag.guilty) && $0.height > flag.height
                 }

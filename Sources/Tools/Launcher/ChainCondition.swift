@@ -215,7 +215,7 @@ struct Assembly {
 }
 
 extension NodeStatus {
-    /// Whether one of the two says so; taken for granted of nodes that do not tell.
+    /// Whether one of the two says so. It is assumed if one of them has not responded.
     fileprivate func isConnected(to other: NodeStatus) -> Bool {
         guard let mine = watch?.peers, let theirs = other.watch?.peers else { return true }
         return mine.contains(other.node.address) || theirs.contains(node.address)

@@ -13,7 +13,7 @@ struct ConsoleFollower {
 
     private var clients: [String: RPCClient] = [:]
     private var cursors: [String: Int] = [:]
-    /// Nodes without the method: their chain is not for development, or they run an older version.
+    /// Nodes without the method, whose chain is not for development.
     private var unsupported: Set<String> = []
     /// By block hash, the number of lines that were seen.
     private var seen: [Hash32: Int] = [:]

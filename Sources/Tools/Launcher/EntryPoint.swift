@@ -58,17 +58,6 @@ extension LocalNetwork {
         return sources.compactMap { $0(self, rules) }.first
     }
 
-    /// Adds what the `.env` of an earlier version lacks. Its user may have extended it.
-    func completeEnvironment() throws(ConfigurationError) {
-        guard System.exists(folder.environmentPath) else { return }
-        let text: String = String(decoding: try SettingsFile.read(folder.environmentPath), as: UTF8.self)
-        let missing: [String] = ((try ownEntryPoint()?.variables ?? []) + record.secretVariables(in: folder))
-            .filter { !text.contains($0.name + "=") }.map(\.line)
-        guard !missing.isEmpty else { return }
-        try SettingsFile.write(
-            Array((text + "\n" + missing.joined()).utf8), to: folder.environmentPath, mode: 0o600)
-    }
-
     /// What `up --json` prints: network.json, with the entry point and the descendants.
     package func overview() throws(TestnetError) -> JSONValue {
         var fields: JSONObject = record.shown.object ?? JSONObject()

@@ -24,7 +24,7 @@ extension FaultLab {
                 group.addTask {
                     let client: RPCClient = network.client(node, timeout: timeout)
                     defer { client.close() }
-                    // A node may be slow, or run an earlier release. The proof holds without its answer.
+                    // A node may be slow. The proof holds without its answer.
                     return (node, try? await client.cancellableResult(of: RangerAPI.forgery(proof)))
                 }
             }

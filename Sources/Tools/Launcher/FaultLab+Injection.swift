@@ -28,22 +28,13 @@ extension FaultLab {
         let actor: NodeRecord? = try actor(of: order, among: running)
         if let actor { try network.requireReachable(actor) }
         guard !running.isEmpty else { throw network.unavailable() }
-        var plan: InjectionPlan = .init(order: order, actor: actor, nodes: running, all: network.record.nodes)
-        if try await keepRecords(running) { plan.id = .random(in: 1..<1 << 48) }
-        guard plan.id != 0 || !order.repeats else {
-            throw .operation(
-                "cannot repeat a fault", reason: "a node runs an older version, or allows no fault injection")
-        }
-        if order.censorship != nil, try await !refusals(of: RangerAPI.conduct(), at: running).isEmpty {
-            throw .operation(
-                "cannot inject censorship", reason: "a node runs an older version; restart it with this one")
-        }
-        plan = try await avoidingPartition(plan)
+        let plan: InjectionPlan = try await avoidingPartition(
+            InjectionPlan(order: order, actor: actor, nodes: running, all: network.record.nodes))
         var informed: [NodeRecord] = []
         do throws(TestnetError) { return try await schedule(plan, informing: &informed) } catch {
             // An order that any node has refused must not occur at the others.
             var kept: [String] = []
-            for node in informed where plan.id != 0 {
+            for node in informed {
                 do throws(TestnetError) { _ = try await call(TestnetAPI.cancelInjections(plan.id), on: [node]) } catch {
                     kept.append(node.name)
                 }
@@ -75,15 +66,10 @@ extension FaultLab {
         }
     }
 
-    /// Nodes of earlier releases do not, and refuse the fields that came with the records.
-    private func keepRecords(_ nodes: [NodeRecord]) async throws(TestnetError) -> Bool {
-        try await refusals(of: IncidentAPI.injectionRecords(Height.max), at: nodes).isEmpty
-    }
-
     /// Leaves out the nodes that are cut off, unless the fault needs them. It then occurs if the partition ends in time.
     private func avoidingPartition(_ plan: InjectionPlan) async throws(TestnetError) -> InjectionPlan {
         let cut: [Links.Edge: Links.Disturbance] = Links(network).cut
-        guard !cut.isEmpty, plan.id != 0, plan.order.censorship == nil, plan.order.custom?.messages.isEmpty != false
+        guard !cut.isEmpty, plan.order.censorship == nil, plan.order.custom?.messages.isEmpty != false
         else { return plan }
         let side: [String] = largestSide(of: plan.nodes.filter { $0.role == .council }.map(\.name)) {
             cut[Links.Edge($0, $1)] != nil
@@ -218,7 +204,7 @@ extension FaultLab {
 
     /// The highest block that is sealed or under way. `head` lacks the blocks that a node has yet to write to its disk.
     private func activeHeight(of nodes: [NodeRecord]) async throws(TestnetError) -> Height {
-        try await call(CouncilAPI.status(), on: nodes).map { $0.activeHeight ?? $0.headHeight }.max() ?? 0
+        try await call(CouncilAPI.status(), on: nodes).map { max($0.activeHeight, $0.headHeight) }.max() ?? 0
     }
 
     /// Who is named; nil leaves it to the nodes. Of the rangers one lies: were it all, nobody would be left to ask.

@@ -203,14 +203,14 @@ public struct FaultLab: Sendable {
         /// Faults that halt the chain rank highest, then the latest ones, and at one height the most severe.
         var rank: [UInt64] {
             let severity: UInt64 = fault.kind == .fork ? 2 : fault.isSealed == true ? 1 : 0
-            return [severity > 0 && !isDiscarded ? 1 : 0, fault.era ?? 0, height, severity, UInt64(fault.guilty.count)]
+            return [severity > 0 && !isDiscarded ? 1 : 0, fault.era, height, severity, UInt64(fault.guilty.count)]
         }
 
-        /// One line for people: who did what. A node of an earlier version has no words for it.
+        /// One line for people: who did what.
         package var summary: String {
             let undone: String = fault.isReplaced == true ? "On a replaced chain: " : "Undone by a rollback: "
             return (isDrill ? "A drill: " : isUndone ? undone : isDiscarded ? "Recovered: " : "")
-                + (fault.summary ?? "\(fault.kind.name) \(fault.rule) at height \(height)")
+                + fault.summary
         }
     }
 
@@ -287,7 +287,7 @@ public struct FaultLab: Sendable {
             let fault: FaultReport? = try await ask(network.record.node(flag.ranger)) { client throws(RPCClientError) in
                 try await client.faultWithProof(match)
             }
-            guard let evidence = fault?.evidenceFile else { continue }
+            guard let evidence = fault?.evidence else { continue }
             guard network.launched == nil else { return (match, evidence) }
             do {
                 if flag.fault.states(try await verifier.fault(provenBy: evidence).fault) { return (match, evidence) }
@@ -333,9 +333,4 @@ public struct FaultLab: Sendable {
 
 extension [FaultLab.Flag] {
     var ranked: [FaultLab.Flag] { sorted { $1.rank.lexicographicallyPrecedes($0.rank) } }
-}
-
-extension FaultReport {
-    /// The input of `verify-fault`. Nodes of the first release return only the bare proof.
-    package var evidenceFile: Bytes? { evidence ?? proof }
 }

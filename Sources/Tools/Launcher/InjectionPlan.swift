@@ -9,8 +9,7 @@ struct InjectionPlan: Sendable {
     let actor: NodeRecord?
     var nodes: [NodeRecord]
     let all: [NodeRecord]
-    /// Zero to send only what nodes of earlier releases understand.
-    var id: UInt64 = 0
+    let id: UInt64 = .random(in: 1..<1 << 48)
 
     func request(at height: Height, onlyChecking: Bool) -> FaultRequest {
         var request: FaultRequest = .init(fault: order.fault.rawValue)
@@ -22,7 +21,6 @@ struct InjectionPlan: Sendable {
         let own: [String] = ["height", "level", "round"]
         request.edits = order.custom?.settings.filter { !own.contains($0.key.lowercased()) } ?? [:]
         (request.account, request.censors) = (order.censorship?.account, order.censorship?.censors ?? [])
-        guard id != 0 else { return request }
         (request.id, request.isFlexible, request.repeats) = (id, order.height.isFlexible, order.repeats)
         request.absent = all.filter { !nodes.contains($0) }.map(\.address)
         return request

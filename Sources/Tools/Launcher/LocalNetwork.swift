@@ -21,8 +21,7 @@ public struct LocalNetwork: Sendable {
 
     /// What the chain began with.
     package func genesis() throws(TestnetError) -> Genesis {
-        if !System.exists(folder.genesisPath) { try folder.requireWholeChain() }
-        return try configured { () throws(ConfigurationError) in try folder.genesis() }
+        try configured { () throws(ConfigurationError) in try folder.genesis() }
     }
 
     public func process(_ node: NodeRecord) -> NodeProcess { NodeProcess(node.name, in: folder) }
@@ -49,7 +48,6 @@ public struct LocalNetwork: Sendable {
     ) async throws(TestnetError) -> Bool {
         try requireOwnProcesses(to: "start \(node.name)", instead: "start \(node.name)")
         guard process(node).state == .stopped else { return false }
-        try folder.requireWholeChain()
         try await PortClaim.check(try PortClaim.all(of: [node], in: folder), canMove: false, report)
         let identity = try process(node).start(executable: executable)
         let readiness = Readiness(network: self, report: report)
@@ -77,7 +75,6 @@ public struct LocalNetwork: Sendable {
             throw .onlyNode(node: node.name, hasOthers: record.nodes.count > 1, directory: folder.path)
         }
         let data = try dataDirectory(of: node)
-        try folder.removeEarlierDrafts()
         let end: NodeProcess.End = try await process(node).stop()
         report(end.text(node.name))
         try process(node).requireStopped()

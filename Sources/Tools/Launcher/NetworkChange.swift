@@ -18,8 +18,6 @@ extension LocalNetwork {
         to wishes: Up.Wishes, _ report: (String) -> Void
     ) throws(TestnetError) -> LocalNetwork {
         let genesis = try genesis()
-        // Earlier versions let everybody read the mnemonic in them. Who is not the owner has no say in this.
-        for node in record.nodes { try? SettingsFile.makePrivate(folder.configPath(of: node.name)) }
         let network = try adopting(genesis, report)
         let demand = Demand(try decidingAccess(wishes), after: folder.lastManifest, isFork: genesis.pin != nil)
         // The nodes of a running launcher are added by `add`, which also starts them.
@@ -34,7 +32,6 @@ extension LocalNetwork {
                 to: demand.count(of: .ranger), .ranger)
         }
         try changed.grantDecisions()
-        try configured { () throws(ConfigurationError) in try changed.completeEnvironment() }
         if let manifest = wishes.manifest {
             try configured { () throws(ConfigurationError) in try manifest.remember(in: folder) }
         }
@@ -101,7 +98,7 @@ extension LocalNetwork {
         return try written(record)
     }
 
-    /// Gives the nodes of a network from before the key by which it can be taken back to a block of its past.
+    /// Gives the nodes a key for recovery records once they allow fault injection.
     private func grantDecisions() throws(TestnetError) {
         // Whoever starts the nodes says which is missing.
         guard runningNodes.isEmpty, record.nodes.allSatisfy({ System.exists(folder.configPath(of: $0.name)) })
@@ -213,7 +210,6 @@ struct Demand {
         let changed: [any SettingDeclaration] = SettingTable.all.filter {
             applied.values.differs(from: current.values, in: $0)
         }
-        if let idle = applied.idlePeriod, idle < applied.blockTime { applied.idlePeriod = nil }
         applied.emptyBlockPeriod = applied.emptyBlockPeriod.map { max($0, applied.blockTime) }
         return (applied, changed)
     }
@@ -269,7 +265,7 @@ private struct ComparedNetwork: ExistingNetwork {
     var accounts: Int { record.accounts.count }
 
     var hasRequestedMnemonic: Bool {
-        // Earlier versions took any text, and derived from it as it stood.
+        // A stored record may have any text, from which its keys were derived as it stood.
         manifest.mnemonic == record.mnemonic
             || (try? Mnemonic(manifest.mnemonic.revealed))?.text == record.mnemonic.revealed
     }
@@ -315,9 +311,6 @@ extension TestnetManifest {
     init(_ configuration: NodeConfiguration, of record: NetworkRecord) {
         self.init()
         values.copy(from: configuration.values)
-        // An idle period that is the default follows a later change of the block time.
-        self.idlePeriod = nil
-        if configuration.idlePeriod != effectiveIdlePeriod { self.idlePeriod = configuration.idlePeriod }
         (self.basePort, self.hosts, self.rpcHost) = (record.basePort, record.hosts, configuration.rpc.host)
         (self.mnemonic, self.accounts) = (record.mnemonic, record.accounts.count)
         self.unlockAccounts = configuration.developmentAccounts != nil

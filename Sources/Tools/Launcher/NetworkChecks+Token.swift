@@ -36,14 +36,8 @@ extension NetworkChecks {
     }
 
     private static func finding(of status: NodeStatus, expecting current: Bytes?) -> HealthFinding? {
-        guard let watch = status.watch else { return nil }
+        guard let fingerprint = status.watch?.tokenFingerprint else { return nil }
         let (name, advice): (String, String) = (status.node.name, "Restart it with the token in its configuration.")
-        guard let fingerprint = watch.tokenFingerprint else {
-            return HealthFinding(
-                .tokenUnchecked, .notice, subject: name,
-                "the node runs an older version, which accepts cheat codes from any peer and does not report its rpcToken",
-                advice: "Upgrade it.")
-        }
         if fingerprint.isEmpty {
             return HealthFinding(
                 .tokenMissing, .notice, subject: name, "the node runs without the network's rpcToken", advice: advice)
@@ -58,5 +52,4 @@ extension HealthFinding.Code {
     fileprivate static let tokenMissing: Self = .init("token.missing")
     fileprivate static let tokenDiffers: Self = .init("token.differs")
     fileprivate static let publicVoters: Self = .init("token.publicVoters")
-    fileprivate static let tokenUnchecked: Self = .init("token.unchecked")
 }

@@ -1,6 +1,7 @@
 internal import Configuration
 internal import JSON
 internal import Platform
+internal import Primitives
 internal import Waiting
 
 /// Where a network keeps what. All of it below one folder that can be moved while the network is stopped.
@@ -80,15 +81,23 @@ public struct NetworkFolder: Hashable, Sendable {
     func make() throws(TestnetError) {
         try System.makeDirectories(path)
         guard System.exists(path) else {
-            let target = Syscall.target(ofLink: path) ?? "nowhere"
+            let target = (try? FileManager.default.destinationOfSymbolicLink(atPath: path)) ?? "nowhere"
             throw .operation("cannot use \(path)", reason: "it is a symbolic link to \(target), which does not exist")
         }
     }
 
+    /// Migrates the directory first if another release has run it. That takes the `FolderLock`.
     public func record() throws(TestnetError) -> NetworkRecord {
+        let record: NetworkRecord = try storedRecord()
+        guard !record.isCurrent, !Release.acceptsAny else { return record }
+        try DirectoryMigration.run(around: self)
+        return try storedRecord()
+    }
+
+    private func storedRecord() throws(TestnetError) -> NetworkRecord {
         guard try holdsNetwork() else { throw .noNetwork(directory: path) }
         do throws(ConfigurationError) {
-            return try NetworkRecord(file: recordPath)
+            return try NetworkRecord.format.load(file: recordPath)
         } catch {
             throw .damaged(directory: path, error)
         }
@@ -120,6 +129,18 @@ struct FolderLock: ~Copyable {
         while true {
             do throws(TestnetError) { return try FolderLock(folder) } catch {
                 guard case .busy = error, await poll.next() else { throw error }
+            }
+        }
+    }
+
+    /// The same for a caller that cannot suspend.
+    static func blocking(for folder: NetworkFolder, within timeout: Duration) throws(TestnetError) -> FolderLock {
+        let deadline: ContinuousClock.Instant = .now + timeout
+        while true {
+            do throws(TestnetError) { return try FolderLock(folder) } catch {
+                guard case .busy = error, .now < deadline else { throw error }
+                // The other process sends no event when it releases the lock.
+                _ = usleep(50_000)
             }
         }
     }

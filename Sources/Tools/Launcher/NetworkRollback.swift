@@ -287,9 +287,8 @@ public struct NetworkRollback: Sendable {
         let chain: ChainClient = network.chainClient(of: guide, timeout: Self.deadline)
         func barrier() async throws(ChainError) -> (position: Position, absent: [Absence]) {
             do throws(TestnetError) {
-                if let result = try await network.barrier(through: guide, includingServices: true) { return result }
+                return try await network.barrier(through: guide, includingServices: true)
             } catch { throw .failed("the rollback is incomplete", reason: "\(error)") }
-            throw failure
         }
         let (position, absent): (Position, [Absence]) = try await barrier()
         let present: [NodeRecord] = running.filter { !absent.map(\.name).contains($0.name) }
@@ -355,7 +354,7 @@ public struct NetworkRollback: Sendable {
         let chain: ChainClient = network.chainClient(of: node)
         var (hashes, last): ([Hash32], Height) = ([], height)
         while last < head.height, hashes.count < Self.transactionsMax,
-            let next = try await chain.skipEmptyBlocks(above: last),
+            let next = try await chain.request(CouncilAPI.skipEmptyBlocks(last)),
             let block = try await chain.transactionHashes(at: next)
         {
             (hashes, last) = (hashes + block.hashes, block.last)

@@ -80,8 +80,7 @@ public struct NodeStatus: Sendable {
         if let watch { view.read(watch) }
         if Hindrance(self)?.cause == .processes { view.absence = state == .running ? "not responding" : state.rawValue }
         if expectedGenesis != nil { view.absence = "on another chain" }
-        if records == nil, let rounds, let council { view.records = [HeightRecord(rounds, of: council)] }
-        view.records = (records ?? view.records).filter { $0.key.height == height }
+        view.records = (records ?? []).filter { $0.key.height == height }
         return view
     }
 
@@ -115,7 +114,7 @@ public struct NodeStatus: Sendable {
             value.map { .integer(Int64(clamping: $0)) } ?? .null
         }
         func text(_ value: String?) -> JSONValue { value.map { .string($0) } ?? .null }
-        let links: [String]? = watch?.peers?.map { condition.names[$0] ?? $0.checksummed }
+        let links: [String]? = watch?.peers.map { condition.names[$0] ?? $0.checksummed }
         var members: [String: JSONValue] = [
             "name": .string(node.name), "role": .string(node.role.rawValue),
             "address": .string(node.address.checksummed),
@@ -213,7 +212,7 @@ public final class StatusReader: Sendable {
         var result: [NodeStatus] = statuses
         for witness in statuses {
             let linked: [Int] = result.indices.filter {
-                result[$0].reach == .lost && witness.watch?.peers?.contains(result[$0].node.address) == true
+                result[$0].reach == .lost && witness.watch?.peers.contains(result[$0].node.address) == true
             }
             guard !linked.isEmpty else { continue }
             let seen: [NetworkNode]

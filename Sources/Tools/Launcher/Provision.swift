@@ -209,7 +209,7 @@ public struct Provision: Sendable {
             peers: peers.map(\.listen))
         configuration.values.copy(from: manifest.values) { $0.isForNodes }
         // These defaults depend on other settings.
-        (configuration.idlePeriod, configuration.limits) = (manifest.effectiveIdlePeriod, limits)
+        configuration.limits = limits
         configuration.rangersChallenge = manifest.effectiveRangersChallenge
         if manifest.unlockAccounts {
             configuration.developmentAccounts = DevelopmentWallet(

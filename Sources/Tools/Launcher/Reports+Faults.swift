@@ -126,7 +126,7 @@ extension FaultLab.Flag {
     var proofName: String { Reports.proofName(kind: fault.kind.name, rule: fault.rule) }
 
     fileprivate var proof: ProofSummary? {
-        guard fault.era != nil, !isDrill else { return nil }
+        guard !isDrill else { return nil }
         var proof: ProofSummary = .init(fault)
         proof.isDiscarded = isDiscarded
         return proof

@@ -1,3 +1,4 @@
+internal import ChainClient
 internal import Configuration
 internal import Platform
 
@@ -39,17 +40,18 @@ package enum System {
 
     /// The names in a folder, sorted, without "." and "..".
     static func contents(of directory: String) throws(TestnetError) -> [String] {
-        guard let names = Syscall.names(in: directory) else {
-            throw .operation("cannot read the directory \(directory)", reason: systemReason())
+        do { return try FileManager.default.contentsOfDirectory(atPath: directory).sorted() } catch {
+            throw .operation("cannot read the directory \(directory)", reason: error.readableDescription)
         }
-        return names.sorted()
     }
 
     /// Answers whether the folder at `path` is gone: one with something in it stays, and a mounted one.
     package static func removeEmptyDirectory(_ path: String) -> Bool { unsafe rmdir(path) == 0 }
 
     /// Whether `path` is itself a symbolic link.
-    static func isLink(_ path: String) -> Bool { Syscall.target(ofLink: path) != nil }
+    static func isLink(_ path: String) -> Bool {
+        (try? FileManager.default.destinationOfSymbolicLink(atPath: path)) != nil
+    }
 
     /// False for a symbolic link.
     static func isDirectory(_ path: String) -> Bool {
@@ -70,7 +72,9 @@ package enum System {
         if name == "." { return parent }
         if name == ".." { return "/" + parent.split(separator: "/").dropLast().joined(separator: "/") }
         let place = parent == "/" ? "/\(name)" : "\(parent)/\(name)"
-        guard linksMax > 0, let target = Syscall.target(ofLink: place) else { return place }
+        guard linksMax > 0, let target = try? FileManager.default.destinationOfSymbolicLink(atPath: place) else {
+            return place
+        }
         return absolute(target.hasPrefix("/") ? target : "\(parent)/\(target)", linksMax: linksMax - 1)
     }
 

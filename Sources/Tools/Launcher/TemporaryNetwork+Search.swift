@@ -11,7 +11,7 @@ extension TemporaryNetwork {
     private static let defaultBase: String = "/tmp"
     private static let tagLength: Int = 12
 
-    private static var base: String { environmentValue("TMPDIR").flatMap { $0.isEmpty ? nil : $0 } ?? defaultBase }
+    private static var base: String { URL.temporaryDirectory.path }
 
     static func newPath(for purpose: String, of owner: ProcessIdentity) -> String {
         System.absolute("\(base)/\(prefix(purpose, owner))\(String(UInt32.random(in: 0 ... .max), radix: 36))")

@@ -1,6 +1,7 @@
 public import ChainAccess
 public import ChainClient
 public import Configuration
+internal import Primitives
 
 /// Why a command on a local network failed. The text names the node and shows its last log lines.
 public enum TestnetError: Error, Sendable, CustomStringConvertible {
@@ -11,6 +12,8 @@ public enum TestnetError: Error, Sendable, CustomStringConvertible {
     case notOurs(directory: String)
     /// The record of the network in the folder cannot be read.
     case damaged(directory: String, ConfigurationError)
+    /// The network is running under another release, which is nil if it is too old to say.
+    case otherRelease(String?, advice: String)
     /// A node's folder is gone, and its key with it.
     case lostNode(node: String, directory: String)
     /// `up` was asked for another shape than the network in the folder has.
@@ -53,6 +56,9 @@ public enum TestnetError: Error, Sendable, CustomStringConvertible {
         case .damaged(let directory, let error):
             "\(error). Restore the file from a backup, or stop the nodes and delete the network: "
                 + Invocation.testnet("reset", in: directory)
+        case .otherRelease(let release, let advice):
+            "the network runs Firetower \(release ?? "0.4.0 or earlier"), but this program is \(Release.version). "
+                + advice
         case .lostNode(let node, let directory):
             "\(directory)/\(node) is missing, including the private key of \(node). Restore it from a backup, or start "
                 + "the other nodes one at a time with `\(Invocation.testnet("start NODE", in: directory))`, and then run "

@@ -57,9 +57,6 @@ public struct Up: Sendable {
             // The option only enables an economy. Its rules come from the manifest, if that has any.
             if let rules = manifest?.economy { merged.economy = rules }
             merged.takeToolGasLimit()
-            if let blockTime = self.blockTime, let idle = merged.idlePeriod, idle < blockTime {
-                merged.idlePeriod = nil
-            }
             merged.emptyBlockPeriod = merged.emptyBlockPeriod.map { max($0, merged.blockTime) }
             return merged
         }
@@ -78,7 +75,6 @@ public struct Up: Sendable {
     public func run(
         _ wishes: Wishes, report: @Sendable @escaping (String) -> Void
     ) async throws(TestnetError) -> (network: LocalNetwork, outcome: Outcome) {
-        if let warning = wishes.merged.idlePeriodWarning { report("Warning: \(warning)") }
         let (network, outcome, prefix) = try await startUnderLock(wishes, report)
         if let prefix, let hash = wishes.merged.fork?.transactionHash {
             try await network.replay(prefix, upTo: hash, report)
@@ -123,7 +119,6 @@ public struct Up: Sendable {
 
     /// Refuses an existing network that a supervisor runs, before any of its files is changed.
     private func takeOver(_ wishes: Wishes, _ report: (String) -> Void) async throws(TestnetError) {
-        try folder.requireWholeChain()
         let network: LocalNetwork = try .init(folder)
         // Nodes on other hosts may have taken their directories along.
         if network.record.hosts == nil { try network.requireNodeDirectories() }
@@ -154,7 +149,10 @@ public struct Up: Sendable {
                 try folder.holdsNetwork()
                 ? nil : folder.freeBasePort(nodes: wishes.merged.council + wishes.merged.rangers)
         }
-        if try !folder.holdsNetwork() {
+        if try folder.holdsNetwork() {
+            // Before the lock, which a migration takes itself.
+            _ = try folder.record()
+        } else {
             if let stranded = folder.strandedChain { throw stranded }
             guard wishes.merged.hosts == nil else {
                 throw .operation(
@@ -212,7 +210,7 @@ public struct Up: Sendable {
 
     /// Makes the network's folder with keys, genesis and configurations, and starts nothing.
     public func prepare(_ wishes: Wishes, report: (String) -> Void) throws(TestnetError) -> LocalNetwork {
-        _ = try folder.holdsNetwork()
+        if try folder.holdsNetwork() { _ = try folder.record() }
         try folder.make()
         let lock = try FolderLock(folder)
         defer { _ = lock }

@@ -54,6 +54,9 @@ extension Message {
         case .sidecars(.absent(let transaction, let height)): 24 ^ transaction.word0 ^ height << 8
         case .tokenProof(let proof): 25 ^ proof.word0
         case .tokenRequired: 26
+        case .position(let json): 28 ^ UInt64(json.count) << 8
+        case .snapshotHold(let height, let era): 29 ^ height << 8 ^ era << 48
+        case .injectionRetry(let id, let height): 30 ^ id << 8 ^ height << 32
         case .admission(let message): 27 ^ UInt64(message.rlp.count) << 8
         case .evidence(let evidence): 19 ^ UInt64(evidence.rlp.count) << 8
         case .overrides(let batch): 17 ^ batch.serial << 8 ^ UInt64(batch.overrides.count) << 48

@@ -136,8 +136,6 @@ public struct SimulatedMachine: Sendable {
     public var address: Address { publicKey.address }
     /// The sealed blocks on its disk, from height 1 on.
     public var chain: [CertifiedBlock] { disk.blocks }
-    /// The identifiers of the fault proofs on its disk.
-    public var recordedFaults: [Hash32] { disk.faults.map(\.id) }
 
     package var isOn: Bool { byzantine != nil }
     /// The node that runs on it; nil while it is off.

@@ -7,7 +7,7 @@ package import FaultProofs
 import Misconduct
 import NativeCalls
 import Node
-public import Primitives
+import Primitives
 import SystemContracts
 import Validation
 
@@ -23,10 +23,6 @@ extension World {
         machines[index].stakingAgent = agent
         for (proof, fault) in machines[index].disk.proofs { claim(proof, fault, of: index, isOwn: true) }
     }
-
-    /// By whom rangers' finds are claimed, and who would like to be paid for them; nobody where there is no economy.
-    public var rangerAddresses: [Address] { machines.compactMap { $0.stakingAgent?.address } }
-    public var thiefAddress: Address { SimulatedNetwork.thief.address }
 
     /// A machine has heard of a fault, or found it by itself.
     package mutating func claim(_ proof: FaultProof, _ fault: ProvenFault, of index: Int, isOwn: Bool) {

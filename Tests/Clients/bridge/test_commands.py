@@ -237,7 +237,7 @@ class InvalidBlocks(Networks):
 class Rollbacks(Networks):
     def setUp(self):
         self.child = self.add_child()
-        self.addCleanup(self.firetower, "reset", "--now", "--child", "game")
+        self.addCleanup(self.firetower, "reset", "--force", "--child", "game")
         self.order = ("send", self.token().address, 1, "--to", "child")
 
     def test_evm_revert_takes_back_tokens_on_both_chains(self):

@@ -171,7 +171,7 @@ def unfunded_deposit_is_reported(channels):
 
 def child_reset_waits_for_its_channels(channels):
     child = ("--child", "shop")
-    channels.network.run("up", *child, "--council", "1", "--rangers", "1", "--block-time", "250ms")
+    channels.network.run("up", *child, "--validators", "1", "--rangers", "1", "--block-time", "250ms")
     channels.run("up", "--empty", *child, code=1)
     channels.run("up", "--empty", "--force", *child)
     for name in ("alice", "bob"):

@@ -151,7 +151,7 @@ class Up(unittest.TestCase):
         return subprocess.run([program_path(), *words, "--dir", self.folder], capture_output=True, text=True, timeout=2 * DEADLINE)
 
     def up(self, *options):
-        done = self.command("up", "--base-port", "0", "--council", "1", "--rangers", "0", *options)
+        done = self.command("up", "--base-port", "0", "--validators", "1", "--rangers", "0", *options)
         self.assertEqual(done.returncode, 0, done.stderr)
         return Client(json.loads((self.folder / "network.json").read_text(encoding="utf-8"))["nodes"][0]["rpcUrl"])
 
@@ -172,7 +172,7 @@ class Up(unittest.TestCase):
         self.up("--like", "anvil", "--rangers", "1")
         self.addCleanup(self.command, "reset", "--force")
         for words in [
-            ("up", "--child", "shop", "--council", "1", "--rangers", "1"), ("reset", "--child", "shop"),
+            ("up", "--child", "shop", "--validators", "1", "--rangers", "1"), ("reset", "--child", "shop"),
             ("inject", "hidden-mint", "--wait", "30s"),
         ]:
             done = self.command(*words)

@@ -265,7 +265,7 @@ class Together(unittest.TestCase):
         rpc("anvil_addBalance", STRANGER, 5)
         network.run("inject", "hidden-mint", "--level", "sealed", "--wait", "60s")
         self.assertEqual(network.clients[-1].error_code("anvil_setBalance", STRANGER, 1), -32000)
-        network.run("recover", "--keep")
+        network.run("recover", "--keep-validators")
         rpc("evm_mine")
         self.assertEqual(network.everywhere("eth_getBalance", STRANGER), {'"0x5"'})
 
@@ -278,7 +278,7 @@ class Together(unittest.TestCase):
         rpc("anvil_mine", 10_000_000)
         self.assertEqual([rpc.head("number"), supply(rpc) - minted(rpc)], [start + 10_000_000, unminted])
         self.assertEqual([int(block(rpc, height)["gasLimit"], 16) for height in (8_999, 9_000)], [30_000_000, 20_000_000])
-        follow = [program_path(), "follow", rpc.url, "--genesis", network.folder / "genesis.json", "--until", "6000", "--rpc", "none"]
+        follow = [program_path(), "follow", rpc.url, "--genesis", network.folder / "genesis.json", "--until", "6000", "--listen", "none"]
         done = subprocess.run([*follow, "--dir", network.folder.parent / "audit"], capture_output=True, timeout=2 * DEADLINE)
         self.assertEqual(done.returncode, 2, done.stdout + done.stderr)
         sent = rpc.pay()

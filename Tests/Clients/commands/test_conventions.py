@@ -57,11 +57,11 @@ class Tree(unittest.TestCase):
         self.assertEqual({kind for name in ("timeout", "wait", "duration") for kind in kinds[name]}, {"time"})
         self.assertEqual(kinds.keys() & {"rpc", "seconds"}, set())
 
-    def test_help_shows_one_name_for_each_option_and_an_optional_time_for_wait(self):
+    def test_help_shows_each_option_and_an_optional_time_for_wait(self):
         for path, command in self.commands.items():
             if path != "help":
                 text = run(*path.split(), "--help").stdout
-                self.assertCountEqual(re.findall(r"^  (?:-\w, )?--([\w-]+)(?: |$)", text, re.M), options(command), path)
+                self.assertCountEqual(re.findall(r"^  (?:-\w, )?--([\w-]+)(?:[ ,]|$)", text, re.M), options(command), path)
                 self.assertEqual("--wait [<time>]" in text, "wait" in options(command), path)
 
     def test_long_help_starts_with_the_common_options(self):
@@ -100,7 +100,7 @@ class Tree(unittest.TestCase):
         refused = {
             "up --port 9000": "--base-port", "up --nodes 7": "--validators", "up -n 7": "--validators", "up 7": "--validators",
             "up --host 0.0.0.0": "rpcHost", "up -b 2": "--block-time 2s", "anvil --block-time 2s": "without a unit",
-            "up cn1": "start cn1`", "start": " up`", "stop": " down`", "testnet down cn1": "stop cn1`", "kill cn1 cn2 cn3": "kill cn3`",
+            "up cn1": "start cn1`", "start": " up`", "stop": " down`", "down cn1": "stop cn1`", "kill cn1 cn2 cn3": "kill cn3`",
             "run --role ranger": "prepare", "demo faults": "dashboard"}
         failing = {
             "inject mint.json": "--file mint.json", "inject --set gasUsed=1 --print": "header.gasUsed",
@@ -110,6 +110,17 @@ class Tree(unittest.TestCase):
                 result = run(*line.split(), cwd=directory)
                 self.assertEqual(result.returncode, USAGE if line in refused else 1)
                 self.assertIn(form, result.stderr)
+
+    def test_a_removed_name_is_refused(self):
+        directory = self.enterContext(tempfile.TemporaryDirectory())
+        for line in (
+            "testnet status", f"faucet {FRIEND} 1", "rewind 1", "leave", "continue", "fork replace", "add council",
+            "bench --seconds 1", "up --council 1", "up --lock-accounts", "reset --now", "inject --call-off", "recover --keep",
+            "solver --lie", "challenger --game 2", "channel up --timeout 100",
+        ):
+            with self.subTest(line):
+                self.assertEqual(run(*line.split(), cwd=directory).returncode, USAGE)
+        self.assertEqual(list(Path(directory).iterdir()), [])
 
     def test_prepare_takes_the_numbers_of_nodes(self):
         result = run("prepare", "--validators", 2, "--rangers", 1, "--json", cwd=self.enterContext(tempfile.TemporaryDirectory()))

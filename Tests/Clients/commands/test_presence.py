@@ -29,7 +29,7 @@ class Presence(unittest.TestCase):
         ).returncode
 
     def test_nothing_is_known_about_a_cluster_without_a_forwarded_port(self):
-        with Network(council=1, rangers=0) as network:
+        with Network(council=1, rangers=0, rpcToken=False) as network:
             network.run("up", "--child", "shop", "--validators", "1", "--rangers", "1", "--base-port", "0")
             network.run("down")
             network.run("prepare", "--kubernetes", "objects.yaml")
@@ -53,7 +53,7 @@ class Presence(unittest.TestCase):
             self.assertNotIn("resume", failure(network, "wait"))
 
     def test_a_forwarded_port_may_lead_to_any_node(self):
-        with Network(council=1, rangers=1) as network, Machines(network):
+        with Network(council=1, rangers=1, rpcToken=False) as network, Machines(network):
             network.run("prepare", "--kubernetes", "objects.yaml")
             self.assertEqual(network.wait(), {})
             path = network.folder / "network.json"

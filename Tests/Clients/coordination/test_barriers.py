@@ -22,7 +22,7 @@ class Case(unittest.TestCase):
 
 class IdleChain(Case):
     def test_a_rollback_waits_for_no_block_that_is_not_due(self):
-        with Network(blockTime="0s", idlePeriod="3600s", council=1, rangers=0) as network:
+        with Network(blockTime="0s", emptyBlockPeriod="3600s", council=1, rangers=0) as network:
             network.run("mine", 2)
             network.run("rollback", 1)
             self.assertEqual(network.everywhere("eth_blockNumber"), {'"0x1"'})

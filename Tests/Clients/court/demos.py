@@ -79,7 +79,7 @@ def demo(program, *arguments):
 
 def step_through_truebit(place):
     """The demo waits for Enter, refutes a claim in one transaction and in over 20 rounds, and keeps its network."""
-    listing = place.alone("testnet", "demo")
+    listing = place.alone("demo")
     expect(all(name in listing for name in ("economy", "service-chain", "truebit")), listing)
     expect(listing.splitlines()[1].startswith("consensus "), listing)
     with demo(place.program, "truebit", "--step") as terminal:

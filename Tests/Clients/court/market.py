@@ -36,7 +36,7 @@ class Market(Chain):
         self.program = self.install(compiled("dogecoin.json")["module"])
 
     def command(self, *words):
-        return [self.options.program, *words, "--rpc", self.node.url]
+        return [self.options.program, *words, "--rpc-url", self.node.url]
 
     def install(self, module):
         call = self.court.functions.deploy(1, module)

@@ -28,7 +28,7 @@ from support.web3_helpers import send
 DOGECOIN = compiled("dogecoin.json")
 WINDOW = 8
 FALLEN = 3
-WITHOUT_CHECKPOINTS = ("--stride", 10**9)
+WITHOUT_CHECKPOINTS = ("--checkpoint-interval", 10**9)
 
 
 class Place:
@@ -59,7 +59,7 @@ class Place:
         return self.alone(*words, "--dir", self.folder, **expected)
 
     def post(self, *terms, window=WINDOW):
-        return json.loads(self.run("task", "post", *self.header, "--window", window, "--json", *terms))
+        return json.loads(self.run("task", "post", *self.header, "--challenge-period", window, "--json", *terms))
 
     def task(self, number):
         return next(task for task in json.loads(self.run("task", "list", "--json")) if task["task"] == number)
@@ -103,10 +103,10 @@ def refuse_clearly(place):
     """Commands say what is wrong, and exit as the manual has it."""
     module, trap = place.header[0], place.scratch / "trap.wasm"
     place.alone("task", "run", trap, code=1, says="unreachable")
-    place.alone("task", "run", *place.header, "--steps-max", 1000, code=1, says="within 1,000 steps")
+    place.alone("task", "run", *place.header, "--max-steps", 1000, code=1, says="within 1,000 steps")
     place.alone("task", "run", __file__, code=2, says="is not a valid program")
     place.alone("task", "run", module, "--input", "0xz", code=64, says="--input")
-    place.run("challenger", "--game", 1, code=64, says="expected 2 to 64")
+    place.run("challenger", "--bisect", 1, code=64, says="expected 2 to 64")
     with place.beside("lawless", court=False, rangers=0) as lawless:
         lawless.run("solver", code=1, says="has no court")
         lawless.run("task", "post", module, code=2, says="has no court")
@@ -117,8 +117,8 @@ def rangers_challenge(place):
     file = place.scratch / "header"
     file.write_bytes(bytes.fromhex(DOGECOIN["header"][2:]))
     truth = json.loads(place.alone("task", "run", place.header[0], "--input-file", file, "--json"))["output"]
-    with place.beside("watched", rangers=1, rangersChallenge=True, blockTime="0s", idlePeriod="250ms") as watched:
-        with watched.party("solver", "--lie", 1) as liar:
+    with place.beside("watched", rangers=1, rangersChallenge=True, blockTime="0s", emptyBlockPeriod="250ms") as watched:
+        with watched.party("solver", "--cheat", 1) as liar:
             watched.post()
             watched.hear(watched.folder / "rn1/log", "refuted claim 1 by replaying steps 1 to ")
             liar("skipped task 1: this account has already submitted a false result")
@@ -128,7 +128,7 @@ def rangers_challenge(place):
             expect(watched.task(1)["output"] == second["output"] == truth, f"expected {truth}, found {second}")
             # The solver ignores an expired task, so the deadline must not pass before it has run the program.
             watched.node.ask("evm_setAutomine", True)
-            post = ("task", "post", *place.header, "--window", 2, "--deadline", 12, "--wait", "60s")
+            post = ("task", "post", *place.header, "--challenge-period", 2, "--deadline", 12, "--wait", "60s")
             with ThreadPoolExecutor() as pool:
                 refund = pool.submit(watched.run, *post, code=1, says="1 KLAY was refunded")
                 solver("skipped task 3: defending a claim needs a challenge period of")
@@ -143,13 +143,13 @@ def rangers_step_in(place):
     """By default, a ranger refutes a false claim that nobody challenges, also if it was added later or rolled back."""
     with place.beside("unwatched", rangers=0, blockTime="250ms") as unwatched:
         unwatched.run("add", "ranger")
-        node, post = unwatched.node, ("task", "post", place.scratch / "echo.wasm", "--input-text", "hi", "--window", WINDOW)
+        node, post = unwatched.node, ("task", "post", place.scratch / "echo.wasm", "--input-text", "hi", "--challenge-period", WINDOW)
 
         def has_fallen():
             return unwatched.court().functions.verdict(1).call() == FALLEN
 
         unwatched.stop_clock()
-        with unwatched.party("solver", "--lie") as liar:
+        with unwatched.party("solver", "--cheat") as liar:
             unwatched.run(*post)
             liar("submitted a false result for task 1")
         snapshot = node.ask("evm_snapshot")
@@ -167,7 +167,7 @@ def move_once(place):
     """A challenger that is killed while its challenge waits for a block does not make it again."""
     with place.beside("halted", rangers=0, blockTime="250ms") as halted:
         node, account = halted.node, halted.accounts[2].address
-        with halted.party("solver", "--lie") as liar:
+        with halted.party("solver", "--cheat") as liar:
             halted.post(*WITHOUT_CHECKPOINTS, window=100)
             liar("submitted a false result for task 1")
         node.ask("evm_setAutomine", False)
@@ -189,10 +189,10 @@ def see_through_decoys(place):
         decoy = calls.claim(program, b"", 2**40, 0, b"", [], 100, owner)
         sent = [decoy.transact({"from": owner, "value": 10**18}) for _ in range(12)]
         decoyed.node.receipt(sent[-1])
-        with decoyed.party("solver", "--lie") as liar:
+        with decoyed.party("solver", "--cheat") as liar:
             decoyed.post(window=200)
             liar("submitted a false result for task 1")
-        with decoyed.party("challenger", "--steps-max", 2**39) as challenger:
+        with decoyed.party("challenger", "--max-steps", 2**39) as challenger:
             challenger("refuted claim 13 ")
         decoyed.run("inject", "wrong-state-root", "--wait", "30s")
         decoyed.run("task", "post", *place.header, code=2, says="has sealed an invalid block")
@@ -209,7 +209,7 @@ def show_text(place):
 
 def solve_with_one_command(place):
     """`task post --solve` gets a result on its own, leaves other tasks alone, and leaves no deposit in the court."""
-    with place.beside("alone", rangers=0, blockTime="250ms", idlePeriod="250ms") as alone:
+    with place.beside("alone", rangers=0, blockTime="250ms", emptyBlockPeriod="250ms") as alone:
         post = ("task", "post", place.scratch / "echo.wasm", "--input-text", "hi\a", "--challenge-period", 4)
         court = alone.court()
         alone.run(*post)
@@ -247,9 +247,9 @@ def watch_a_game(place):
         expect(address in page.source("task-market.js"), f"task-market.js must name the market, which is at {address} now")
         place.post(*WITHOUT_CHECKPOINTS)
         place.stop_clock()
-        with place.party("solver", "--lie", 777), place.party("challenger", "--game", 16) as challenger:
+        with place.party("solver", "--cheat", 777), place.party("challenger", "--bisect", 16) as challenger:
             challenger("challenged report")
-        with place.party("solver", "--lie", 777), place.party("challenger", "--game", 16) as challenger:
+        with place.party("solver", "--cheat", 777), place.party("challenger", "--bisect", 16) as challenger:
             page.find(".dispute .replayed")
             place.resume_clock()
             challenger("finalized challenge ")
@@ -309,7 +309,7 @@ def outlast_accidents(place):
         challenger(f"checked claim {claim}: the result is correct")
         place.node.ask("evm_revert", snapshot)
         challenger("was rolled back")
-        with place.party("solver", "--lie") as liar:
+        with place.party("solver", "--cheat") as liar:
             liar("watching tasks")
             place.run("kill", "cn1")
             place.post(window=100)

@@ -185,8 +185,8 @@ def dispute(page, network):
     """The challenge period is long, so there is no verdict while the test looks."""
     node, program = network.nodes["cn1"], compiled("dogecoin.json")
     (network.directory / "header.wasm").write_bytes(bytes.fromhex(program["module"][2:]))
-    network.run("task", "post", "header.wasm", "--input", program["header"], "--stride", 10**9, "--window", 1000)
-    with running(network, "challenger", "--game", 16), running(network, "solver", "--cheat"):
+    network.run("task", "post", "header.wasm", "--input", program["header"], "--checkpoint-interval", 10**9, "--challenge-period", 1000)
+    with running(network, "challenger", "--bisect", 16), running(network, "solver", "--cheat"):
         node.wait("a challenge", lambda: events(node, "Court", "Challenged"))
         expect_incident(page, network, "dispute", "dispute", "active", ["account 3"], "degraded")
     page.go("court/1")

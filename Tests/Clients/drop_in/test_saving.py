@@ -122,7 +122,7 @@ class RunningNetworks(WithFile):
         for node in (rpc, nodes["rn1"]):
             for state in (valid, {"accounts": {}}):
                 self.assertIn("the chain has halted", node.answer("anvil_loadState", encoded(state))["error"]["message"])
-        run("recover", "--keep", "--dir", network)
+        run("recover", "--keep-validators", "--dir", network)
         self.assertEqual(dump(rpc)["accounts"][STRANGER]["balance"], "0x1")
         self.assertIs(rpc("anvil_loadState", encoded(valid)), True)
 

@@ -70,7 +70,7 @@ class Tree(Networks):
         parent.wait(f"{name} is frozen", lambda: query.call()[5])
 
     def exit(self, parent, child, *accounts, code=0):
-        self.firetower("exit", "--parent", parent.url, "--child", child.url, "--key", self.key, *accounts, code=code)
+        self.firetower("exit", "--parent", parent.url, "--child-url", child.url, "--key", self.key, *accounts, code=code)
 
     def vault(self, node, gold, beneficiary=NOBODY, klay=0):
         """A contract with KLAY and tokens."""

@@ -64,7 +64,7 @@ class RewardNetworks(Networks):
 class Earning(RewardNetworks):
     def test_four_validators_earn_withdraw_and_are_convicted_for_a_wrong_reward(self):
         manifest = self.manifest(rewardToken={"name": "Café Points", "symbol": "SHOP", "perBlock": 2.5})
-        child, token = self.create("shop", *manifest, "--council", "4")
+        child, token = self.create("shop", *manifest, "--validators", "4")
         for node in (child, self.parent):
             on = self.functions(node, token)
             self.assertEqual([on.name().call(), on.symbol().call(), on.decimals().call()], ["Café Points", "SHOP", 18])
@@ -129,7 +129,7 @@ class Limits(RewardNetworks):
 
     def test_a_root_and_a_child_of_an_older_parent_are_refused(self):
         old = ("--dir", "old", *SMALL)
-        self.addCleanup(self.firetower, "reset", "--now", "--dir", "old")
+        self.addCleanup(self.firetower, "reset", "--force", "--dir", "old")
         self.assertIn("only a child chain", self.firetower("up", *old, *TOKEN, code=1)[1])
         self.firetower("up", *old, *self.manifest(features={"rewardTokens": False}))
         self.assertIn("lacks the rewardTokens amendment", self.firetower("up", *old, "--child", "shop", *TOKEN, code=1)[1])
@@ -207,7 +207,7 @@ class Stored(RewardNetworks):
         """It is like Kaia. Block 20 has paid a partner, and account 0 has withdrawn 2 SHOP."""
         # An existing network gets no free ports by itself, so each stored chain takes those of a new one.
         child = self.add_child("shop")
-        self.firetower("reset", "--now")
+        self.firetower("reset", "--force")
         root = self.directory / ".testnet"
         subprocess.run([sys.executable, "-m", "tarfile", "-e", STORES / "5d66030-rewards/network.tar.xz", root], check=True)
         children = (root / "children").rename(self.directory / "children")

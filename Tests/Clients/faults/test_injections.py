@@ -31,18 +31,18 @@ class Case(unittest.TestCase):
 
 class Verdicts(Case):
     def test_a_halted_validator_that_was_chosen_to_collude_is_no_culprit(self):
-        self.network = self.enterContext(Network(rangers=0))
+        self.network = self.enterContext(Network(rangers=0, blockTime="250ms"))
         signers = self.inject("hidden-mint", "--node", "cn2")["convicted"]
         self.assertEqual(signers, ["cn2", "cn3", "cn4"])
         self.network.run("inject", "hidden-mint", "--node", "cn4")
-        wait_until("the second fault has occurred", lambda: all(one["blocks"] for one in self.status()))
+        wait_until("the second block is signed", lambda: all(one["blocks"] for one in self.status()))
         self.assertEqual([set(one["culprits"]) - set(signers) for one in self.status()], [set(), set()])
 
     def test_the_second_experiment_is_reported_first(self):
         self.start()
         self.cn1.pay()
         first = self.inject("wrong-state-root")
-        for command in (("recover", "--keep"), ("down",), ("up",)):
+        for command in (("recover", "--keep-validators"), ("down",), ("up",)):
             self.network.run(*command)
         second = self.inject("nonce-replay")
         self.assertEqual(
@@ -84,7 +84,7 @@ class Occurrence(Case):
         self.start()
         self.network.run("partition", "cn4", "/", "cn1,cn2,cn3,rn1")
         self.assertEqual(self.inject("hidden-mint", "--node", "cn3")["convicted"], VALIDATORS[:3])
-        for command in (("recover", "--keep"), ("kill", "cn4")):
+        for command in (("recover", "--keep-validators"), ("kill", "cn4")):
             self.network.run(*command)
         for words in (("overspend", "--height", 1003), ("fork",), ("wrong-proposer", "--node", "cn1", "--height", 1000)):
             self.inject(*words, code=2)
@@ -103,7 +103,7 @@ class Occurrence(Case):
             explanation = self.network.json("explain", report["height"])
             self.assertEqual(report["culprits"][0], "cn5")
             self.assertLessEqual(set(report["convicted"]), set(explanation["committee"]))
-        self.network.run("recover", "--keep")
+        self.network.run("recover", "--keep-validators")
         self.network.wait()
         stopped = self.network.json("explain", self.head() + 1)["committee"][:2]
         for name in stopped:
@@ -163,7 +163,7 @@ class Occurrence(Case):
     def test_a_recovery_without_a_new_block_names_the_head(self):
         self.start()
         kept = self.inject("fork")["height"] - 1
-        self.assertEqual(re.findall(r"block (\d+)", self.network.run("recover", "--keep"))[-1], str(kept))
+        self.assertEqual(re.findall(r"block (\d+)", self.network.run("recover", "--keep-validators"))[-1], str(kept))
         # A node that saw the fork before either block still has the request to mine, and a recovery keeps that.
         self.assertIn(self.head(), (kept, kept + 1))
 
@@ -186,7 +186,7 @@ class Occurrence(Case):
             culprit("evm_mine")
         last = {culprit("eth_blockNumber")}
         wait_until("all nodes have the branch", lambda: {node("ranger_status")["followedHeight"] for node in self.network.clients} == last)
-        self.network.run("recover", "--keep")
+        self.network.run("recover", "--keep-validators")
         # Requests to mine are served in order, so this block follows any that are repeated.
         self.mine(1)
         self.assertEqual(self.head(), fault["height"] + 1)

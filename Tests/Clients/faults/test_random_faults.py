@@ -22,7 +22,7 @@ class RandomFaults(unittest.TestCase):
                 results[self.check(seed)] += 1
             self.network.run("inject", "--cancel")
             # A new era, in which a forged vote for a later height conflicts with nothing.
-            self.network.run("recover", "--keep")
+            self.network.run("recover", "--keep-validators")
             self.network.run("rollback", 0)
         print(dict(results))
         self.assertGreater(results["proven"], len(SEEDS) // 3)

@@ -47,7 +47,7 @@ class RecordingTests(unittest.TestCase):
         try:
             return self.run_program(
                 "follow", f"http://127.0.0.1:{server.server_port}", "--genesis", self.folder / "genesis.json",
-                "--until", head, "--dir", self.folder / "audit", "--rpc", "none", "--timeout", "3s", *options)
+                "--until", head, "--dir", self.folder / "audit", "--listen", "none", "--timeout", "3s", *options)
         finally:
             server.shutdown()
             server.server_close()

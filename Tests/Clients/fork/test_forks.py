@@ -395,7 +395,7 @@ class Mainnet(WithCache):
                 nodes["cn1"]("eth_sendTransactionSync", {"from": DEV1, "to": self.WETH, "value": "0x1"})
                 options = ["--level", "sealed", "--wait", "60s", "--require", "every-ranger", "--json", "--dir", network]
                 self.assertTrue(self.verify(network, json.loads(run("inject", name, *options).stdout)["proofs"][0])["success"])
-                run("recover", "--keep", "--dir", network)
+                run("recover", "--keep-validators", "--dir", network)
 
     def test_real_blocks_get_their_real_roots(self):
         command = [sys.executable, "-B", CASES / "fork.py", "mainnet-19426586", "mainnet-25229956", "--only", "start,replay"]

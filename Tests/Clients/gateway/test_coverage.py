@@ -177,7 +177,7 @@ class Strict(unittest.TestCase):
         path = temporary_folder(self.addCleanup) / "faults"
         path.write_text(profile, encoding="utf-8")
         done = subprocess.run(
-            [program_path(), "chaos", "--up", f"--council 1 --rangers 0 {up}", "--strict", "--profile", path, "--",
+            [program_path(), "chaos", "--up", f"--validators 1 --rangers 0 {up}", "--strict", "--profile", path, "--",
              "sh", "-c", 'curl -sf --noproxy "*" -d "$0" $RPC_URL', body],
             capture_output=True, text=True, timeout=10 * DEADLINE, check=False)
         return done.returncode, done.stderr.splitlines()

@@ -37,7 +37,7 @@ class Faults(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         # The tests count blocks, so the chain must not add empty ones.
-        cls.network = cls.enterClassContext(Network(council=1, rangers=1, blockTime="0", idlePeriod="60m"))
+        cls.network = cls.enterClassContext(Network(council=1, rangers=1, blockTime="0", emptyBlockPeriod="60m"))
         cls.node = cls.network.nodes["rn1"]
         cls.client = cls.enterClassContext(gateway(program_path(), directory=cls.network.directory))
         cls.eth, cls.accounts = cls.client.eth, cls.client.eth.accounts
@@ -448,7 +448,7 @@ class GoodProvider(unittest.TestCase):
     def test_recorded_conversations_pass_unchanged(self):
         count = 0
         for chain in (FIXTURES / "rpc").glob("*/chain.rlp"):
-            command = [program_path(), "import", "--trust-seals", chain, "--genesis", chain.with_name("genesis.json"), "--rpc", "127.0.0.1:0"]
+            command = [program_path(), "import", "--trust-seals", chain, "--genesis", chain.with_name("genesis.json"), "--listen", "127.0.0.1:0"]
             nodes = [subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) for _ in range(2)]
             try:
                 # One node for each way, because a transaction changes what the next request gets.
@@ -473,7 +473,7 @@ class GoodProvider(unittest.TestCase):
 class Chaos(unittest.TestCase):
     def chaos(self, options, *command, code):
         done = subprocess.run(
-            [program_path(), "chaos", "--up", "--council 1 --rangers 0", *options, "--", *command],
+            [program_path(), "chaos", "--up", "--validators 1 --rangers 0", *options, "--", *command],
             capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout + done.stderr
@@ -484,7 +484,7 @@ class Chaos(unittest.TestCase):
     def test_it_returns_the_exit_code_and_removes_the_network(self):
         directory = self.chaos([], "sh", "-c", 'test -f "$CHAOS_DIR/.env" && echo "$CHAOS_DIR" && exit 7', code=7).splitlines()[0]
         self.assertFalse(Path(directory).exists())
-        self.chaos(["--up", "--council 0"], "true", code=125)
+        self.chaos(["--up", "--validators 0"], "true", code=125)
 
     def test_shrinking_names_the_cause(self):
         ask = 'curl -sf --noproxy "*" -H content-type:application/json -d \'{"id":1,"method":"eth_chainId"}\' $RPC_URL'

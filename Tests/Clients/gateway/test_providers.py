@@ -174,7 +174,7 @@ class Verdicts(unittest.TestCase):
 
     def chaos(self, script, *options):
         return subprocess.run(
-            [program_path(), "chaos", "--up", "--council 1 --rangers 0", "--seed", "1", *options, "--", "sh", "-c", script],
+            [program_path(), "chaos", "--up", "--validators 1 --rangers 0", "--seed", "1", *options, "--", "sh", "-c", script],
             capture_output=True, text=True, timeout=10 * DEADLINE, check=False)
 
     def test_strict_fails_a_run_that_has_tested_nothing(self):

@@ -183,7 +183,7 @@ def dashboard_shows_history_and_exits(plasma):
 
 def child_reset_waits_for_its_coins(plasma):
     child = ("--child", "shop")
-    plasma.network.run("up", *child, "--council", "1", "--rangers", "1", "--block-time", "250ms")
+    plasma.network.run("up", *child, "--validators", "1", "--rangers", "1", "--block-time", "250ms")
     plasma.run("up", *child, code=1)
     plasma.run("up", "--force", *child)
     poll_command("the deposits of the child chain", lambda: int(plasma.run("status", *child)[0]["status"]["balance"]) > 2 * KLAY)

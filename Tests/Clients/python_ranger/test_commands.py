@@ -12,7 +12,7 @@ from support.paths import REPOSITORY
 
 RULES = {"hidden-mint": "stateRoot", "overspend": "balance", "wrong-storage-write": "accessListRoot"}
 # Blocks come only with transactions, and without the cheat code that mines on request.
-QUIET = {"blockTime": "0s", "idlePeriod": "3600s"}
+QUIET = {"blockTime": "0s", "emptyBlockPeriod": "3600s"}
 
 
 def seal_fault(network, name):

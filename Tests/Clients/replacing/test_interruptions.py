@@ -79,7 +79,8 @@ class Interruptions(unittest.TestCase):
     def outcome(self):
         """Starts the network, checks all that holds for either chain, and returns the balance that tells them apart."""
         self.network.run("up")
-        self.assertEqual(len(self.network.everywhere("eth_getBlockByNumber", "0x0", False)), 1)
+        blocks = self.network.everywhere("eth_getBlockByNumber", "0x0", False)
+        self.assertEqual(len(blocks), 1, blocks)
         [balance] = self.network.everywhere("eth_getBalance", STRANGER, "latest")
         # A validator that has lost its votes would now sign a height again.
         self.pay(0)

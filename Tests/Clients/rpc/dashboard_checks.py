@@ -308,7 +308,7 @@ def follower_shows_the_fault(page, nodes, network_file):
     """The dashboard of a node that audits the network from outside reports the same block."""
     with tempfile.TemporaryDirectory() as folder:
         port = free_port()
-        command = [program_path(), "follow", *(node.url for node in nodes), "--rpc", f"127.0.0.1:{port}", "--patience", "2s"]
+        command = [program_path(), "follow", *(node.url for node in nodes), "--listen", f"127.0.0.1:{port}", "--timeout", "2s"]
         files = ["--genesis", Path(network_file).with_name("genesis.json"), "--dir", folder]
         follower = subprocess.Popen(command + files, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         try:

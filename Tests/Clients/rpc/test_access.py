@@ -17,7 +17,7 @@ from websockets.sync.client import connect
 from support.access import TOKEN, own_key, privileged_transactions, restart_with, transfer
 from support.blob_transactions import Sidecar
 from support.client import DEADLINE, Client
-from support.constants import STRANGER
+from support.constants import MNEMONIC, STRANGER
 from support.dashboard import Dashboard, open_overview
 from support.gateways import gateway
 from support.network import Network
@@ -112,7 +112,7 @@ class Transports(unittest.TestCase):
 class Token(Transports):
     @classmethod
     def setUpClass(cls):
-        cls.network = cls.enterClassContext(Network(council=1, rangers=1, rpcToken=TOKEN))
+        cls.network = cls.enterClassContext(Network(council=1, rangers=1, rpcToken=TOKEN, mnemonic=MNEMONIC))
         restart_with(cls.network, "rn1", ipc="ipc")
         cls.url = cls.network.nodes["rn1"].url
 
@@ -200,7 +200,7 @@ class Token(Transports):
     def test_the_token_stays_secret(self):
         for path in self.network.folder.rglob("*"):
             if path.is_file() and TOKEN.encode() in path.read_bytes():
-                self.assertIn(path.name, ("config.json", "manifest.json"))
+                self.assertIn(path.name, (".env", "config.json", "manifest.json"))
                 self.assertEqual(path.stat().st_mode & 0o077, 0, path)
         roster = json.dumps(Client(self.url)("council_roster"))
         self.assertNotIn(own_key(self.network).hex(), roster)

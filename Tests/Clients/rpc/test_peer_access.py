@@ -6,7 +6,7 @@ import unittest
 
 from support.access import TOKEN, own_key, privileged_transactions, restart_with, transfer
 from support.client import Client, mined, wait_until
-from support.constants import FRIEND, KLAY
+from support.constants import FRIEND, KLAY, MNEMONIC
 from support.network import Network
 from support.ports import free_port
 
@@ -19,7 +19,7 @@ def reports_fault(node):
 
 class PeerAccess(unittest.TestCase):
     def setUp(self):
-        self.network = self.enterContext(Network(council=1, rangers=1, rpcToken=TOKEN))
+        self.network = self.enterContext(Network(council=1, rangers=1, rpcToken=TOKEN, mnemonic=MNEMONIC))
         self.validator = Client(self.network.url, TOKEN)
         self.nodes = json.loads((self.network.folder / "network.json").read_text("utf-8"))["nodes"]
 
@@ -37,7 +37,7 @@ class PeerAccess(unittest.TestCase):
         settings = {
             "name": "guest", "role": "ranger", "key": "other/cn1/key", "genesis": ".testnet/genesis.json", "data": "guest",
             "rpc": rpc, "listen": f"127.0.0.1:{free_port()}", "peers": [node["listen"] for node in self.nodes],
-            "allowFaultInjection": False,
+            "allowFaultInjection": False, "development": True,
         } | settings
         (network.directory / "guest.json").write_text(json.dumps(settings), "utf-8")
         log = self.enterContext((network.directory / "guest.log").open("w"))

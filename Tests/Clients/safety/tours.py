@@ -14,7 +14,6 @@ NOT_USED = {
     "demo": "It runs a network of its own, which has no secret.",
     "lab": "It runs networks of its own, which have no secret.",
     "remove-after": "Only anvil starts it, and that command line is searched.",
-    "fork replace": "Only nodes start it, for anvil_reset, and that command line is searched.",
 }
 
 

@@ -50,7 +50,7 @@ def commands():
     return {
         name: {one["preferredName"]["name"]: one["valueName"] if one["kind"] == "option" else None
                for one in arguments if "preferredName" in one}
-        for name, arguments in leaves(tree, "") if not name.startswith("testnet ")}
+        for name, arguments in leaves(tree, "")}
 
 
 def command_of(line):

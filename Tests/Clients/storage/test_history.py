@@ -109,7 +109,7 @@ class Pruning(unittest.TestCase):
             ("anvil_rollback", 17),
         ]:
             self.expect_pruned(node, 16, method, *parameters)
-        self.assertEqual(network.exit_code("rewind", 1), 1)
+        self.assertEqual(network.exit_code("rollback", 1), 1)
         self.assertEqual(node("eth_getProof", DEV0, [], hex(oldest))["balance"], node("eth_getBalance", DEV0, "latest"))
         self.assertEqual(node("eth_getTransactionReceipt", sent)["logs"], node("eth_getLogs", {"fromBlock": "0x0"}))
         capabilities = node("eth_capabilities")

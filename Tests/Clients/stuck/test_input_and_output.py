@@ -24,12 +24,6 @@ class Input(unittest.TestCase):
             self.assertEqual(int(network.clients[0]("eth_getBalance", DEV0), 16), 1500 * KLAY)
             self.assertEqual(network.exit_code("status", "--rpc-url", network.url.rpartition(":")[2]), 0)
 
-    def test_up_warns_only_of_an_idle_period_without_effect(self):
-        with Network(validators=1, rangers=0, blockTime="0s", idlePeriod="60s") as network:
-            self.assertNotIn("idlePeriod", network.start("up", "--manifest", "manifest.json").communicate()[1])
-        with Network(validators=1, rangers=0, blockTime="100ms", idlePeriod="60s") as network:
-            self.assertIn("emptyBlockPeriod", network.start("up", "--manifest", "manifest.json").communicate()[1])
-
     def test_up_starts_nothing_if_a_large_network_would_run_out_of_files(self):
         with Network(validators=1, rangers=0) as network:
             words = network.command(("up", "--dir", "large", "--validators", 100, "--base-port", 0))

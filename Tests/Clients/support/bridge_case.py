@@ -15,7 +15,7 @@ from support.vyper_contracts import compiled
 TOKEN = (REPOSITORY / "samples/token/Token.vy").read_text(encoding="utf-8")
 # The wrapped ERC-721 token serves as an original too: the account that deploys it can mint.
 COLLECTIBLE = (CONTRACTS / "TwinCollectible.vy").read_text(encoding="utf-8")
-SMALL = ("--council", "1", "--rangers", "1", "--base-port", "0", "--block-time", "250ms")
+SMALL = ("--validators", "1", "--rangers", "1", "--base-port", "0", "--block-time", "250ms")
 UNIT = 10**6
 # The CREATE2 proxy: a contract on the child chain that does not accept ERC-721 tokens.
 PROXY = "0x4e59b44847b379578588920cA78FbF26c0B4956C"
@@ -30,7 +30,7 @@ class Networks(unittest.TestCase):
         directory = tempfile.TemporaryDirectory(prefix="firetower-bridge-")
         cls.addClassCleanup(directory.cleanup)
         cls.directory = pathlib.Path(directory.name)
-        cls.addClassCleanup(cls.firetower, "reset", "--now")
+        cls.addClassCleanup(cls.firetower, "reset", "--force")
         cls.firetower("up", *SMALL)
         cls.parent = cls.node(".")
         cls.owner, cls.friend = cls.parent.eth.accounts[:2]

@@ -137,6 +137,6 @@ def join(family):
 def parent_and_child():
     """Yields a network with the child `shop`. The child has one validator, so that one invalid block freezes it."""
     with ClientNetwork(council=1, rangers=1) as network:
-        network.run("up", "--child", "shop", "--council", 1, "--rangers", 1, "--base-port", 0, "--block-time", "250ms")
+        network.run("up", "--child", "shop", "--validators", 1, "--rangers", 1, "--base-port", 0, "--block-time", "250ms")
         network.child_file = network.folder / "children/shop/network.json"
         yield network

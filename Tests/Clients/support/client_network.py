@@ -55,7 +55,7 @@ class ClientNetwork(Network):
 
     def command(self, words):
         prefix = ["runuser", "-u", "nobody", "--", "env", f"HOME={self.directory}"] if self.changes_user else []
-        return prefix + super().command(["testnet", *words])
+        return prefix + super().command(words)
 
     @contextmanager
     def logs_on_failure(self):

@@ -22,6 +22,13 @@ def verdict(report):
     return report["status"], {f"{finding['code']} {finding['subject']}" for finding in problems}
 
 
+def mark_as_version_1(folder):
+    """Gives a directory the record that releases up to 0.4.0 wrote."""
+    record = json.loads((folder / "network.json").read_text(encoding="utf-8"))
+    del record["release"]
+    (folder / "network.json").write_text(json.dumps(record | {"version": 1}), encoding="utf-8")
+
+
 class Network:
     """A network in a temporary directory, on free ports."""
 
@@ -52,12 +59,16 @@ class Network:
     def prepare_directory(self):
         (self.directory / "manifest.json").write_text(json.dumps(self.manifest), encoding="utf-8")
 
-    def replace_with_stored(self, name):
-        """Resumes a network of Tests/Stores on this one's ports, because an existing network gets no free ports by itself."""
+    def unpack(self, name):
+        """Replaces this network with one of Tests/Stores, and starts nothing."""
         self.run("reset")
         unpacked = self.directory / "unpacked"
         subprocess.run([sys.executable, "-m", "tarfile", "-e", STORES / name / "network.tar.xz", unpacked], check=True)
         (unpacked / "sample" if (unpacked / "sample").exists() else unpacked).rename(self.folder)
+
+    def replace_with_stored(self, name):
+        """Resumes a network of Tests/Stores on this one's ports, because an existing network gets no free ports by itself."""
+        self.unpack(name)
         self.run("up", "--base-port", self.url.rpartition(":")[2])
 
     def command(self, words):
@@ -114,7 +125,7 @@ class Network:
 
     def everywhere(self, method, *parameters):
         """The distinct answers of all nodes."""
-        return {json.dumps(node(method, *parameters)) for node in self.clients}
+        return {json.dumps(node(method, *parameters), sort_keys=True) for node in self.clients}
 
     def faults(self):
         return [fault for node in self.clients for fault in node("ranger_getFaults")]

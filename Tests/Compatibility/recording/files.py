@@ -14,7 +14,7 @@ MNEMONIC: str = "abandon " * 11 + "about"
 # The settings that a stopped network can change, and that config.json has too.
 NODE: dict[str, Any] = {
     "blockTime": "1500ms",
-    "idlePeriod": "20s",
+    "emptyBlockPeriod": "20s",
     "logLevel": "debug",
     "rpcHostNames": ["node.test"],
     "rpcOrigins": ["https://app.test"],
@@ -197,7 +197,7 @@ def refused(r: Recorder) -> None:
                 prepare(r, label, "", small | tool | manifest, only="^(manifest|genesis|cn1/config)")
     others = [{key: value} for key in ("council", "fork", "parentNode", "unknown") for value in (None, 7, [])]
     others += [{key: 0} for key, value in (NODE | CHAIN | PREPARED).items() if type(value) is int]
-    others += [{"court": False, "rangersChallenge": True}, {"idlePeriod": "1ms"}, {"hosts": {"cn9": "a.test"}}]
+    others += [{"court": False, "rangersChallenge": True}, {"emptyBlockPeriod": "1ms"}, {"hosts": {"cn9": "a.test"}}]
     for manifest in others:
         prepare(r, str(manifest), "", small | manifest, only="^(manifest|cn1/config)")
     for text in ("", "[]", "{", '{"rangers": 1, "rangers": 2}', '{"rangers": 1, // comment\n}', '{"rangers": 1.0}'):

@@ -41,8 +41,7 @@ def json_commands(command: dict[str, Any], path: str = "") -> Iterator[str]:
     if any(argument.get("valueName") == "json" for argument in command.get("arguments", [])):
         yield path.strip()
     for sub in command.get("subcommands", []):
-        if sub["commandName"] != "testnet":
-            yield from json_commands(sub, f"{path} {sub['commandName']}")
+        yield from json_commands(sub, f"{path} {sub['commandName']}")
 
 
 class Recorder:

@@ -1,5 +1,6 @@
 import ABI
 import Chain
+import ContractCases
 import CourtAgents
 import CourtCases
 import CourtContracts

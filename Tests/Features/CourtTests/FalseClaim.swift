@@ -68,3 +68,8 @@ struct FalseClaim {
 
     func verdicts() async throws -> [MoveVerdict] { try await view().allCourtMoves().map(\.verdict) }
 }
+
+extension CourtNetwork {
+    /// An agent as it is when its process starts.
+    func startAgent(_ settings: CourtAgentSettings) -> CourtAgent { CourtAgent(settings, market: market, jobs: jobs) }
+}

@@ -72,7 +72,7 @@ struct CensorshipWatchTests {
         #expect(score.observed == [] && score.refusals.map(\.reason) == ["too? cheap"])
     }
 
-    @Test func `a validator of an earlier release is not reported`() {
+    @Test func `a validator whose report is lost is not reported`() {
         #expect(score(.noReport).observed == [] && score(.noReport).refusals == [])
     }
 

@@ -31,7 +31,7 @@ import Testing
     private var proof: Message { .tokenProof(key.proof(from: gossip.stranger.address, to: node.address)) }
 
     private var protected: [Message] {
-        [mint] + [MessageTag.injectionRetry, .snapshotHold].map { .accessList(block: $0.block, list: []) }
+        [mint, .injectionRetry(id: 1, height: 2), .snapshotHold(height: 3, era: 4)]
     }
 
     private func rollback(signedBy seeds: [UInt8]) throws -> Decision {
@@ -53,8 +53,7 @@ import Testing
             .sidecars(.absent(transaction: .zero, expiredThrough: 0)),
             .admission(.request(accounts: [vote.validator], unreached: [])),
             .admission(.report(AdmissionReport(by: vote.validator, height: 1, round: 0))),
-            .accessList(block: MessageTag.positionRequest.block, list: []),
-            .accessList(block: MessageTag.positionResponse.block, list: []),
+            .position([1]),
         ]
         return MessageTests.messages + others + protected
     }
@@ -67,16 +66,14 @@ import Testing
         }
     }
 
-    @Test func `the table has every kind and every tag`() throws {
-        var (kinds, tags) = (Set<UInt64>(), Set<MessageTag>())
+    @Test func `the table has every kind, and each survives its encoding`() throws {
+        var kinds = Set<UInt64>()
         for message in try table() {
             var decoder = RLPDecoder(message.encoded)
             var list = try decoder.list()
-            let kind = try list.uint64()
-            kinds.insert(kind)
-            if kind == 13, let tag = MessageTag(block: try list.hash()) { tags.insert(tag) }
+            kinds.insert(try list.uint64())
+            #expect(try Message(decoding: message.encoded) == message)
         }
-        #expect(tags == Set(MessageTag.allCases))
         for kind in UInt64(0)..<128 where !kinds.contains(kind) {
             #expect(throws: MessageError.unknownKind(kind)) { try Message(decoding: [0xc1, UInt8(kind)]) }
         }
@@ -119,14 +116,14 @@ import Testing
         }
     }
 
-    @Test mutating func `the greeting has the proof as an access list, and not the token`() {
+    @Test mutating func `the greeting has the proof, and not the token`() {
         let peer = gossip.council.members[2]
         var frames: [Bytes] = []
         for case .send(let message, [3]) in node.handle(.peerUp(3, key: peer.publicKey, isInbound: true), at: .zero) {
             frames.append(message.encoded)
         }
-        let list = key.proof(from: node.address, to: peer.address).bytes
-        #expect(frames.dropFirst().first == Message.accessList(block: Hash32(0, 0, 0, 8), list: list).encoded)
+        let proof = key.proof(from: node.address, to: peer.address)
+        #expect(frames.dropFirst().first == Message.tokenProof(proof).encoded)
         #expect(frames.allSatisfy { $0.firstRange(of: Self.token.utf8) == nil })
     }
 

@@ -1,5 +1,6 @@
 import ABI
 import CallDecoding
+import ContractCases
 import Crypto
 import JSON
 import Primitives

@@ -1,4 +1,5 @@
 import ABI
+import ContractCases
 import Primitives
 import Testing
 

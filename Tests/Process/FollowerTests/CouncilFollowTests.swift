@@ -8,6 +8,7 @@ import JSON
 import Misconduct
 import NodeAPI
 import Primitives
+import RPCCases
 import SampleChain
 import Storage
 import SystemContracts

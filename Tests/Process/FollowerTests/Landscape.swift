@@ -12,6 +12,7 @@ import JSON
 import NIOCore
 import NIOPosix
 import Primitives
+import RPCCases
 import SealMaker
 import Seals
 import Synchronization

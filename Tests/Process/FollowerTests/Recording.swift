@@ -6,6 +6,7 @@ import Fixtures
 import Foundation
 import JSON
 import Primitives
+import RPCCases
 import Testing
 
 @testable import Commands

@@ -54,23 +54,12 @@ import Testing
         let node = try await TestNode(1)
         try await with(node) {
             let client = try await RawClient(to: node.endpoint, key: nodeKey(2))
-            try await wait("it was admitted") { client.now.received == [0] && node.log.now.peers.count == 1 }
+            try await client.negotiate()
+            try await wait("it is a peer") { node.log.now.peers.count == 1 }
             try await client.write(Bytes(ByteBuffer(integer: length).readableBytesView))
             try await wait("it was closed") { client.now.isClosed && node.log.now.disconnected.count == 1 }
             #expect(
                 node.log.now.disconnected[0].reason == .frameTooLarge(limit: 16 << 20, found: Int(length)))
-        }
-    }
-
-    @Test func `an empty frame ends the connection`() async throws {
-        let node = try await TestNode(1)
-        try await with(node) {
-            let client = try await RawClient(to: node.endpoint, key: nodeKey(2))
-            try await wait("it was admitted") { client.now.received == [0] }
-            try await client.write([0, 0, 0, 1, 7, 0, 0, 0, 0])
-            try await wait("it was closed") { client.now.isClosed && node.log.now.disconnected.count == 1 }
-            #expect(node.log.now.disconnected[0].reason == .emptyFrame)
-            #expect(node.log.now.frames.values.map { $0 } == [[[7]]])
         }
     }
 
@@ -80,7 +69,7 @@ import Testing
         let node = try await TestNode(1, limits: limits)
         try await with(node) {
             let client = try await RawClient(to: node.endpoint, key: nodeKey(2))
-            try await wait("it was admitted") { client.now.received == [0] }
+            try await client.negotiate()
             try await client.write([0, 0, 0, 9, 1])
             // Dripping does not help: the time runs from the first byte.
             var drips = 0
@@ -99,7 +88,8 @@ import Testing
         let (node, reader) = (try await TestNode(1, limits: limits), try await TestNode(3))
         try await with(node, reader) {
             let client = try await RawClient(to: node.endpoint, key: nodeKey(2))
-            try await wait("it was admitted") { client.now.received == [0] && node.log.now.peers.count == 1 }
+            try await client.negotiate()
+            try await wait("it is a peer") { node.log.now.peers.count == 1 }
             let slow = node.log.now.peers[0].id
             let fast = try await link(reader, node)
             try await client.stopReading()

@@ -14,9 +14,9 @@ import Testing
         try await node.act { for _ in 0..<times { $0.switchboard.value.sweep(at: .now()) } }
     }
 
-    /// A peer that supports heartbeats, sends one and a frame, and then stays silent.
+    /// A peer that sends a heartbeat and a frame, and then stays silent.
     private func silentPeer(of node: TestNode, isDirect: Bool) async throws -> RawClient {
-        let client: RawClient = try await .init(to: node.endpoint, key: nodeKey(2), offersHeartbeats: true)
+        let client: RawClient = try await .init(to: node.endpoint, key: nodeKey(2))
         try await wait("the ports came") { client.now.received.count == Self.openingBytes }
         let ports: Bytes = isDirect ? Bytes(client.now.received.dropFirst()) : [0, 0, 0, 4, 0, 1, 0, 1]
         try await client.write(ports + [0, 0, 0, 0, 0, 0, 0, 1, 7])
@@ -24,13 +24,13 @@ import Testing
         return client
     }
 
-    @Test(arguments: [LinkLiveness.Mode.legacy, .negotiating, .direct, .proxied])
+    @Test(arguments: [LinkLiveness.Mode.negotiating, .direct, .proxied])
     func `only consecutive failed checks make a link dead`(mode: LinkLiveness.Mode) {
         var monitor: LinkLiveness = .init()
         monitor.mode = mode
         for _ in 0..<2 {
             monitor.hasRead = true
-            for _ in 0..<(mode == .legacy ? 11 : 4) { monitor.check(isUnacknowledged: true) }
+            for _ in 0..<4 { monitor.check(isUnacknowledged: true) }
             #expect(monitor.isSuspect && !monitor.isDead)
         }
         monitor.check(isUnacknowledged: true)
@@ -54,17 +54,6 @@ import Testing
             _ = try await silentPeer(of: node, isDirect: true)
             try await check(node, times: 20)
             #expect(try await node.act { $0.statistics.inbound } == 1)
-        }
-    }
-
-    @Test func `an earlier release receives no heartbeats and need not send any`() async throws {
-        let node: TestNode = try await .init(1)
-        try await with(node) {
-            let client: RawClient = try await .init(to: node.endpoint, key: nodeKey(2))
-            try await wait("it was admitted") { node.log.now.peers.count == 1 }
-            try await check(node, times: 20)
-            try await node.send([7], to: node.log.now.connected[0].id)
-            try await wait("only the frame came") { client.now.received == [0, 0, 0, 0, 1, 7] }
         }
     }
 

@@ -53,10 +53,10 @@ private let samples: [Bytes] = [
         }
     }
 
-    @Test func `an empty frame is refused`() {
+    @Test func `an empty frame is decoded as one`() throws {
         var decoder = FrameDecoder(frameBytesMax: 1000)
         var header = ByteBuffer(integer: UInt32(0))
-        #expect(throws: DisconnectReason.emptyFrame) { try decoder.next(&header) }
+        #expect(try decoder.next(&header) == [])
     }
 
     @Test func `frames wait in the outbox shared and leave it whole`() {

@@ -3,6 +3,7 @@ import NIOCore
 import NIOPosix
 import Primitives
 import Synchronization
+import Testing
 
 @testable import Network
 
@@ -40,13 +41,13 @@ final class RawClient: Sendable {
     var now: State { state.withLock { $0 } }
 
     /// - Parameter key: nil for plain TCP.
-    init(to endpoint: Endpoint, key: NodeKey?, reads: Bool = true, offersHeartbeats: Bool = false) async throws {
+    init(to endpoint: Endpoint, key: NodeKey?, reads: Bool = true) async throws {
         let connected = try await ClientBootstrap(group: testLoops)
             .channelOption(.autoRead, value: reads)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     if let key {
-                        let context = try TLSContext(key: key, genesisHash: genesis, offersHeartbeats: offersHeartbeats)
+                        let context = try TLSContext(key: key, genesisHash: genesis)
                         try channel.pipeline.syncOperations.addHandler(
                             TLSHandler(context, .client, handshakeBytesMax: 1 << 20))
                     }
@@ -60,6 +61,12 @@ final class RawClient: Sendable {
     func write(_ bytes: Bytes) async throws {
         guard let channel = channel.withLock({ $0 }) else { return }
         try await channel.writeAndFlush(ByteBuffer(bytes: bytes)).get()
+    }
+
+    /// Waits for the node's verdict and its ports, and returns these as a peer on a direct connection does.
+    func negotiate() async throws {
+        try await wait("it was admitted") { now.received.count == 9 && now.received[0] == 0 }
+        try await write(Bytes(now.received.dropFirst()))
     }
 
     func stopReading() async throws {

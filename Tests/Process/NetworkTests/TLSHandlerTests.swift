@@ -138,7 +138,7 @@ private struct Wire {
         let wire = try Wire(clientGenesis: other)
         defer { wire.finish() }
         try wire.carry()
-        let offered = "firetower/1/" + other.hex.dropFirst(2)
+        let offered = "firetower/2/" + other.hex.dropFirst(2)
         #expect(wire.serverTop.reasons == [.wrongChain(expected: genesis, found: offered)])
         #expect(wire.clientTop.reasons == [.wrongChain(expected: other, found: nil)])
         #expect(wire.serverTop.key == nil && wire.clientTop.key == nil)
@@ -212,15 +212,15 @@ private struct Wire {
         Bytes(), [0], [5, 1, 2], [2, 104], Bytes(repeating: 255, count: 300), Bytes(repeating: 0, count: 300),
     ])
     func `a list of protocols without ours is read without harm`(list: Bytes) {
-        #expect(ChainProtocol(genesisHash: genesis).position(in: list) == nil)
-        #expect((ChainProtocol.firstName(in: list) ?? "").utf8.allSatisfy { (32...126).contains($0) })
+        let refusal = ChainProtocol(genesisHash: genesis).refusal(of: ChainProtocol.firstName(in: list))
+        #expect(refusal?.description.utf8.allSatisfy { (32...126).contains($0) } == true)
     }
 
-    @Test(arguments: [Bytes(), [2, 104, 50], [0]])
-    func `our protocol is found wherever it stands in the list`(before: Bytes) {
+    @Test func `a dialer learns the version of a listener that selects an earlier one`() {
         let chain = ChainProtocol(genesisHash: genesis)
-        #expect(chain.position(in: before + chain.wire + [2, 104, 50]) == before.count + 1)
-        #expect(chain.position(in: before + chain.wire.dropLast()) == nil)
-        #expect(chain.name.count <= 255)
+        let own = ChainProtocol.firstName(in: chain.offer)
+        let next = ChainProtocol.firstName(in: chain.offer.dropFirst(own.count + 1))
+        #expect(next == Bytes("firetower/1/\(genesis.hex.dropFirst(2))".utf8))
+        #expect([own, next].map(chain.refusal) == [nil, .otherVersion(ours: 2, theirs: 1)])
     }
 }

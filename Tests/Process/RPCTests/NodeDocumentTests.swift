@@ -20,25 +20,6 @@ struct `A node's documents` {
         #expect(read.stopped == status.stopped)
     }
 
-    @Test func `a status of the first release leaves the peers unknown, but needs a height`() throws {
-        let json: JSONValue = ["headHeight": "0x3", "archivedVotes": "0x0", "archivedHeights": "0x0", "keyClashes": []]
-        #expect(try WatchReport(json: json).peers == nil)
-        #expect(throws: JSONMismatch.self) { try WatchReport(json: json.setting(["headHeight": .null])) }
-    }
-
-    @Test(arguments: [false, true])
-    func `the rounds of an earlier release become a record`(isDecided: Bool) throws {
-        var round: RoundSummary = .init(
-            height: 4, round: 1, proposer: .zero, proposed: .zero, prepares: [.zero], quorum: 3, isDecided: isDecided)
-        round.otherPrepares = 1
-        let read: HeightSummary = try .init(json: HeightSummary(height: 4, isSealed: isDecided, rounds: [round]).json)
-        var council = CouncilReport()
-        (council.committee, council.quorum) = ([.zero], 3)
-        let record = HeightRecord(read, of: council)
-        #expect(read.isSealed == isDecided && read.rounds.map(\.otherPrepares) == [1])
-        #expect(record.round == 1 && record.votes.map(\.kind) == [.proposal, .prepare])
-    }
-
     @Test func `a stored finding keeps its slot, which is written in full`() throws {
         var finding: Discrepancy = .init(.answer, at: 5, .zero, rule: "r", "s", expected: "1", found: "2", node: "n")
         finding.slot = 1

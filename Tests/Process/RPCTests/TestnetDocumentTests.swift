@@ -42,6 +42,7 @@ struct `The documents of a test network` {
         for progress: PositionReport.Progress in [.reached, .behind("slow"), .blocked("halted")] {
             var report: PositionReport = .init(progress, at: position)
             report.node = NodeFacts(node, headHash: .zero, council: VotingSet(members: [node], quorum: 1))
+            report.node?.release = Release.version
             #expect(try PositionReport(json: report.json) == report)
         }
         #expect(try Position(json: position.json.setting(["overridesHeight": .null])).overridesHeight == 3)

@@ -82,7 +82,7 @@ class StoredNetwork:
     def alone(self) -> Iterator[subprocess.Popen[bytes]]:
         """Runs cn1 without a block time, as a child process, whose CPU time can still be read after its exit."""
         file, log = self.folder / "cn1/alone.json", self.folder / "cn1/log"
-        file.write_text(json.dumps(self.settings | {"blockTime": "0s", "idlePeriod": "3600s"}))
+        file.write_text(json.dumps(self.settings | {"blockTime": "0s", "emptyBlockPeriod": "3600s"}))
         command = [self.program, "run", "--config", file]
         with log.open("w") as output, subprocess.Popen(command, stdout=output, stderr=output) as node:
             try:

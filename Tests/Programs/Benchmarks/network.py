@@ -29,7 +29,7 @@ class Network:
         for _ in range(1 if base_port else 5):
             base = base_port or random_base_port()
             found = self.command(
-                "up", "--base-port", str(base), "--block-time", block_time, "--council", str(council), "--rangers",
+                "up", "--base-port", str(base), "--block-time", block_time, "--validators", str(council), "--rangers",
                 str(rangers), *settings)
             if found.returncode == 0:
                 break
@@ -44,8 +44,8 @@ class Network:
         return f"{self.folder}/net"
 
     def command(self, *words):
-        """Runs `node testnet` on this network; returns the finished process."""
-        command = [self.node, "testnet", words[0], "--dir", self.path, *words[1:]]
+        """Runs a command on this network; returns the finished process."""
+        command = [self.node, words[0], "--dir", self.path, *words[1:]]
         return subprocess.run(command, capture_output=True, text=True, check=False)
 
     def json(self, *words):

@@ -20,7 +20,7 @@ final class ServedChain {
         let process = Process()
         process.executableURL = program
         process.arguments = [
-            "import", "--trust-seals", chain.blocks.path, "--genesis", chain.genesis.path, "--rpc", "127.0.0.1:0",
+            "import", "--trust-seals", chain.blocks.path, "--genesis", chain.genesis.path, "--listen", "127.0.0.1:0",
         ]
         let errors = Pipe()
         process.standardError = errors

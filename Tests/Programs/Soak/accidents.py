@@ -204,7 +204,7 @@ def rewind(stage, dice):
     council = stage.testbed.ask(stage.testbed.nodes[0]["rpcUrl"]).ask("klay_getCouncil", hex(height + 1))
     # After `recover` the council was small for some blocks: there nobody of it can be missing.
     with absent(stage, dice, None if len(council) > 3 else "ranger") as missing:
-        stage.testbed.do("rewind", str(height), "--keep-transactions")
+        stage.testbed.do("rollback", str(height), "--keep-transactions")
     return f"from {head} to {height}{missing}"
 
 
@@ -288,15 +288,15 @@ def sealed(stage, dice):
     """A bad block with a quorum, or two; then the way out, with or without those who signed."""
     fault, keep = inject(stage, dice, SEALED_FAULTS), dice.random() < 0.5
     with absent(stage, dice, "ranger") as missing:
-        stage.testbed.do("recover", *["--keep"] * keep)
+        stage.testbed.do("recover", *["--keep-validators"] * keep)
     if keep:
-        return f"{fault}, recover --keep{missing}"
+        return f"{fault}, recover --keep-validators{missing}"
     seats = stage.testbed.ask(stage.testbed.nodes[0]["rpcUrl"]).ask("klay_getCouncil", "latest")
     unseated = [
         node["name"] for node in stage.testbed.nodes
         if node["role"] == "council" and node["address"].lower() not in [seat.lower() for seat in seats]]
     for name in unseated:
-        stage.testbed.do("add", "council", name)
+        stage.testbed.do("add", "validator", name)
     stage.testbed.refresh()
     return f"{fault}, recover removed {', '.join(unseated) or 'no validator'}{missing}"
 

@@ -184,8 +184,8 @@ def recover(run, dice):
     height, fault = root.head(), inject(run, root, dice, SEALED_FAULTS)
     pause(dice)
     with rolling_back(run, dice, height) as absent:
-        root.do("recover", *["--keep"] * keep)
-    return f"{fault}{', --keep' * keep}{absent}"
+        root.do("recover", *["--keep-validators"] * keep)
+    return f"{fault}{', --keep-validators' * keep}{absent}"
 
 
 def revert(run, dice):
@@ -208,7 +208,7 @@ def rewind(run, dice):
     head = root.head()
     height = run.rollback_floor + int(fraction * (head - run.rollback_floor))
     with rolling_back(run, dice, height) as absent:
-        root.do("rewind", str(height), *["--keep-transactions"] * keep)
+        root.do("rollback", str(height), *["--keep-transactions"] * keep)
     after_rollback(run, kind, height)
     return f"from {head} to {height}{', --keep-transactions' * keep} after {detail}{absent}"
 

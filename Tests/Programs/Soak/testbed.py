@@ -134,7 +134,7 @@ class Testbed(Network):
         for node in self.nodes:
             # Without a process there is nothing to resume, and that is no trouble here.
             self.command("resume", node["name"])
-        self.command("inject", "--call-off")
+        self.command("inject", "--cancel")
         self.do("up")
         self.do("heal")
         self.refresh()

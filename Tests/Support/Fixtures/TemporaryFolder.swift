@@ -29,7 +29,14 @@ public final class TemporaryFolder: Sendable {
     @discardableResult
     public func write(_ text: String, to name: String, mode: Int = 0o644) throws -> String {
         let file = "\(path)/\(name)"
-        try Data(text.utf8).write(to: URL(filePath: file))
+        if mode & 0o100 == 0 {
+            try Data(text.utf8).write(to: URL(filePath: file))
+        } else {
+            // A process that another test is starting would inherit the open file, and Linux would refuse to run it.
+            let writer = try Process.run(
+                URL(filePath: "/bin/sh"), arguments: ["-c", #"printf %s "$1" > "$0""#, file, text])
+            writer.waitUntilExit()
+        }
         try FileManager.default.setAttributes([.posixPermissions: mode], ofItemAtPath: file)
         return file
     }

@@ -122,18 +122,15 @@ struct AssessmentTests {
     }
 
     @Test
-    func `injections of one fault are told apart by their id, or else by their round and whom they name`() {
-        let (one, other) = (Run.address("cn1"), Run.address("cn4"))
+    func `injections of one fault are told apart by their id`() {
         var act = Observations.Act(step: 0, at: .zero, effect: nil)
-        func isMeant(id: UInt64 = 0, height: Height = 9, round: UInt64 = 0, _ actor: Address) -> Bool {
-            var record = InjectionRecord(node: one, fault: "double-commit", height: height, status: .bystander)
-            (record.id, record.round, record.actor) = (id, round, actor)
+        func isMeant(id: UInt64, height: Height) -> Bool {
+            var record = InjectionRecord(node: .zero, fault: "double-commit", height: height, status: .bystander)
+            record.id = id
             return act.isMeant(by: record)
         }
-        act.arm("double-commit", id: 0, height: 9, round: 0, actor: one)
-        #expect(isMeant(one) && !isMeant(other) && !isMeant(round: 1, one) && !isMeant(id: 7, one))
-        act.arm("double-commit", id: 7, height: 9, round: 0, actor: one)
-        #expect(isMeant(id: 7, height: 12, one) && !isMeant(id: 8, one) && !isMeant(id: 7, height: 8, one))
+        act.arm("double-commit", id: 7, height: 9, round: 0, actor: nil)
+        #expect(isMeant(id: 7, height: 12) && !isMeant(id: 8, height: 9) && !isMeant(id: 7, height: 8))
     }
 
     @Test

@@ -270,7 +270,7 @@ struct `The condition of a chain` {
         #expect(advice(guilty: 0) == "To roll back to block 11, run `recover`.")
         #expect(advice(guilty: 3).contains("remove cn1, cn2 and cn3 from the council, run `recover`."))
         #expect(advice(guilty: 3).hasSuffix("keep all validators, run `recover --keep-validators`."))
-        // Without --keep the command would be refused.
+        // Without --keep-validators the command would be refused.
         #expect(advice(guilty: 4).contains("`recover --keep-validators`") && !advice(guilty: 4).contains("`recover`"))
     }
 

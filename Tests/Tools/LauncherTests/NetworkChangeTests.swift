@@ -39,7 +39,7 @@ struct `A network that exists` {
         ("\"blockTime\": \"2s\"", "blockTime"), ("\"basePort\": 9000", "basePort"),
         ("\"rpcHost\": \"0.0.0.0\"", "rpcHost"), ("\"rpcHostNames\": [\"a\"]", "rpcHostNames"),
         ("\"rpcOrigins\": [\"b\"]", "rpcOrigins"), ("\"unlockAccounts\": false", "unlockAccounts"),
-        ("\"allowFaultInjection\": false", "allowFaultInjection"), ("\"idlePeriod\": \"5s\"", "idlePeriod"),
+        ("\"allowFaultInjection\": false", "allowFaultInjection"), ("\"emptyBlockPeriod\": \"5s\"", "emptyBlockPeriod"),
         ("\"allowUnprotected\": false", "allowUnprotected"), ("\"hosts\": \"{node}.example\"", "hosts"),
         ("\"pruneHistory\": 16", "pruneHistory"), ("\"transactionOrder\": \"fifo\"", "transactionOrder"),
         ("\"rangersChallenge\": false", "rangersChallenge"), ("\"rangersChallenge\": true", "rangersChallenge"),

@@ -17,15 +17,7 @@ struct `A node's process` {
     }
 
     private func script(_ body: String) throws -> String {
-        // Another process writes the program. If this one did, a child that another test is starting could inherit the
-        // open file, and Linux would refuse to run it.
-        let (draft, path) = (
-            try folder.write("#!/bin/sh\n\(body)\n", to: "draft", mode: 0o755), "\(folder.path)/program"
-        )
-        let copy = try Process.run(URL(filePath: "/bin/cp"), arguments: ["-f", draft, path])
-        copy.waitUntilExit()
-        try #require(copy.terminationStatus == 0)
-        return path
+        try folder.write("#!/bin/sh\n\(body)\n", to: "program", mode: 0o755)
     }
 
     @Test
@@ -44,25 +36,6 @@ struct `A node's process` {
         #expect(process.state == .stopped)
         #expect(try await process.stop() == .wasNotRunning)
         await #expect(throws: TestnetError.self) { try await process.setPaused(true) }
-    }
-
-    /// Linux refuses to run what a process has open for writing, and one that is being started has all its parent's files.
-    @Test
-    func `is started once nobody writes to its program any more`() async throws {
-        let path = try script("exec sleep 60")
-        let writer = unsafe open(path, O_WRONLY)
-        try #require(writer >= 0)
-        let process = NodeProcess("cn1", in: place)
-        #if os(Linux)
-            #expect(throws: TestnetError.self) { try process.start(executable: path) }
-        #endif
-        Thread.detachNewThread {
-            usleep(20_000)
-            close(writer)
-        }
-        _ = try process.start(executable: path)
-        #expect(process.state == .running)
-        #expect(try await process.stop() == .stopped)
     }
 
     @Test

@@ -126,7 +126,7 @@ struct `A new network` {
         for name in ["network.json", ".env", "cn1/key", "cn1/config.json"] {
             #expect(try folder.mode("net/\(name)") == 0o600, "\(name)")
         }
-        let record = try folder.text("net/network.json")
+        let record = try folder.text("net/network.json").replacing(#""version" : 2"#, with: #""version" : 1"#)
         try folder.write(record, to: "net/network.json", mode: 0o644)
         _ = try LocalNetwork(NetworkFolder("\(folder.path)/net"))
         #expect(try folder.mode("net/network.json") == 0o600)

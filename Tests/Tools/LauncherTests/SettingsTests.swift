@@ -28,7 +28,7 @@ struct `Settings` {
             name: "rn1", role: .ranger, keyPath: "key", genesisPath: "../genesis.json", dataDirectory: "/var/data",
             listen: Endpoint(host: "127.0.0.1", port: 10_545), rpc: Endpoint(host: "127.0.0.1", port: 8545),
             peers: [Endpoint(host: "127.0.0.1", port: 10_546)])
-        (written.blockTime, written.idlePeriod) = (.milliseconds(250), .seconds(2))
+        (written.blockTime, written.emptyBlockPeriod) = (.milliseconds(250), .seconds(2))
         (written.logLevel, written.allowFaultInjection) = (.debug, true)
         written.developmentAccounts = DevelopmentWallet(mnemonic: "test junk", accounts: 3)
         written.limits = [.poolPerSenderMax: 7, .poolQueuedLifetime: 90_500, .poolTipMin: 0]
@@ -71,14 +71,14 @@ struct `Settings` {
 
     @Test
     func `an idle period below the block time is refused`() throws {
-        let manifest: JSONValue = ["blockTime": "2s", "idlePeriod": "1s"]
+        let manifest: JSONValue = ["blockTime": "2s", "emptyBlockPeriod": "1s"]
         let error = try #require(throws: ConfigurationError.self) {
             try TestnetManifest(document: manifest, file: "m.json")
         }
         #expect(
             error
                 == .wrong(
-                    file: "m.json", keyPath: "idlePeriod",
+                    file: "m.json", keyPath: "emptyBlockPeriod",
                     expected: "a duration above 0 and no shorter than the block time (2s)", found: "the string \"1s\""))
     }
 
@@ -87,7 +87,7 @@ struct `Settings` {
         let manifest = try TestnetManifest(document: [:], file: "m.json")
         #expect(manifest == TestnetManifest())
         #expect(manifest.council == 4 && manifest.rangers == 2 && manifest.basePort == 8545)
-        #expect(manifest.blockTime == .seconds(1) && manifest.effectiveIdlePeriod == .seconds(1))
+        #expect(manifest.blockTime == .seconds(1))
         #expect(manifest.accountBalance.description == "10000000000000000000000")
         #expect(manifest.rewardSplit == RewardSplit(proposer: 34, poc: 54, kir: 12))
     }

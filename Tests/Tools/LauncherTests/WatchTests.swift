@@ -28,12 +28,17 @@ struct `The live view` {
         let statuses = record.nodes.map { node in
             var status = NodeStatus(node: node, logPath: "", state: .running)
             (status.head, status.watch) = (.at(height), WatchReport())
+            status.watch?.peers = record.nodes.map(\.address).filter { $0 != node.address }
             status.head?.beneficiary = record.nodes[0].rewardAddress
             status.council = CouncilReport(committee: Array(addresses.prefix(2)), quorum: 2)
             let seals: [Seal] = addresses.prefix(2).map {
                 Seal(validator: $0, signature: NodeSignature(r: .zero, s: .zero))
             }
             status.certificate = CommitCertificate(height: height, round: 1, block: .zero, seals: seals)
+            var attempts = HeightRecord(
+                HeightRecord.Key(era: 0, height: height + 1), committee: Array(addresses.prefix(2)), quorum: 2)
+            attempts.round = round
+            status.records = [attempts]
             status.rounds = HeightSummary(height: height + 1, round: round, proposer: addresses[1], verdict: verdict)
             if node.role == .ranger {
                 status.ranger = RangerReport(

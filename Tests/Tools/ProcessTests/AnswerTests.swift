@@ -11,7 +11,7 @@ extension Processes {
     @Suite(.serialized, .timeLimit(.minutes(3)))
     struct `An answer for a test` {
         private func run(_ network: TestNetwork, _ arguments: String...) async throws -> NodeProgram.Run {
-            let job = try NodeProgram.Job(["testnet"] + arguments + ["--dir", network.folder.path])
+            let job = try NodeProgram.Job(arguments + ["--dir", network.folder.path])
             return try await job.end(within: .seconds(60))
         }
 
@@ -48,7 +48,7 @@ extension Processes {
                     (["double-commit", "wrong-transactions-root", "overspend"], 1, "missing: overspend."),
                 ] {
                     let job = try NodeProgram.Job(
-                        ["testnet", "faults", "--expect"] + expected + ["--dir", network.folder.path])
+                        ["faults", "--expect"] + expected + ["--dir", network.folder.path])
                     let run = try await job.end(within: NodeProgram.runDeadline)
                     #expect(run.status == status && run.output.contains(words), "\(run.testDescription)")
                 }
@@ -80,7 +80,7 @@ extension Processes {
                     (["none", "--undone", "count"], 1),
                 ])
                 try #require(try await run(network, "inject", "wrong-state-root", "--wait", "10s").succeeded)
-                try #require(try await run(network, "recover", "--keep").succeeded)
+                try #require(try await run(network, "recover", "--keep-validators").succeeded)
                 try await check([(["none"], 1), (["wrong-state-root", "--undone", "ignore"], 0)])
             }
         }
@@ -107,7 +107,7 @@ extension Processes {
         func `is no where the fault is called off, or the network ends first`() async throws {
             try await TestNetwork.run(blockTime: .realTime) { network in
                 // Each order repeats the one before, whose cancellation must not be taken for its result.
-                let far = ["testnet", "inject", "double-commit", "--height", "200", "--wait", "10s"]
+                let far = ["inject", "double-commit", "--height", "200", "--wait", "10s"]
                 func order() async throws -> NodeProgram.Job {
                     let job = try NodeProgram.Job(far + ["--dir", network.folder.path])
                     // The command prints this line once every node has the injection.
@@ -115,7 +115,7 @@ extension Processes {
                     return job
                 }
                 let calledOff = try await order()
-                #expect(try await run(network, "inject", "--call-off").output == "cancelled 1 fault\n")
+                #expect(try await run(network, "inject", "--cancel").output == "cancelled 1 fault\n")
                 let no = try await calledOff.end(within: .seconds(20))
                 #expect(no.status == 1 && no.output.contains("the injection was cancelled"), "\(no.testDescription)")
 
@@ -137,7 +137,7 @@ extension Processes {
             try await TestNetwork.run(blockTime: .zero) { network in
                 let load = try NodeProgram.Job(
                     [
-                        "testnet", "load", "--tps", "100", "--senders", "20", "--duration", "5s", "--dir",
+                        "load", "--tps", "100", "--senders", "20", "--duration", "5s", "--dir",
                         network.folder.path,
                     ])
                 try await network.advance(20)
@@ -175,7 +175,7 @@ extension Processes {
                     (["faults", "--expect", "silent-validator"], 64, "produces no fault proof"),
                     (["faults", "--expect", "none", "--wait", "1s"], 64, "--wait requires"),
                 ] {
-                    let job = try NodeProgram.Job(["testnet"] + arguments + ["--dir", network.folder.path])
+                    let job = try NodeProgram.Job(arguments + ["--dir", network.folder.path])
                     let run = try await job.end(within: NodeProgram.runDeadline)
                     #expect(run.status == status && run.errors.contains(words), "\(run.testDescription)")
                 }
@@ -185,7 +185,7 @@ extension Processes {
                 for name in ["cn1", "cn2"] { try await network.network.setPaused(false, network.node(name)) }
                 _ = try await network.network.down()
                 for arguments in [["inject", "fork", "--wait", "5s"], ["faults", "--expect", "none"]] {
-                    let job = try NodeProgram.Job(["testnet"] + arguments + ["--dir", network.folder.path])
+                    let job = try NodeProgram.Job(arguments + ["--dir", network.folder.path])
                     let run = try await job.end(within: NodeProgram.runDeadline)
                     #expect(run.status == 2 && run.errors.contains("running"), "\(run.testDescription)")
                 }

@@ -30,7 +30,7 @@ private struct Tree {
 
     /// Returns when the user's first deposit has arrived.
     func create(_ name: String, rangers: Int = 1) async throws {
-        try await run("up", "--council", "1", "--rangers", "\(rangers)", "--block-time", "150ms", on: name)
+        try await run("up", "--validators", "1", "--rangers", "\(rangers)", "--block-time", "150ms", on: name)
         try await until("the deposits arrive on \(name)", within: .seconds(40)) { try await klay(on: name) > 0 }
     }
 
@@ -132,7 +132,7 @@ extension Processes {
                 try await tree.create("shop")
                 try await tree.run("inject", "wrong-state-root", "--wait", "30s")
                 try await tree.run("reset", on: "shop", succeeds: false)
-                try await tree.run("recover", "--keep")
+                try await tree.run("recover", "--keep-validators")
                 try await tree.run("reset", on: "shop")
                 #expect(try await tree.klay(on: "") == 10_000)
             }
@@ -173,13 +173,13 @@ extension Processes {
             try await withTree(manifest) { tree, root in
                 try await tree.run("snapshot", "save", "before")
                 try await tree.create("shop")
-                try await tree.run("rewind", "1", succeeds: false)
+                try await tree.run("rollback", "1", succeeds: false)
                 try await tree.run("snapshot", "restore", "before", succeeds: false)
                 #expect(try await root.network.chainClient().latestRecovery() == nil)
                 let height = try await root.network.chainClient().height()
                 try await tree.run("reset", on: "shop")
-                try await tree.run("rewind", "\(height)", succeeds: false)
-                try await tree.run("rewind", "1")
+                try await tree.run("rollback", "\(height)", succeeds: false)
+                try await tree.run("rollback", "1")
             }
         }
 
@@ -199,18 +199,18 @@ extension Processes {
                 try await tree.run("reset", on: "shop/till")
 
                 try await tree.run("down", on: "shop")
-                try await tree.run("rewind", "\(withFunds)", succeeds: false)
+                try await tree.run("rollback", "\(withFunds)", succeeds: false)
                 try await tree.run("snapshot", "save", "deleted")
                 try FileManager.default.removeItem(atPath: root.folder.deletedChainsPath)
                 try await tree.run("snapshot", "restore", "deleted")
-                try await tree.run("rewind", "\(withFunds)", succeeds: false)
-                try await tree.run("rewind", "\(afterDeposit)")
+                try await tree.run("rollback", "\(withFunds)", succeeds: false)
+                try await tree.run("rollback", "\(afterDeposit)")
                 #expect(try await tree.klay(on: "shop") == 1_003)
-                try await tree.run("rewind", "\(beforeDeposit)")
+                try await tree.run("rollback", "\(beforeDeposit)")
                 try await tree.wait(for: 1_000, on: "shop")
                 // The blocks that the deletion depended on are gone.
                 try await until("the root has grown again") { try await client.height() > afterDeposit }
-                try await tree.run("rewind", "\(withFunds)")
+                try await tree.run("rollback", "\(withFunds)")
             }
         }
 

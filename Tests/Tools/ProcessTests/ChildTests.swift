@@ -137,7 +137,7 @@ extension Processes {
                 #expect(try await !command("remove", "rn1", on: child), "nobody else has the key of the relay")
                 // So it hears of the change only when the fault is there.
                 try #require(try await command("down", on: parent))
-                try #require(try await command("add", "council", on: child))
+                try #require(try await command("add", "validator", on: child))
                 try #require(try await command("inject", "hidden-mint", "--wait", "30s", on: child))
                 try #require(try await command("up", on: parent))
                 try await until("it is sent back", within: .seconds(40)) {
@@ -177,7 +177,7 @@ extension Processes {
                 let (parent, child) = (chains[0], chains[1])
                 let account = child.record.accounts[5].address
                 try await wait(for: 1_000 * Self.klay, of: account, on: child)
-                let addition = try await NodeProgram.run("add", "council", "--dir", parent.folder.path)
+                let addition = try await NodeProgram.run("add", "validator", "--dir", parent.folder.path)
                 #expect(addition.succeeded, "\(addition.testDescription)")
                 try await send(5 * Self.klay, of: 5, from: parent, to: child)
                 try await wait(for: 1_005 * Self.klay, of: account, on: child)

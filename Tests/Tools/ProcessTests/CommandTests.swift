@@ -18,14 +18,14 @@ extension Processes {
         }
 
         @Test(arguments: [
-            (["--council", "0"], "--validators: expected 1 to 100, found 0"),
+            (["--validators", "0"], "--validators: expected 1 to 100, found 0"),
             (["--block-time", "soon"], "soon"),
             (["--base-port", "80"], "--base-port: expected"),
             (["--sharks", "3"], "--sharks"),
         ])
         func `refuses a bad option by its name`(options: [String], words: String) async throws {
             let folder = try TemporaryFolder()
-            let job = try NodeProgram.Job(["testnet", "up", "--dir", "\(folder.path)/net"] + options)
+            let job = try NodeProgram.Job(["up", "--dir", "\(folder.path)/net"] + options)
             let run = try await job.end(within: NodeProgram.runDeadline)
             #expect(!run.succeeded)
             #expect(run.errors.contains(words), "\(run.testDescription)")
@@ -33,10 +33,8 @@ extension Processes {
         }
 
         @Test(arguments: [
-            (["help"], "USAGE: node "), (["testnet", "help"], "USAGE: node testnet "),
-            (["testnet", "help", "up"], "USAGE: node testnet up "),
-            (["help", "testnet", "up"], "USAGE: node testnet up "),
-            (["testnet", "help", "faults", "show"], "USAGE: node testnet faults show "),
+            (["help"], "USAGE: node "), (["help", "up"], "USAGE: node up "),
+            (["faults", "help", "show"], "USAGE: node faults show "),
         ])
         func `has help wherever somebody asks for it`(arguments: [String], words: String) async throws {
             let job = try NodeProgram.Job(arguments)
@@ -45,10 +43,8 @@ extension Processes {
         }
 
         @Test(arguments: [
-            (["testnet", "stauts"], "did you mean `node testnet status`?"),
-            (["tesnet", "up"], "did you mean `node testnet`?"),
-            (["testnet", "faults", "shwo"], "did you mean `node testnet faults show`?"),
-            (["testnet", "zebra"], "the commands are up, status, "),
+            (["stauts"], "did you mean `node status`?"), (["faults", "shwo"], "did you mean `node faults show`?"),
+            (["snapshot", "zebra"], "the commands are save, "),
         ])
         func `suggests the nearest command for a misspelt one`(arguments: [String], words: String) async throws {
             let job = try NodeProgram.Job(arguments)
@@ -58,7 +54,6 @@ extension Processes {
 
         @Test(arguments: [
             (["help"], "USAGE: firetower "), (["up", "--help"], "USAGE: firetower up "),
-            (["help", "testnet", "up"], "USAGE: firetower testnet up "),
             (["stauts"], "did you mean `firetower status`?"), (["down"], "/firetower up`, or pass --dir"),
             (["inject", "none"], "/firetower inject --list` lists all faults"),
         ])
@@ -88,9 +83,9 @@ extension Processes {
         func `lists the faults that can be injected without a network, and suggests the nearest`() async throws {
             let folder = try TemporaryFolder()
             let nowhere = "\(folder.path)/net"
-            let list = try await NodeProgram.run("testnet", "inject", "--list", "--dir", nowhere)
+            let list = try await NodeProgram.run("inject", "--list", "--dir", nowhere)
             #expect(list.succeeded && list.output.contains("wrong-reward"), "\(list.testDescription)")
-            let wrong = try await NodeProgram.run("testnet", "inject", "wrong-rewards", "--dir", nowhere)
+            let wrong = try await NodeProgram.run("inject", "wrong-rewards", "--dir", nowhere)
             #expect(
                 wrong.status == 1 && wrong.errors.contains("did you mean wrong-reward?"), "\(wrong.testDescription)")
         }
@@ -101,7 +96,7 @@ extension Processes {
             let manifest = "\(folder.path)/manifest.json"
             try SettingsFile.write(Bytes(#"{"council": "four"}"#.utf8), to: manifest)
             let run = try await NodeProgram.run(
-                "testnet", "prepare", "--dir", "\(folder.path)/net", "--manifest", manifest)
+                "prepare", "--dir", "\(folder.path)/net", "--manifest", manifest)
             #expect(!run.succeeded)
             #expect(run.errors.contains("manifest.json") && run.errors.contains("council"), "\(run.testDescription)")
         }
@@ -110,10 +105,10 @@ extension Processes {
         func `lists the nodes there are when asked for another`() async throws {
             let folder = try TemporaryFolder()
             let directory = "\(folder.path)/net"
-            let prepared = try await NodeProgram.run("testnet", "prepare", "--dir", directory)
+            let prepared = try await NodeProgram.run("prepare", "--dir", directory)
             #expect(prepared.succeeded, "\(prepared.testDescription)")
             for command in ["stop", "start", "kill", "pause", "resume", "restart", "logs"] {
-                let run = try await NodeProgram.run("testnet", command, "cn9", "--dir", directory)
+                let run = try await NodeProgram.run(command, "cn9", "--dir", directory)
                 #expect(!run.succeeded)
                 let words = "no node cn9: this network has cn1, cn2, cn3, cn4, rn1, rn2"
                 #expect(run.errors.contains(words), "\(run.testDescription)")
@@ -125,7 +120,7 @@ extension Processes {
             try await TestNetwork.run(council: 1, rangers: 0) { network in
                 _ = try await network.network.down()
                 let other = NetworkFolder(network.folder.path + "-other")
-                let prepared = try await NodeProgram.run("testnet", "prepare", "--dir", other.path)
+                let prepared = try await NodeProgram.run("prepare", "--dir", other.path)
                 try #require(prepared.succeeded, "\(prepared.testDescription)")
                 try FileManager.default.copyItem(
                     atPath: network.folder.directory(of: "cn1") + "/data", toPath: other.directory(of: "cn1") + "/data")

@@ -134,7 +134,7 @@ extension Processes {
         func `is included, moves every token, and leaves the rangers content`() async throws {
             try await TestNetwork.run { network in
                 let run = try await NodeProgram.run(
-                    "testnet", "load", "--kind", "erc20", "--tps", "40", "--duration", "2s", "--senders", "10", "--dir",
+                    "load", "--kind", "erc20", "--tps", "40", "--duration", "2s", "--senders", "10", "--dir",
                     network.folder.path)
                 #expect(run.succeeded, "\(run.testDescription)")
                 #expect(run.text.contains("deploying a token") && !run.text.contains("FAILED"))

@@ -19,7 +19,7 @@ extension Processes {
             try await TestNetwork.run(blockTime: .realTime) { network in
                 try await waitForRewards(in: network)
                 let load = try NodeProgram.Job(
-                    ["testnet", "load", "--tps", "50", "--duration", "8s", "--dir", network.folder.path])
+                    ["load", "--tps", "50", "--duration", "8s", "--dir", network.folder.path])
                 let (joining, leaving) = (try network.node("rn1"), try network.node("cn4"))
                 let key = try NodeKeyFile.read(network.folder.keyPath(of: joining.name)).publicKey
                 let reward = Address(Bytes(repeating: 0x77, count: 20))
@@ -56,7 +56,7 @@ extension Processes {
             try await TestNetwork.run(blockTime: .realTime) { network in
                 let place = ["--dir", network.folder.path]
                 let load = try NodeProgram.Job(["load", "--tps", "50", "--duration", "15s"] + place)
-                let grown = try await run(["add", "council", "--count", "3"] + place)
+                let grown = try await run(["add", "validator", "--count", "3"] + place)
                 #expect(grown.succeeded, "\(grown.testDescription)")
                 let shrunk = try await run(["remove", "cn2", "cn3", "cn5", "cn7"] + place)
                 #expect(shrunk.succeeded, "\(shrunk.testDescription)")
@@ -80,7 +80,7 @@ extension Processes {
             manifest.blockReward = 1
             try await TestNetwork.run(council: 2, rangers: 0, blockTime: .realTime, manifest) { network in
                 _ = try await network.call(network.node("cn1"), "evm_setAutomine", true)
-                let grown = try await run(["add", "council", "--dir", network.folder.path])
+                let grown = try await run(["add", "validator", "--dir", network.folder.path])
                 #expect(grown.succeeded, "\(grown.testDescription)")
                 // The new council has not sealed a block yet.
                 #expect(try await network.network.chainClient().council(sealing: .pending).members.count == 3)

@@ -62,7 +62,8 @@ extension Processes {
                 _ = try await call("hardhat_setNonce", .string(network.record.accounts[3].address.hex), "0x9")
                 #expect(try await call("eth_getTransactionReceipt", hash).isNull)
                 let rewind = try await NodeProgram.run(
-                    "rewind", "\(try await head(network).number)", "--keep-transactions", "--dir", network.folder.path)
+                    "rollback", "\(try await head(network).number)", "--keep-transactions", "--dir", network.folder.path
+                )
                 #expect(rewind.succeeded, "\(rewind.testDescription)")
                 try await until("the transaction waits again", within: TestNetwork.blockDeadline) {
                     try await !call("eth_getTransactionByHash", hash).isNull

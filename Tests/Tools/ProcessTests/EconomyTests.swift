@@ -68,7 +68,7 @@ extension Processes {
                 let flags = try await FaultLab(network.network).flags()
                 let guilty = flags.flatMap(\.fault.guilty)
                 let node = try #require(network.network.record.nodes.first { guilty.contains($0.address) })
-                let added = try await run(["add", "council", node.name] + place)
+                let added = try await run(["add", "validator", node.name] + place)
                 try #require(added.succeeded, "\(added.testDescription)")
                 let (chain, owner) = (network.network.chainClient(), try #require(node.rewardAddress))
                 let staking = SystemAddress.staking
@@ -85,7 +85,7 @@ extension Processes {
             let manifest = EconomyDemo.manifest
             try await TestNetwork.run(blockTime: .realTime, manifest) { network in
                 let place = ["--dir", network.folder.path]
-                let grown = try await run(["add", "council"] + place)
+                let grown = try await run(["add", "validator"] + place)
                 #expect(grown.succeeded && grown.output.contains("has staked 1,000 KLAY"), "\(grown.testDescription)")
                 let drill = try await run(["drill", "cn2"] + place)
                 #expect(drill.succeeded && drill.output.contains("Flagged by"), "\(drill.testDescription)")

@@ -91,7 +91,7 @@ extension Processes {
                 #expect(status.stopped?.fault != nil)
             }
             let id = try #require(flags[0]["id"]?.string)
-            let shown = try await NodeProgram.run("testnet", "faults", "show", id, "--dir", network.folder.path)
+            let shown = try await NodeProgram.run("faults", "show", id, "--dir", network.folder.path)
             #expect(shown.succeeded && shown.output.contains("stateRoot"), "\(shown.testDescription)")
             #expect(shown.output.contains("cn"), "validators have names there")
         }
@@ -101,7 +101,7 @@ extension Processes {
             let folder = try TemporaryFolder()
             let file = "\(folder.path)/proof"
             let id = try #require(flag["id"]?.string)
-            let saved = try await NodeProgram.run("testnet", "faults", "save", id, file, "--dir", network.folder.path)
+            let saved = try await NodeProgram.run("faults", "save", id, file, "--dir", network.folder.path)
             try #require(saved.succeeded, "\(saved.testDescription)")
             let proof = try SettingsFile.read(file)
             let verified = try await NodeProgram.run("verify-fault", file, "--genesis", network.folder.genesisPath)

@@ -9,8 +9,10 @@ import Testing
 
 struct `The documents of features` {
     @Test
-    func `pass on the status of an earlier gateway unchanged`() throws {
-        let upstream: JSONValue = ["name": "a", "url": "b", "isServing": true, "height": .null, "hasStopped": false]
+    func `pass on a gateway's status unchanged`() throws {
+        let upstream: JSONValue = [
+            "name": "a", "url": "b", "isServing": true, "height": .null, "hasStopped": false, "isOtherChain": false,
+        ]
         let disturbance: JSONValue = [
             "number": 1, "milliseconds": 20, "fault": "lag", "method": "eth_call", "at": 3, "parameters": "",
             "effect": "c", "text": "d",

@@ -16,13 +16,13 @@ extension Processes {
                 try await network.advance(3)
                 let (genesis, folder) = (network.folder.genesisPath, "\(network.folder.path)/followed")
                 let arguments = ["follow"] + network.record.council.map { $0.rpc.description }
-                let options = ["--genesis", genesis, "--dir", folder, "--rpc", "none", "--patience", "2s", "--until"]
+                let options = ["--genesis", genesis, "--dir", folder, "--listen", "none", "--timeout", "2s", "--until"]
                 let honest = try await NodeProgram.Job(arguments + options + ["3"]).end(within: NodeProgram.runDeadline)
                 #expect(
                     honest.status == 0 && honest.output.hasSuffix("everything agrees\n"), "\(honest.testDescription)")
 
                 let fault = try await NodeProgram.run(
-                    "testnet", "inject", "wrong-state-root", "--wait", "10s", "--json", "--dir", network.folder.path)
+                    "inject", "wrong-state-root", "--wait", "10s", "--json", "--dir", network.folder.path)
                 try #require(fault.status == 0, "\(fault.testDescription)")
                 let height = try #require(try fault.json()["height"]?.unsigned, "\(fault.testDescription)")
                 let wrong = try await NodeProgram.Job(arguments + options + ["\(height)"])
@@ -33,7 +33,7 @@ extension Processes {
                 let again = try await NodeProgram.Job(arguments + options + ["\(height)"])
                     .end(within: NodeProgram.runDeadline)
                 #expect(again.status == 1 && again.output.contains("earlier runs"), "\(again.testDescription)")
-                let status = try await NodeProgram.run("testnet", "status", "--dir", folder)
+                let status = try await NodeProgram.run("status", "--dir", folder)
                 #expect(status.output.contains("Sealed by 0x"), "\(status.testDescription)")
                 let proof = try await NodeProgram.run(
                     "verify-fault", "\(folder)/block-\(height).bundle", "--genesis", genesis)

@@ -22,7 +22,7 @@ struct FollowProgramTests {
         let port = try FreePorts.base(nodes: 2)
         let genesis = try path("\(chain)/genesis.json")
         let job = try NodeProgram.Job([
-            "import", "--trust-seals", try path("\(chain)/chain.rlp"), "--genesis", genesis, "--rpc",
+            "import", "--trust-seals", try path("\(chain)/chain.rlp"), "--genesis", genesis, "--listen",
             "127.0.0.1:\(port)",
         ])
         defer { withExtendedLifetime(job) {} }
@@ -41,7 +41,7 @@ struct FollowProgramTests {
             defer { withExtendedLifetime(folder) {} }
             let run = try await NodeProgram.run(
                 "follow", "http://127.0.0.1:\(port)", "--genesis", genesis, "--dir", "\(folder.path)/net", "--until",
-                "\(head)", "--compare", "all", "--rpc", "none")
+                "\(head)", "--compare", "all", "--listen", "none")
             #expect(run.status == 0 && run.output.contains("blocks 1 to \(head)"), "\(run)")
             #expect(run.output.hasSuffix("everything agrees\n"), "\(run)")
         }
@@ -53,7 +53,7 @@ struct FollowProgramTests {
             defer { withExtendedLifetime(folder) {} }
             let own = port + 1
             let job = try NodeProgram.Job([
-                "follow", "127.0.0.1:\(port)", "--genesis", genesis, "--dir", "\(folder.path)/net", "--rpc",
+                "follow", "127.0.0.1:\(port)", "--genesis", genesis, "--dir", "\(folder.path)/net", "--listen",
                 "127.0.0.1:\(own)",
             ])
             defer { withExtendedLifetime(job) {} }
@@ -83,11 +83,11 @@ struct FollowProgramTests {
                 "follow", "127.0.0.1:\(port)", "--genesis", genesis, "--dir", "\(folder.path)/net", "--state",
                 try Self.path("\(Self.allForks)/state_after_block_41.json.gz"),
             ]
-            let audit = try await NodeProgram.Job(arguments + ["--rpc", "none", "--until", "\(head)"])
+            let audit = try await NodeProgram.Job(arguments + ["--listen", "none", "--until", "\(head)"])
                 .end(within: NodeProgram.runDeadline)
             #expect(audit.status == 0 && audit.output.contains("blocks 42 to \(head)"), "\(audit.testDescription)")
             let own = Endpoint(host: "127.0.0.1", port: port + 1)
-            let job = try NodeProgram.Job(arguments + ["--rpc", own.description])
+            let job = try NodeProgram.Job(arguments + ["--listen", own.description])
             defer { withExtendedLifetime(job) {} }
             let client = RPCClient(own)
             try await until("it is served", within: NodeProgram.runDeadline) {
@@ -118,7 +118,7 @@ struct FollowProgramTests {
         let genesis = try Self.path("\(Self.allForks)/genesis.json")
         let run = try await NodeProgram.run(
             "follow", "http://user:secret@127.0.0.1:\(port)/v3/0123456789", "--genesis", genesis, "--dir",
-            "\(folder.path)/net", "--until", "5", "--rpc", "none", "--patience", "1s")
+            "\(folder.path)/net", "--until", "5", "--listen", "none", "--timeout", "1s")
         #expect(run.status == 2 && run.errors.contains("cannot reach"), "\(run)")
         #expect(!"\(run.output)\(run.errors)".contains("secret") && !run.errors.contains("0123456789"), "\(run)")
     }

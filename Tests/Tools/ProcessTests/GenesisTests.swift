@@ -45,7 +45,7 @@ extension Processes {
             let place = NetworkFolder("\(folder.path)/net")
             do {
                 try await Self.prepareWithEarlierRules(folder, place)
-                let up = try await NodeProgram.run("testnet", "up", "--dir", place.path)
+                let up = try await NodeProgram.run("up", "--dir", place.path)
                 try #require(up.succeeded, "\(up.testDescription)")
                 let network = TestNetwork(network: try LocalNetwork(place), executable: try NodeProgram.path())
                 // Either fills more than half of its block, after which a fee rises.
@@ -90,7 +90,7 @@ extension Processes {
                 """
             let file = "\(folder.path)/manifest.json"
             try manifest.write(toFile: file, atomically: true, encoding: .utf8)
-            let prepared = try await NodeProgram.run("testnet", "prepare", "--manifest", file, "--dir", place.path)
+            let prepared = try await NodeProgram.run("prepare", "--manifest", file, "--dir", place.path)
             try #require(prepared.succeeded, "\(prepared.testDescription)")
             let genesis = try String(contentsOfFile: place.genesisPath, encoding: .utf8)
             let earlier = genesis.replacing(#/"overrides"\s*:\s*\{[^}]*\}/#, with: "").replacing(

@@ -62,7 +62,7 @@ struct ImportTests {
         let port = try FreePorts.base(nodes: 2)
         let job = try NodeProgram.Job(
             ["import", "--trust-seals", try path(chain), "--genesis", try path(genesis)] + arguments
-                + ["--rpc", "127.0.0.1:\(port)"])
+                + ["--listen", "127.0.0.1:\(port)"])
         let client = RPCClient(Endpoint(host: "127.0.0.1", port: port))
         try await until("the chain is served", within: NodeProgram.runDeadline) {
             (try? await client.call("eth_blockNumber"))?.string == "0x36"

@@ -8,7 +8,7 @@ import Testing
 @testable import Launcher
 
 extension Processes {
-    /// `testnet run-scenario`: the verdict, the exit code, and that nothing is left behind.
+    /// `run-scenario`: the verdict, the exit code, and that nothing is left behind.
     @Suite
     struct LabTests {
         private static let scenarios = Fixtures.checkout.appending(path: "configs/scenarios")
@@ -24,7 +24,7 @@ extension Processes {
         @Test(arguments: ["wrong-transactions-root", "partition-halves"])
         func `a scenario of the catalogue is green, and leaves nothing behind`(name: String) async throws {
             let file = Self.scenarios.appending(path: "\(name).json").path
-            let job = try NodeProgram.Job(["testnet", "run-scenario", file, "--json"])
+            let job = try NodeProgram.Job(["run-scenario", file, "--json"])
             let folder = Self.folder(of: job, name)
             let run = try await job.end(within: .seconds(120))
             let answer = try run.json()
@@ -51,7 +51,7 @@ extension Processes {
                     {"do": "kill", "nodes": ["rn1"]}]}
                 """.utf8
             ).write(to: file)
-            let run = try await NodeProgram.run("testnet", "run-scenario", file.path, "--json")
+            let run = try await NodeProgram.run("run-scenario", file.path, "--json")
             let answer = try run.json()
             #expect(run.status == 0 && answer["green"] == .bool(true), "\(run.testDescription)")
             #expect(answer["convicted"]?.array?.count == 3)
@@ -78,7 +78,7 @@ extension Processes {
                     {"do": "send", "to": "\(Self.recipient)", "value": "9000 KLAY"}]}
                 """.utf8
             ).write(to: file)
-            let job = try NodeProgram.Job(["testnet", "run-scenario", file.path, "--json"])
+            let job = try NodeProgram.Job(["run-scenario", file.path, "--json"])
             let run = try await job.end(within: .seconds(150))
             let reasons = try #require(run.json()["reasons"]?.array).compactMap(\.string)
             #expect(run.status == 1 && reasons.count == 1, "\(reasons)")
@@ -97,7 +97,7 @@ extension Processes {
                  "steps": [{"height": 3, "do": "inject", "expect": [{"see": "nothing-flagged", "for": "100ms"}]}]}
                 """.utf8
             ).write(to: file)
-            let run = try await NodeProgram.run("testnet", "run-scenario", file.path, "--json")
+            let run = try await NodeProgram.run("run-scenario", file.path, "--json")
             let answer = try run.json()
             #expect(run.status == 1 && answer["green"] == .bool(false))
             let reasons = try #require(answer["reasons"]?.array).compactMap(\.string)
@@ -110,14 +110,14 @@ extension Processes {
             let file = try folder.file("wrong.json")
             try Data(#"{"name": "wrong", "summary": "", "fault": "kill", "level": "D", "steps": 5}"#.utf8).write(
                 to: file)
-            let run = try await NodeProgram.run("testnet", "run-scenario", file.path)
+            let run = try await NodeProgram.run("run-scenario", file.path)
             #expect(run.status == 1 && run.text.contains("steps: expected an array, found 5"), "\(run.testDescription)")
         }
 
         @Test
         func `an interrupted run ends its nodes and removes its folder`() async throws {
             let file = Self.scenarios.appending(path: "partition-halves.json").path
-            let job = try NodeProgram.Job(["testnet", "run-scenario", file])
+            let job = try NodeProgram.Job(["run-scenario", file])
             let folder = NetworkFolder(Self.folder(of: job, "partition-halves"))
             var identities: [ProcessIdentity] = []
             try await until("six nodes run") {

@@ -23,7 +23,7 @@ extension Processes {
                 await TestNetwork.remove(NetworkFolder(directory))
                 throw error
             }
-            let reset = try await NodeProgram.run("testnet", "reset", "--dir", directory)
+            let reset = try await NodeProgram.run("reset", "--dir", directory)
             #expect(reset.succeeded, "\(reset.testDescription)")
             #expect(!FileManager.default.fileExists(atPath: directory))
         }
@@ -31,7 +31,7 @@ extension Processes {
         private func upDownUp(_ directory: String) async throws {
             let basePort = try FreePorts.base(nodes: 6)
             let up = try await NodeProgram.run(
-                "testnet", "up", "--dir", directory, "--base-port", "\(basePort)", "--block-time", "250ms")
+                "up", "--dir", directory, "--base-port", "\(basePort)", "--block-time", "250ms")
             try #require(up.succeeded, "\(up.testDescription)")
             let network = TestNetwork(
                 network: try LocalNetwork(NetworkFolder(directory)), executable: try NodeProgram.path())
@@ -39,7 +39,7 @@ extension Processes {
             #expect(network.record.nodes.map(\.name) == names)
             #expect(network.record.nodes.map(\.rpc.port) == Array(basePort..<basePort + 6))
 
-            let status = try await NodeProgram.run("testnet", "status", "--json", "--dir", directory)
+            let status = try await NodeProgram.run("status", "--json", "--dir", directory)
             let rows = try #require(try status.json().array, "\(status.testDescription)")
             #expect(rows.compactMap { $0["name"]?.string } == names)
             for row in rows {
@@ -52,11 +52,11 @@ extension Processes {
             #expect(try await hashes(ofBlock: 0, network) == [genesis])
             #expect(first.count == 1)
 
-            let down = try await NodeProgram.run("testnet", "down", "--dir", directory)
+            let down = try await NodeProgram.run("down", "--dir", directory)
             try #require(down.succeeded, "\(down.testDescription)")
             #expect(names.allSatisfy { down.output.contains("\($0) stopped") }, "\(down.testDescription)")
             #expect(network.network.runningNodes.isEmpty)
-            let again = try await NodeProgram.run("testnet", "up", "--dir", directory)
+            let again = try await NodeProgram.run("up", "--dir", directory)
             try #require(again.succeeded, "\(again.testDescription)")
             #expect(again.output.contains("resumed: block"))
             #expect(try await hashes(ofBlock: 0, network) == [genesis])

@@ -73,11 +73,11 @@ extension Processes {
             let manifest = "\(folder.path)/manifest.json"
             try SettingsFile.write(Bytes(#"{"limits": {"callGasMax": 5}}"#.utf8), to: manifest)
             let run = try await NodeProgram.run(
-                "testnet", "prepare", "--dir", "\(folder.path)/net", "--manifest", manifest)
+                "prepare", "--dir", "\(folder.path)/net", "--manifest", manifest)
             #expect(!run.succeeded)
             let words = "limits.callGasMax: expected an integer from 21000 to 500000000, found 5"
             #expect(run.errors.contains(words), "\(run.testDescription)")
-            for command in [["help", "testnet", "up", "--all"], ["help", "run", "--all"]] {
+            for command in [["help", "up", "--all"], ["help", "run", "--all"]] {
                 let help = try await NodeProgram.Job(command).end(within: NodeProgram.runDeadline)
                 for limit in NodeLimit.allCases {
                     #expect(help.output.contains("\(limit.rawValue) "), "\(help.output)")

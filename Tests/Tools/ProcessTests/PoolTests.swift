@@ -88,7 +88,7 @@ extension Processes {
                     ["typeInt": .integer(48), "from": people[2], "to": contract, "value": "0x0", "input": "0x01"])
                 try await sealed(call)
                 let rewind = try await NodeProgram.run(
-                    "rewind", "1", "--keep-transactions", "--dir", network.folder.path)
+                    "rollback", "1", "--keep-transactions", "--dir", network.folder.path)
                 #expect(rewind.succeeded, "\(rewind.testDescription)")
                 try await sealed(call)
             }
@@ -106,7 +106,7 @@ extension Processes {
                     }
                 }
                 let rewind = try await NodeProgram.run(
-                    "rewind", "1", "--keep-transactions", "--dir", network.folder.path)
+                    "rollback", "1", "--keep-transactions", "--dir", network.folder.path)
                 #expect(rewind.succeeded, "\(rewind.testDescription)")
                 for _ in 1...5 {
                     let end = ContinuousClock.now + .seconds(3)

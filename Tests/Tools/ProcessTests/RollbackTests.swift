@@ -117,7 +117,7 @@ extension Processes {
                 let folder = network.network.folder
                 let report = try await NodeProgram.run(
                     "follow", cn1.url, "--genesis", folder.genesisPath, "--dir", "\(folder.path)/follow", "--until",
-                    "\(last)", "--rpc", "none")
+                    "\(last)", "--listen", "none")
                 #expect(report.output.contains("everything agrees"), "\(report.testDescription)")
             }
         }
@@ -159,11 +159,11 @@ extension Processes {
                     let flags = try await network.flagged(at: height) { $0["kind"]?.string == "EXEC" }
                     #expect(flags.count == network.rangers.count, "turn \(turn)")
                     try await network.rangersHalt(below: height)
-                    let recovery = try await run("recover", "--keep")
+                    let recovery = try await run("recover", "--keep-validators")
                     #expect(recovery.succeeded, "\(recovery.testDescription)")
                     try await network.advance(2, network.record.nodes)
                 }
-                #expect(try await run("add", "council").succeeded)
+                #expect(try await run("add", "validator").succeeded)
                 let grown = try changed()
                 let height = try await grown.inject("wrong-reward", level: "S")
                 // One proposed it, and those who sealed it are convicted together.
@@ -187,11 +187,11 @@ extension Processes {
                     #expect(removal.succeeded, "\(left) is left: \(removal.testDescription)")
                 }
                 // The contract knows who is left: it can take others in again.
-                let addition = try await run("add", "council", left == "cn1" ? "cn2" : "cn1")
+                let addition = try await run("add", "validator", left == "cn1" ? "cn2" : "cn1")
                 #expect(addition.succeeded, "\(addition.testDescription)")
                 let last = try changed()
                 try await last.advance(2, last.record.nodes)
-                try await expectEvidence(in: last) { try await run("recover", "--keep") }
+                try await expectEvidence(in: last) { try await run("recover", "--keep-validators") }
                 _ = try await last.network.down()
                 _ = try await last.up()
                 try await last.advance(2, last.record.nodes)
@@ -227,11 +227,12 @@ extension Processes {
                 _ = try await network.network.down()
                 let decision = "\(network.folder.path)/decision.json"
                 func go(_ node: String, _ words: String...) async throws -> NodeProgram.Run {
-                    let place = ["--config", network.folder.configPath(of: node), "--decision", decision]
-                    return try await NodeProgram.Job(["continue"] + place + words).end(within: NodeProgram.runDeadline)
+                    let place = ["--config", network.folder.configPath(of: node), "--record", decision]
+                    return try await NodeProgram.Job(["apply-recovery"] + place + words).end(
+                        within: NodeProgram.runDeadline)
                 }
                 let leaving = try network.node("cn4").address.hex
-                let written = try await go("cn1", "--from", "2", "--without", leaving)
+                let written = try await go("cn1", "--from", "2", "--exclude", leaving)
                 #expect(written.succeeded, "\(written.testDescription)")
                 for node in ["cn2", "cn3"] {
                     let signed = try await go(node, "--sign")

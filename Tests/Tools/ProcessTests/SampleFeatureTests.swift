@@ -25,7 +25,8 @@ extension Processes {
             let place = NetworkFolder("\(folder.path)/net")
             do {
                 let up = try await sample(
-                    "up", "--dir", place.path, "--base-port", "0", "--council", "1", "--rangers", "1", "--block-time",
+                    "up", "--dir", place.path, "--base-port", "0", "--validators", "1", "--rangers", "1",
+                    "--block-time",
                     "250ms", "--manifest", try manifest(period: 2, in: folder))
                 try #require(up.succeeded, "\(up.testDescription)")
                 let network = TestNetwork(network: try LocalNetwork(place), executable: try NodeProgram.samplePath())

@@ -32,7 +32,7 @@ extension Processes {
             do {
                 for words in commands {
                     let ports = words[1] == "up" ? ["--base-port", "\(try FreePorts.base(nodes: 6))"] : []
-                    let job = try NodeProgram.Job(["testnet"] + words.dropFirst() + ports, in: folder.path)
+                    let job = try NodeProgram.Job(Array(words.dropFirst()) + ports, in: folder.path)
                     let run = try await job.end(within: .seconds(60))
                     #expect(run.succeeded, "\(run.testDescription)")
                 }

@@ -21,7 +21,7 @@ extension Processes {
                 for name in ["cn3", "cn4"] { _ = try await network.network.stop(network.node(name)) }
                 let (friend, folder) = (Address(truncating: UInt256(0xa11ce)), ["--dir", network.folder.path])
                 let load = try NodeProgram.Job(["load", "--tps", "5", "--duration", "1s"] + folder)
-                let add = try NodeProgram.Job(["add", "council"] + folder)
+                let add = try NodeProgram.Job(["add", "validator"] + folder)
                 let fund = try NodeProgram.Job(["fund", friend.hex, "5"] + folder)
                 try await expectNotice(from: fund, of: "fund")
                 try await expectNotice(from: load, of: "load")

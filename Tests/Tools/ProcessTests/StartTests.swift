@@ -19,8 +19,8 @@ extension Processes {
             let place = NetworkFolder("\(folder.path)/net")
             // Block 1 is far away.
             let job = try NodeProgram.Job([
-                "testnet", "up", "--dir", place.path, "--base-port", "\(try FreePorts.base(nodes: 2))",
-                "--council", "1", "--rangers", "1", "--block-time", "60s",
+                "up", "--dir", place.path, "--base-port", "\(try FreePorts.base(nodes: 2))",
+                "--validators", "1", "--rangers", "1", "--block-time", "60s",
             ])
             try await until("both nodes run") { (try? LocalNetwork(place).runningNodes.count) == 2 }
             job.process.interrupt()
@@ -34,7 +34,7 @@ extension Processes {
         @Test
         func `does not wait for an empty block if the idle period is long`() async throws {
             var manifest = TestnetManifest()
-            (manifest.blockTime, manifest.idlePeriod) = (.zero, .seconds(600))
+            (manifest.blockTime, manifest.emptyBlockPeriod) = (.zero, .seconds(600))
             try await TestNetwork.run(council: 4, rangers: 0, blockTime: .realTime, manifest) { network in
                 let friend = Address(truncating: UInt256(0xa11ce))
                 for words in [["fund", friend.hex, "5"], ["down"], ["up"], ["fund", friend.hex, "5"]] {
@@ -51,7 +51,7 @@ extension Processes {
                 try await network.reach(1)
                 let first = try await network.hash(ofBlock: 1, at: network.node("rn1"))
                 let basePort = try FreePorts.base(nodes: 2)
-                let up = ["testnet", "up", "--dir", network.folder.path, "--base-port", "\(basePort)"]
+                let up = ["up", "--dir", network.folder.path, "--base-port", "\(basePort)"]
                 let refused = try await NodeProgram.Job(up).end(within: NodeProgram.runDeadline)
                 #expect(
                     !refused.succeeded && refused.errors.contains("down --dir"), "\(refused.testDescription)")
@@ -72,7 +72,7 @@ extension Processes {
                     let node = try network.node(name)
                     let key = try SettingsFile.read(network.folder.keyPath(of: name))
                     let height = try await network.head(of: network.node("cn1"))
-                    let run = try await NodeProgram.run("testnet", "resync", name, "--dir", network.folder.path)
+                    let run = try await NodeProgram.run("resync", name, "--dir", network.folder.path)
                     try #require(run.succeeded, "\(run.testDescription)")
                     #expect(run.output.contains("deleted the data of \(name)"), "\(run.testDescription)")
                     try await network.reach(height + 1, [node])
@@ -83,7 +83,7 @@ extension Processes {
                 }
             }
             try await TestNetwork.run(council: 1, rangers: 0) { network in
-                let run = try await NodeProgram.run("testnet", "resync", "cn1", "--dir", network.folder.path)
+                let run = try await NodeProgram.run("resync", "cn1", "--dir", network.folder.path)
                 #expect(!run.succeeded && run.errors.contains("no other node is running"), "\(run.testDescription)")
                 try await network.advance(1)
             }

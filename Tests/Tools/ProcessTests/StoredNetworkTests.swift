@@ -7,6 +7,7 @@ import Foundation
 import JSON
 import Primitives
 import Testing
+import ToolProfiles
 
 @testable import Launcher
 
@@ -49,7 +50,7 @@ extension Processes {
             do {
                 try Self.unpack(release, to: folder, place)
                 let program = try release.hasSampleFeature ? NodeProgram.samplePath() : NodeProgram.path()
-                let up = try await NodeProgram.Job(["testnet", "up", "--dir", place.path], program: program)
+                let up = try await NodeProgram.Job(["up", "--dir", place.path], program: program)
                     .end(within: NodeProgram.runDeadline)
                 try #require(up.succeeded, "\(up.testDescription)")
                 let network = TestNetwork(network: try LocalNetwork(place), executable: program)
@@ -90,14 +91,14 @@ extension Processes {
                 try Self.unpack(release, to: folder, parent)
                 let expected = try Self.expected(release)
                 for (place, port, options) in [(parent, ports[0], []), (child, ports[1], ["--child", "shop"])] {
-                    let up = try await NodeProgram.run(["testnet", "up", "--dir", parent.path] + options)
+                    let up = try await NodeProgram.run(["up", "--dir", parent.path] + options)
                     try #require(up.succeeded, "\(up.testDescription)")
                     let network = TestNetwork(network: try LocalNetwork(place), executable: try NodeProgram.path())
                     try await Self.replay(try #require(expected[port]), against: network)
                     try await network.advance(2, network.record.nodes)
                     try await network.nobodyIsPenalised()
                 }
-                let rewind = try await NodeProgram.run("rewind", "1", "--dir", parent.path)
+                let rewind = try await NodeProgram.run("rollback", "1", "--dir", parent.path)
                 let canFollow = try LocalNetwork(child).genesis().rules.hasTreeRules
                 #expect(rewind.succeeded == canFollow, "\(rewind.testDescription)")
             } catch {
@@ -229,12 +230,19 @@ extension Processes {
         private static func compare(_ network: TestNetwork, _ expected: JSONValue) async throws {
             let blocks = try #require(expected["blocks"]?.array)
             try #require(!blocks.isEmpty)
+            // Like anvil, a network shows no header fields of later hardforks.
+            let settings = try NodeConfiguration(file: network.folder.configPath(of: "cn1"))
+            let hidden =
+                try settings.tool == .anvil && network.network.genesis().rules.hardfork < .cancun
+                ? ["blobGasUsed", "excessBlobGas", "parentBeaconBlockRoot", "requestsHash"] : []
             guard case .object(let balances)? = expected["balances"] else { throw Unexpected.noBalances }
             for node in network.record.nodes {
                 for (height, stored) in blocks.enumerated() {
                     let number = JSONValue.string(UInt64(height).quantity)
                     let block = try await network.call(node, "eth_getBlockByNumber", number, true)
-                    expect(block, "block \(height) of \(node.name)", has: stored["block"])
+                    var fields = try #require(stored["block"]?.object)
+                    for name in hidden { fields[name] = nil }
+                    expect(block, "block \(height) of \(node.name)", has: .object(fields))
                     let receipts = try await network.call(node, "eth_getBlockReceipts", number)
                     expect(receipts, "receipts of block \(height) of \(node.name)", has: stored["receipts"])
                 }

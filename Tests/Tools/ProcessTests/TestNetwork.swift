@@ -1,5 +1,6 @@
 import Chain
 import ChainClient
+import ChannelCommands
 import Commands
 import Configuration
 import Crypto
@@ -8,6 +9,7 @@ import FaultCatalog
 import Fixtures
 import Foundation
 import JSON
+import PlasmaCommands
 import Primitives
 import Testing
 
@@ -52,11 +54,15 @@ struct TestNetwork: Sendable {
         await remove(place)
     }
 
+    /// Without the files of features, this process would neither stop their services nor delete their files.
+    private static let listFeatureFiles: Void = FeatureEntries.install(
+        [Feature.dropIn(forks: nil), .channels, .plasma].map(\.files))
+
     private static func up(
         _ place: NetworkFolder, _ manifest: TestnetManifest?, council: Int, rangers: Int, blockTime: Duration?
     ) async throws -> TestNetwork {
         let executable = try NodeProgram.path()
-        FeatureEntries.install([Feature.dropIn(forks: nil).files])
+        listFeatureFiles
         var wishes = Up.Wishes()
         wishes.manifest = manifest
         if blockTime == nil {
@@ -71,6 +77,7 @@ struct TestNetwork: Sendable {
 
     /// Ends what is running in `place`, also if the test was cancelled.
     static func remove(_ place: NetworkFolder) async {
+        listFeatureFiles
         await Task.detached {
             guard (try? place.holdsNetwork()) == true else { return }
             do {
@@ -145,7 +152,7 @@ struct TestNetwork: Sendable {
     }
 
     /// Passes the barrier.
-    func wait() async throws { try #require(try await network.barrier(includingServices: true) != nil) }
+    func wait() async throws { try await network.barrier(includingServices: true) }
 
     /// Requests the blocks up to `height` if they do not come by themselves.
     private func mine(through height: Height, at node: NodeRecord) async throws {

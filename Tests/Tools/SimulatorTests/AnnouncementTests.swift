@@ -56,7 +56,6 @@ struct AnnouncementTests {
         var (node, block, peers) = try waitingValidator()
         let certificate = Loner.certificate(block, by: (0..<Loner.council).filter { $0 != peers[1] })
         node.hear(.sealed(certificate), from: peers[0])
-        node.node.table.update(PeerNumber(peers[1])) { $0.readsAnnouncements = true }
         node.sent = []
         node.hear(.vote(Loner.sign(.prepare(height: 1, round: 0, block: block.hash), by: peers[1])), from: peers[1])
         #expect(node.sent.isEmpty)
@@ -65,7 +64,7 @@ struct AnnouncementTests {
         #expect(node.sent.map(\.message) == [.sealed(certificate)])
     }
 
-    @Test func `a large certificate goes only to peers that may run an earlier release`() throws {
+    @Test func `a large certificate is only announced`() throws {
         var (node, block, peers) = try waitingValidator()
         let certificate = Loner.certificate(block, by: Array(0..<5))
         let announcement = Message.announced(BlockAnnouncement(certificate))
@@ -74,7 +73,7 @@ struct AnnouncementTests {
         let numbers = peers.map { PeerNumber($0) }
         node.node.announce(certificate, to: numbers)
         node.handle(.dropped([]))
-        #expect(node.sent.map(\.message) == [.sealed(certificate), announcement])
-        #expect(node.sent.map(\.to) == [Array(numbers.dropFirst()), numbers])
+        #expect(node.sent.map(\.message) == [announcement])
+        #expect(node.sent.map(\.to) == [numbers])
     }
 }

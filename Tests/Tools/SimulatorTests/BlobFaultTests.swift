@@ -68,7 +68,8 @@ struct BlobFaultTests {
         let lab: LabRun = try run(
             then(.kill(["rn1"])), then(Self.withhold, report), then(.cancel),
             then(.start(["rn1"]), Self.progress, Self.quiet))
-        #expect(!lab.seen.signs.contains { $0.node == "rn1" && $0.sign.notice?.isAboutBlobs == true })
+        let aboutBlobs: [NoticeKind?] = [.blobRejected, .blobUnavailable, .blobArrived]
+        #expect(!lab.seen.signs.contains { $0.node == "rn1" && aboutBlobs.contains($0.sign.notice) })
         #expect(lab.world.machines.allSatisfy { $0.node?.missingSidecars.isEmpty == true })
     }
 

@@ -1,13 +1,15 @@
 import Chain
 import Crypto
 import EVM
+import EconomyAgents
 import FaultCatalog
 import Fixtures
 import Misconduct
 import Primitives
-import Simulator
 import Testing
 import Validation
+
+@testable import Simulator
 
 /// Rangers that claim what they find, while liars propose blocks: those leave claims out and put a thief's copies first.
 @Suite struct ClaimTests {
@@ -52,8 +54,10 @@ import Validation
         #expect(lost == scenario.injections.count, "not all liars were convicted")
         // Everybody began with 1,000 KLAY and has left 10 as a bond.
         let (start, share) = (990 * Self.klay, 500 * Self.klay)
-        #expect(try witness.ledger.account(world.thiefAddress)?.balance ?? 0 < start)
-        let rangers = try world.rangerAddresses.map { try witness.ledger.account($0)?.balance ?? 0 }
+        #expect(try witness.ledger.account(SimulatedNetwork.thief.address)?.balance ?? 0 < start)
+        let rangers = try world.machines.compactMap { $0.stakingAgent?.address }.map {
+            try witness.ledger.account($0)?.balance ?? 0
+        }
         #expect(rangers.allSatisfy { $0 > start - Self.klay })
         let won = rangers.reduce(UInt256.zero) { $0 + ($1 > start ? ($1 - start + Self.klay) / share : 0) }
         #expect(won == UInt256(UInt64(lost)))

@@ -75,9 +75,10 @@ import Testing
             example.level == .fork
             ? forked(by: example.fault) : try FaultRun(example.fault, example.level, seed: 1).world
         var headlines: [String] = []
-        for ranger in world.machines.dropFirst(4) {
-            let node = try #require(ranger.node)
-            for (proof, fault) in ranger.disk.proofs {
+        // Only the nodes that were first to find the fault have asked for the access list.
+        for machine in world.machines {
+            let node = try #require(machine.node)
+            for (proof, fault) in machine.disk.proofs {
                 let explanation = explain(
                     proof, showing: fault, on: world.genesis.spec, accessList: node.accessList(of: fault.block))
                 headlines.append(explanation.headline)

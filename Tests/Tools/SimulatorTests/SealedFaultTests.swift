@@ -100,7 +100,7 @@ struct BlockFaultExample: Sendable, CustomTestStringConvertible {
             Issue.record("\(ranger.name) does not call the block invalid")
             return
         }
-        #expect(ranger.recordedFaults.contains(proof))
+        #expect(ranger.disk.faults.map(\.id).contains(proof))
     }
 
     private func expectRefusal(

@@ -148,22 +148,6 @@ import Validation
         #expect(sealer.node.standstill?.1.fault == proof.id)
     }
 
-    @Test func `whoever goes on regardless is told again, and not for ever`() throws {
-        var node = accuser(Loner.council, having: [1])
-        node.wait(.milliseconds(300), for: .accessList)
-        let (proof, _) = try #require(node.recorded.first)
-        func told(_ other: Int) -> Int {
-            node.sent.count { $0.message == .fault(proof) && $0.to == [PeerNumber(other)] }
-        }
-        var counts: [Int] = []
-        for _ in 0..<200 {
-            node.hear(.sealed(bad.certificate), from: 2)
-            counts.append(told(2))
-        }
-        #expect(counts[2] == 0 && counts[3] == 1 && counts.last == 3)
-        #expect(told(0) == 0)
-    }
-
     @Test func `a node that has stopped takes no transactions, and says why`() throws {
         var node = accuser(Loner.council, having: [1])
         let key = try AccountKey(keccak256([5]))

@@ -11,8 +11,6 @@
 /// | `defaulted` | always                                  | the blank's value stays       |
 /// | `sparse`    | unless it equals the blank's value      | the blank's value stays       |
 /// | `derived`   | always, from other properties           | it is never read              |
-///
-/// A command may talk to a node of an earlier release, so a field that is added later must not be `required`.
 package struct FieldTable<Root: Sendable>: Sendable {
     package typealias Property<Value> = any WritableKeyPath<Root, Value> & Sendable
     package typealias Check = @Sendable (inout Root, JSONReader) throws(JSONMismatch) -> Void

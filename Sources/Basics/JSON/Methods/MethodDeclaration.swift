@@ -23,7 +23,7 @@ package struct MethodDeclaration<Parameters, Value>: NamedMethod {
         (self.result, readParameters, writeParameters) = (result, read, write)
     }
 
-    /// Absent arguments at the end are left out, because an earlier release may not know them.
+    /// Absent arguments at the end are left out.
     package func callAsFunction(_ parameters: Parameters) -> RPCRequest<Value> {
         var values: [JSONValue] = writeParameters(parameters)
         while values.last?.isNull == true { values.removeLast() }

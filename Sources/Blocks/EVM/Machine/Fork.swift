@@ -20,9 +20,6 @@ public enum Fork: String, CaseIterable, Comparable, Hashable, Sendable {
     case prague = "Prague"
     case osaka = "Osaka"
 
-    /// Those that third-party vectors are run for; the earlier ones only serve to replay old blocks.
-    public static let fromCancun: [Fork] = [.cancun, .prague, .osaka]
-
     public static func < (left: Fork, right: Fork) -> Bool {
         left.order < right.order
     }

@@ -48,7 +48,7 @@ struct ChannelUpCommand: AsyncParsableCommand {
             """)
 
     @Option(
-        name: [.customLong("settlement-timeout"), .long],
+        name: .customLong("settlement-timeout"),
         help: ArgumentHelp("The settlement timeout, in blocks and in seconds (default: 80).", valueName: "number"))
     var timeout: UInt64?
     @Flag(help: "Start only the watchtower. Use `channel add` and `channel open` to build your own topology.")

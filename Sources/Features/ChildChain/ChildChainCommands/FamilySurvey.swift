@@ -67,7 +67,7 @@ package enum FamilySurvey {
         let answers = try? await together(nodes) { node throws(TestnetError) -> Value? in
             let client = network.client(node)
             defer { client.close() }
-            // Earlier versions know nothing of other chains.
+            // A node that does not respond is left out.
             return try? await client.call(request)
         }
         return (answers ?? []).compactMap { $0 }

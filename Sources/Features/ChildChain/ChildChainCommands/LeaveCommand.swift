@@ -17,12 +17,12 @@ struct LeaveCommand: ResultCommand {
             returned to their senders. For a descendant of a frozen chain, the frozen chain's parent pays, and the \
             account of --key pays for gas there. The funds of a contract go to the beneficiary that it has named, or \
             else to the account that created it. The frozen chain's reward token is paid like a bridged token.
-            """, aliases: ["leave"])
+            """)
 
     @Option(help: ArgumentHelp("The JSON-RPC URL of a parent chain node.", valueName: "url"))
     var parent: String
     @Option(
-        name: [.customLong("child-url"), .long],
+        name: .customLong("child-url"),
         help: ArgumentHelp("The JSON-RPC URL of a node of the frozen chain, preferably a ranger.", valueName: "url"))
     var child: String
     @Option(help: ArgumentHelp("A file with the private key of the account that pays for gas.", valueName: "file"))

@@ -25,11 +25,11 @@ struct RegisterCommand: ResultCommand {
     @Option(help: ArgumentHelp("A file with the private key of the paying account.", valueName: "file"))
     var key: String
     @Option(
-        name: [.customLong("stake"), .long],
+        name: .customLong("stake"),
         help: ArgumentHelp("The stake of the child chain's council.", valueName: "KLAY"))
     var bond: KLAYArgument = KLAYArgument(UInt64(400).klay)
     @Option(
-        name: [.customLong("challenge-period"), .long],
+        name: .customLong("challenge-period"),
         help: ArgumentHelp(
             "The number of parent chain blocks after which a checkpoint is finalized.", valueName: "number"))
     var window: UInt64 = 2

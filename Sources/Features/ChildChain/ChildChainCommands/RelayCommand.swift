@@ -21,13 +21,13 @@ struct RelayCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The JSON-RPC URL of a parent chain node.", valueName: "url"))
     var parent: String
     @Option(
-        name: [.customLong("child-url"), .long],
+        name: .customLong("child-url"),
         help: ArgumentHelp("The JSON-RPC URL of a child chain node.", valueName: "url"))
     var child: String
     @Option(help: ArgumentHelp("A file with the relayer's private key: 0x and 64 hex digits.", valueName: "file"))
     var key: String
     @Option(
-        name: [.customLong("checkpoint-interval"), .long],
+        name: .customLong("checkpoint-interval"),
         help: ArgumentHelp("The number of child chain blocks between checkpoints.", valueName: "blocks"))
     var period: UInt64 = 10
 

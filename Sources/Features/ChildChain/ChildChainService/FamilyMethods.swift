@@ -109,7 +109,7 @@ extension LaunchedChain {
         for endpoint in nodes.reversed() where ContinuousClock.now < lastStart {
             let client = RPCClient(endpoint, timeout: timeout)
             defer { client.close() }
-            do { return .responding(name: name, try await client.nodeHealth()) } catch { continue }
+            do { return .responding(name: name, try await client.call(CouncilAPI.nodeHealth())) } catch { continue }
         }
         return .unreachable(name: name)
     }

@@ -154,8 +154,7 @@ package final class ParentLink: Sendable {
 
     private func followClock(of root: ChainClient) async throws(ChainError) {
         let era: Hash32 = await host.position().eraID
-        // Nodes of version 0.1.0 do not report it.
-        guard let offset = try await root.request(CouncilAPI.status()).clock.pendingOffset else { return }
+        let offset: Int64 = try await root.request(CouncilAPI.status()).clock.pendingOffset
         await host.followRootClock(offset: offset, readIn: era)
     }
 

@@ -16,7 +16,7 @@ import Wasm
 struct CourtPlaceOptions: ParsableArguments {
     @OptionGroup var folder: FolderOptions
     @Option(
-        name: [.customLong("rpc-url"), .customLong("rpc")],
+        name: .customLong("rpc-url"),
         help: ArgumentHelp(
             "The JSON-RPC URL of a node, instead of --dir (default: $\(NetworkOptions.variable)). "
                 + "Repeat it to add fallback nodes.", valueName: "url"))
@@ -104,7 +104,7 @@ struct CourtAccountOptions: ParsableArguments {
 
 struct StepLimitOptions: ParsableArguments {
     @Option(
-        name: [.customLong("max-steps"), .long],
+        name: .customLong("max-steps"),
         help: ArgumentHelp("The maximum number of steps to execute.", valueName: "steps"))
     var stepsMax: UInt64 = CourtAgentSettings.defaultStepsMax
 

@@ -32,13 +32,13 @@ struct SolverCommand: AsyncParsableCommand {
     }
 
     @Option(
-        name: [.customLong("cheat"), .long], defaultAsFlag: LieArgument(),
+        name: .customLong("cheat"), defaultAsFlag: LieArgument(),
         help: ArgumentHelp(
             "Submit one false result for each task, with wrong machine states starting at this step.", valueName: "step"
         ))
     var lie: LieArgument?
     @Option(
-        name: [.customLong("min-reward"), .long],
+        name: .customLong("min-reward"),
         help: ArgumentHelp("Skip tasks with a lower reward.", valueName: "KLAY"))
     var rewardMin = KLAYArgument(0)
     @OptionGroup var options: PartyOptions
@@ -59,7 +59,7 @@ struct ChallengerCommand: AsyncParsableCommand {
             """)
 
     @Option(
-        name: [.customLong("bisect"), .long],
+        name: .customLong("bisect"),
         help: ArgumentHelp(
             "Play the full bisection game down to one step, splitting into this many parts per round (2 to 64).",
             valueName: "parts"))

@@ -8,7 +8,7 @@ import CourtService
 import Health
 import JSON
 import Launcher
-import NodeHost
+import NodeAPI
 import Primitives
 import Wasm
 
@@ -71,7 +71,7 @@ struct TaskPostCommand: AsyncParsableCommand {
             valueName: "KLAY"))
     var deposit: KLAYArgument?
     @Option(
-        name: [.customLong("challenge-period"), .long],
+        name: .customLong("challenge-period"),
         help: ArgumentHelp(
             "A claim or move can be challenged for this many blocks, and for at least this many seconds.",
             valueName: "number"))
@@ -79,7 +79,7 @@ struct TaskPostCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Accept solutions for this many blocks from now.", valueName: "blocks"))
     var deadline: UInt64 = TaskTerms().deadline
     @Option(
-        name: [.customLong("checkpoint-interval"), .long],
+        name: .customLong("checkpoint-interval"),
         help: ArgumentHelp("The number of steps between the state hashes of a claim.", valueName: "steps"))
     var stride: UInt64 = TaskTerms().stride
     @Option(
@@ -129,7 +129,7 @@ struct TaskPostCommand: AsyncParsableCommand {
         guard task.result != nil else { return false }
         let asked: [Task<HealthReport?, Never>] = try await chain.place.nodes().map { node in
             // A missing response is counted below.
-            Task { try? await RPCClient(node, timeout: Self.healthTimeout).nodeHealth() }
+            Task { try? await RPCClient(node, timeout: Self.healthTimeout).call(CouncilAPI.nodeHealth()) }
         }
         var findings: [HealthFinding] = []
         var isAnySilent: Bool = false

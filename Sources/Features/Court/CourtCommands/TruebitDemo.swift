@@ -66,7 +66,7 @@ struct TruebitDemo: Sendable {
                 + "challenger repeated the computation and agreed, so the solver received "
                 + "\(terms.reward.formattedKLAY) after the challenge period.")
         try await narrator.step("A cheating solver submits a false result for the same header")
-        let quick = try await trial(terms, [["solver", "--lie"], ["challenger"]], endsAs: .waiting)
+        let quick = try await trial(terms, [["solver", "--cheat"], ["challenger"]], endsAs: .waiting)
         try check(quick.gases.count == 1, "one transaction refutes the false claim")
         narrator.say(
             "The solver claimed that the header is invalid. The challenger had the court replay the "
@@ -74,7 +74,7 @@ struct TruebitDemo: Sendable {
                 + "and the solver lost its deposit.")
         try await narrator.step("The same false result, without state hashes: a bisection game")
         terms.stride = terms.stepsMax
-        let game = try await trial(terms, [["solver", "--lie"], ["challenger", "--game", "2"]], endsAs: .waiting)
+        let game = try await trial(terms, [["solver", "--cheat"], ["challenger", "--bisect", "2"]], endsAs: .waiting)
         try check(game.replayed == 1, "the game ends with one step")
         narrator.say(
             "As in Truebit, solver and challenger halved the disputed range until the court had to execute only one "

@@ -40,9 +40,6 @@ struct CourtNetwork: Sendable {
     /// The running validator that is furthest. A validator can include a transaction even if its gossip is lost.
     func view() -> SimulatedChainView? { world.view(ofFurthest: Array(0..<world.scenario.council)) }
 
-    /// An agent as it is when its process starts.
-    func startAgent(_ settings: CourtAgentSettings) -> CourtAgent { CourtAgent(settings, market: market, jobs: jobs) }
-
     /// Runs the network for one interval, and then the task owner.
     mutating func advance() async {
         jobs.advance(by: Self.interval)

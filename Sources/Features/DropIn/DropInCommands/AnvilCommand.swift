@@ -7,7 +7,6 @@ import DropInService
 import JSON
 import Launcher
 import NodeAPI
-import NodeHost
 import Primitives
 import StateFiles
 import ToolProfiles
@@ -196,7 +195,7 @@ struct AnvilCommand: AsyncParsableCommand {
             [title, "==================", ""] + lines + [""]
         }
         let (record, accounts) = (network.record, network.record.accounts.enumerated())
-        var lines = ["Firetower \(RunningNode.version), in the place of anvil", ""]
+        var lines = ["Firetower \(Release.version), in the place of anvil", ""]
         lines += section("Nodes", Reports.nodes(network))
         lines += ["To see their state: \(Invocation.testnet("status", in: network.folder.path))", ""]
         lines += section("Available Accounts", accounts.map { "(\($0)) \($1.address) (\($1.balance.formattedKLAY))" })

@@ -8,7 +8,7 @@ import Platform
 import Primitives
 import ToolProfiles
 
-/// The options of anvil that have an effect, and those that earlier versions have listed.
+/// The options of anvil that the help lists.
 struct AnvilOptions: ParsableArguments {
     @Option(name: .shortAndLong, help: "The port of the first node, for HTTP and WebSocket; 0 picks a free one.")
     var port: Int = 8545
@@ -249,7 +249,7 @@ struct AnvilOptions: ParsableArguments {
         if noRequestSizeLimit { manifest.limits[.requestBytesMax] = NodeLimit.requestBytesMax.range.upperBound }
         if let blockTime {
             let interval: Duration = .milliseconds(Int64((blockTime * 1_000).rounded()))
-            if mixedMining { manifest.idlePeriod = interval } else { manifest.blockTime = interval }
+            if mixedMining { manifest.emptyBlockPeriod = interval } else { manifest.blockTime = interval }
         }
         manifest.pruneHistory = pruneHistory.map {
             min(max($0, HistoryLimit.range.lowerBound), HistoryLimit.range.upperBound)

@@ -25,7 +25,7 @@ struct EconomyDemo: Sendable {
     /// Blocks come fast, and epochs are short: the whole takes less than two minutes.
     static var manifest: TestnetManifest {
         var manifest = TestnetManifest()
-        (manifest.blockTime, manifest.idlePeriod) = (.milliseconds(250), .milliseconds(250))
+        manifest.blockTime = .milliseconds(250)
         var economy = EconomyRules()
         (economy.epochLength, economy.withdrawalDelay) = (20, 5)
         manifest.economy = economy

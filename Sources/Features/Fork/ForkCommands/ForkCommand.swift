@@ -10,7 +10,7 @@ import Primitives
 struct ForkCommand: ParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "fork", abstract: "Export the cache of a fork. To start one, use up --fork-url.",
-        subcommands: [Export.self, Replace.self])
+        subcommands: [Export.self])
 
     struct Export: ResultCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(

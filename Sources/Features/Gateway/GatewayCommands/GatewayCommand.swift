@@ -137,7 +137,7 @@ struct GatewayStatusCommand: AsyncParsableCommand {
         var table = Table("UPSTREAM", "HEIGHT", "STATE")
         for node in status.upstreams {
             let use: String =
-                node.isOtherChain == true
+                node.isOtherChain
                 ? "another chain" : node.isServing ? "serving" : node.height == nil ? "not responding" : "standby"
             table.add(node.name, node.height?.description ?? "-", use + (node.hasStopped ? ", stopped at a fault" : ""))
         }

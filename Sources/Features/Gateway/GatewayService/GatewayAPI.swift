@@ -72,8 +72,7 @@ package struct UpstreamStatus: JSONDocument {
     package var isServing: Bool = false
     package var height: Height?
     package var hasStopped: Bool = false
-    /// The first release of the gateway does not report it.
-    package var isOtherChain: Bool?
+    package var isOtherChain: Bool = false
 
     package static let format: JSONFormat<Self> = .object("GatewayUpstream", blank: .init()) { fields in
         fields.required("name", \.name, .string)
@@ -81,6 +80,6 @@ package struct UpstreamStatus: JSONDocument {
         fields.required("isServing", \.isServing, .bool)
         fields.nullable("height", \.height, .integer)
         fields.required("hasStopped", \.hasStopped, .bool, "Whether the node has stopped at a proven fault.")
-        fields.optional("isOtherChain", \.isOtherChain, .bool)
+        fields.defaulted("isOtherChain", \.isOtherChain, .bool)
     }
 }

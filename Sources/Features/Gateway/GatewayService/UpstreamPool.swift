@@ -202,7 +202,7 @@ final class UpstreamPool {
     func report(on request: PositionRequest) async throws(RPCError) -> PositionReport {
         let (index, before): (Int, UInt64) = (try await chosen(), choice.observations)
         var report: PositionReport = await nodes[index].prober.reportOrFailure(on: PositionRequest(request.targets))
-        if report.progress != .reached, report.progress != PositionReport.outdated, hasSeveral {
+        if report.progress != .reached, report.progress != PositionReport.unsupported, hasSeveral {
             client.abandon(index, because: "it has not passed a barrier")
             report.progress = .behind("it is changing to another node")
         } else if let position = report.position, position.era > choice.seen?.era ?? .max {

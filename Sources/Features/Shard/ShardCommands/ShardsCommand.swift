@@ -159,7 +159,7 @@ struct ShardsRunCommand: AsyncParsableCommand {
             "The router's configuration: shards-router/config.json in the network's directory.", valueName: "file"))
     var config: String
     @Option(
-        name: [.customLong("data-dir"), .long],
+        name: .customLong("data-dir"),
         help: ArgumentHelp(
             "Where to keep accepted transactions (default: beside the configuration).", valueName: "directory"))
     var data: String?

@@ -54,7 +54,7 @@ public final class Setting<Scope, Value: Hashable & Sendable>: SettingDeclaratio
     package func declare(inNode fields: inout FieldTable<NodeConfiguration>) {
         let exception: String = nodeDefault == defaultValue ? "" : ", but the default is \(markdown(nodeDefault))"
         fields.computed(key, format, "Same as in the manifest" + exception) { [self] node in
-            traits.contains(.alwaysWritten) || node.values[self] != nodeDefault ? node.values[self] : nil
+            node.values[self] != nodeDefault ? node.values[self] : nil
         } set: {
             $0.values[self] = $1
         }
@@ -115,8 +115,6 @@ package enum SettingTrait: Sendable {
     /// `up` does not change the setting. It refuses another value of a node setting; for a network setting, that takes
     /// a comparison.
     case fixed
-    /// A config.json has the key even with the default value. Earlier releases cannot read a file with a new key.
-    case alwaysWritten
     /// Shards do not inherit this node setting from their root.
     case rootOnly
     /// Shards inherit this network setting from their root.

@@ -18,7 +18,7 @@ public final class SettingTable: Sendable {
         "council", alias: "validators", .integer(in: 1...TestnetManifest.councilMax), default: 4,
         "Number of validators, at most \(TestnetManifest.councilMax)",
         option: .init(
-            "validators", "council", value: "number", help: "The number of validators, named cn1, cn2, … (default: 4)."),
+            "validators", value: "number", help: "The number of validators, named cn1, cn2, … (default: 4)."),
         fixed: { ($0.council == $1.validators, $1.validators.counted("validator")) })
 
     public let rangers: NetworkSetting<Int> = .init(
@@ -28,21 +28,15 @@ public final class SettingTable: Sendable {
         fixed: { ($0.rangers == $1.rangers, $1.rangers.counted("ranger")) })
 
     public let blockTime: NodeSetting<Duration> = .init(
-        "blockTime", .duration, default: .seconds(1), traits: [.alwaysWritten],
+        "blockTime", .duration, default: .seconds(1),
         #"Minimum time between blocks; `"0"` means as fast as possible"#,
         option: .init(
             "block-time", value: "time", help: "The minimum time between blocks; 0 means no delay (default: 1s)."),
         optionFormat: .text("a duration such as 1s, 250ms or 0", parse: { Duration(text: $0) }, write: { $0.text }))
 
-    public let idlePeriod: NodeSetting<Duration?> = .init(
-        "idlePeriod", .optional(.duration), default: nil, shownAs: #"the block time, at least `"1s"`"#,
-        traits: [.rootOnly],
-        """
-        Like `emptyBlockPeriod`, but only with a block time of 0
-        """)
-
     public let emptyBlockPeriod: NodeSetting<Duration?> = .init(
-        "emptyBlockPeriod", .optional(.duration), default: nil, shownAs: "none", traits: [.rootOnly],
+        "emptyBlockPeriod", .optional(.duration), default: nil,
+        shownAs: #"the block time, or `"1s"` if that is 0"#, traits: [.rootOnly],
         """
         How long to wait before producing an empty block. A block with transactions still follows the block time. If this \
         exceeds 10 seconds, `up` returns without waiting for a block
@@ -62,7 +56,7 @@ public final class SettingTable: Sendable {
         "unlockAccounts", .bool, default: true, traits: [.inheritedByShards],
         "Nodes sign transactions for the funded accounts. `up --locked` sets it to `false`",
         option: .init(
-            "locked", "lock-accounts", implies: "false",
+            "locked", implies: "false",
             help: "Lock the development accounts: nodes sign no transactions, and eth_accounts is empty."))
 
     public let chainID: NetworkSetting<UInt64> = .init(
@@ -268,7 +262,7 @@ public final class SettingTable: Sendable {
         """)
 
     public let logLevel: NodeSetting<LogLevel> = .init(
-        "logLevel", .keyword, default: .info, traits: [.alwaysWritten],
+        "logLevel", .keyword, default: .info,
         "Log level of the nodes, from `trace` to `critical`")
 
     public let hosts: NetworkSetting<NodeHosts?> = .init(
@@ -298,11 +292,11 @@ public final class SettingTable: Sendable {
         """)
 
     public let allowFaultInjection: NodeSetting<Bool> = .init(
-        "allowFaultInjection", .bool, default: true, nodeDefault: false, traits: [.alwaysWritten],
+        "allowFaultInjection", .bool, default: true, nodeDefault: false,
         "Enables `firetower inject`")
 
     public let allowUnprotected: NodeSetting<Bool> = .init(
-        "allowUnprotected", .bool, default: true, nodeDefault: false, traits: [.alwaysWritten],
+        "allowUnprotected", .bool, default: true, nodeDefault: false,
         "Accept transactions without EIP-155 replay protection")
 
     public let recoverByItself: NodeSetting<Bool> = .init(
@@ -334,7 +328,7 @@ public final class SettingTable: Sendable {
 
     public let mixedMining: NodeSetting<Bool> = .init(
         "mixedMining", .bool, default: false, traits: [.needsCheatCodes],
-        "With `like`: mine for each transaction, and also after `idlePeriod`")
+        "With `like`: mine for each transaction, and also after `emptyBlockPeriod`")
 
     public let autoImpersonate: NodeSetting<Bool> = .init(
         "autoImpersonate", .bool, default: false, traits: [.needsCheatCodes],

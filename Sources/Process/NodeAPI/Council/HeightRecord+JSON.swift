@@ -41,24 +41,4 @@ extension HeightRecord: JSONDocument {
         fields.required("block", \.block, .hash)
         fields.required("reason", \.reason, .string)
     }
-
-    /// For a node of an earlier release, which does not report the block of each vote.
-    package init(_ summary: HeightSummary, of council: CouncilReport) {
-        self.init(Key(era: 0, height: summary.height), committee: council.committee, quorum: council.quorum)
-        round = summary.currentRound
-        for report in summary.rounds {
-            let (round, block): (UInt64, Hash32) = (report.round, report.proposed ?? .zero)
-            if report.proposed != nil { add([Statement(.proposal, by: report.proposer, round: round, block: block)]) }
-            add(
-                report.prepares.map {
-                    Statement(.prepare, by: $0, round: round, block: report.otherPrepares ?? 0 > 0 ? .zero : block)
-                })
-            add(
-                report.commits.map {
-                    Statement(.commit, by: $0, round: round, block: report.otherCommits ?? 0 > 0 ? .zero : block)
-                })
-            add(report.roundChanges.map { Statement(.roundChange, by: $0, round: round &+ 1, block: .zero) })
-            if let reason = report.rejection { add(Rejection(block: block, reason: reason)) }
-        }
-    }
 }

@@ -9,20 +9,18 @@ package import Ranger
 public struct WatchReport: Sendable {
     package var headHeight: Height = 0
     package var headAgeMilliseconds: UInt64?
-    /// Earlier releases do not report it.
-    package var activeHeight: Height?
+    package var activeHeight: Height = 0
     package var condition: NodeCondition = .init()
     package var silentThrough: Height?
     package var silentUntilHeard: [Address] = []
-    /// The first release does not report its peers.
-    package var peers: [Address]?
+    package var peers: [Address] = []
     package var banned: [Address] = []
     package var clock: ClockReport = .init()
     package var unavailableBlobs: [UnavailableBlobs] = []
     package var disturbances: [ActiveDisturbance] = []
-    package var tokenFingerprint: Bytes?
+    package var tokenFingerprint: Bytes = []
     package var ignoredFault: StopReport?
-    /// Earlier releases do not report it.
+    /// Nil for `import`, which serves the chain of another client.
     package var genesisHash: Hash32?
     package var refusals: [PeerRefusal] = []
     /// For the node's own health check; it is not in the document.
@@ -44,7 +42,7 @@ public struct WatchReport: Sendable {
         fields.nullable(
             "headAgeMilliseconds", \.headAgeMilliseconds, .quantity,
             "By this node's monotonic clock. Null if it has only loaded or fetched the head.")
-        fields.optional(
+        fields.defaulted(
             "activeHeight", \.activeHeight, .quantity,
             "The height above the head if this validator has begun to agree on that block, and otherwise the head.")
         fields.inline(\.condition, NodeCondition.format)
@@ -54,7 +52,7 @@ public struct WatchReport: Sendable {
         fields.defaulted(
             "silentUntilHeard", \.silentUntilHeard, .array(.address),
             "It votes again as soon as these validators have reported its earlier votes.")
-        fields.optional("peers", \.peers, .array(.address))
+        fields.defaulted("peers", \.peers, .array(.address))
         fields.defaulted("banned", \.banned, .array(.address))
         fields.defaulted("clock", \.clock, ClockReport.format)
         fields.defaulted(
@@ -62,7 +60,7 @@ public struct WatchReport: Sendable {
             "The sealed blocks with blobs that no peer has delivered, oldest first.")
         fields.defaulted(
             "disturbances", \.disturbances, .array(disturbanceFormat), "What is injected into this node and its links.")
-        fields.optional(
+        fields.defaulted(
             "tokenFingerprint", \.tokenFingerprint, .data,
             "The same for all nodes of a chain that have the same rpcToken, and empty for a node without one.")
         fields.optional(
@@ -99,7 +97,7 @@ extension WatchReport: JSONDocument {
         let condition: NodeCondition = .init(
             haltedBecause: haltedBecause, stopped: stopped.map { StopReport($0, head: headHeight) },
             archivedVotes: archivedVotes, archivedHeights: archivedHeights, keyClashes: keyClashes)
-        self.init(headHeight: headHeight, condition: condition, peers: [], clock: ClockReport(pendingOffset: 0))
+        self.init(headHeight: headHeight, activeHeight: headHeight, condition: condition)
     }
 }
 
@@ -131,8 +129,7 @@ package struct ClockReport: JSONDocument {
     /// The distance from the wall clock at the head. At least one of the two is zero.
     package var aheadMilliseconds: UInt64 = 0
     package var behindMilliseconds: UInt64 = 0
-    /// Earlier releases do not report it.
-    package var pendingOffset: Int64?
+    package var pendingOffset: Int64 = 0
     package var rhythm: ChainClock.Rhythm = .configured
     package var rolledBackAt: UInt64?
 
@@ -145,7 +142,8 @@ package struct ClockReport: JSONDocument {
     package static let format: JSONFormat<Self> = .object("ChainClock", blank: .init()) { fields in
         fields.required("aheadMilliseconds", \.aheadMilliseconds, .quantity)
         fields.defaulted("behindMilliseconds", \.behindMilliseconds, .quantity)
-        fields.optional("pendingOffsetMilliseconds", \.pendingOffset, .integer, "The offset after pending cheat codes.")
+        fields.defaulted(
+            "pendingOffsetMilliseconds", \.pendingOffset, .integer, "The offset after pending cheat codes.")
         fields.required(
             "blocks", \.rhythm, .text("a mining mode", parse: rhythm(named:)) { $0.name },
             "configured, onDemand, byHand, or an interval such as \"every 500 ms\".")

@@ -22,14 +22,10 @@ package enum IncidentAPI {
             + "survive restarts and rollbacks.",
         .optional("fromHeight", .quantityArgument), result: "array of objects", .array(InjectionRecord.format))
 
-    /// Clients use `RPCClient.notices(after:)`, which also works with earlier releases.
-    package static let notices: MethodDeclaration<(UInt64?, Bool?, Bool?), [NoticeReport]> = .init(
+    package static let notices: MethodDeclaration<UInt64?, [NoticeReport]> = .init(
         NetworkMethod.council_notices,
-        "Returns the latest signs of faults that this node has seen, such as rejected proposals, whatever its log level. "
-            + "peerDropped needs droppedPeers or all, and reportRejected needs all.",
-        .optional("after", .quantityArgument), .optional("droppedPeers", .flagArgument),
-        .optional("all", .flagArgument),
-        result: "array of objects", .array(NoticeReport.format))
+        "Returns the latest signs of faults that this node has seen, such as rejected proposals, whatever its log level.",
+        .optional("after", .quantityArgument), result: "array of objects", .array(NoticeReport.format))
 
     package static let waitForEvent: MethodDeclaration<(UInt64?, Duration?), EventCursor> = .init(
         NetworkMethod.testnet_waitForEvent,

@@ -15,7 +15,6 @@ extension InjectionRecord {
         }
     }
 
-    /// It also reads a `FaultStatus`, which is all that a node of an earlier release reports.
     package static let format: JSONFormat<Self> = .object(
         "InjectionRecord", blank: Self(node: .zero, fault: "", height: 0, status: .waiting)
     ) { fields in

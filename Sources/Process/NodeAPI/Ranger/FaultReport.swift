@@ -5,26 +5,26 @@ package import Primitives
 
 /// A proven fault as a node reports it. Unlike a `ProvenFault`, it has not been verified by its reader.
 package struct FaultReport: JSONDocument, Hashable {
-    /// A chain without an economy has no drills. Events and earlier releases lack all four of these.
+    /// A chain without an economy has no drills. Events lack all four of these.
     package var isDrill, isUndone, isDiscarded, isSealed: Bool?
     /// Set only for a fault of a replaced chain.
     package var isReplaced: Bool?
     package var id: Hash32 = .zero
-    /// The first release reports neither the summary nor the era.
-    package var summary: String?
+    package var summary: String = ""
     package var kind: FaultProof.Kind = .pair
     package var rule: String = ""
     package var height: Height = 0
-    package var era, round: UInt64?
+    package var era: UInt64 = 0
+    package var round: UInt64?
     package var block: Hash32 = .zero
     package var guilty: [Address] = []
     package var expected: String = ""
     package var found: String = ""
     package var firstSeenMilliseconds: UInt64 = 0
     package var proofSize: UInt64 = 0
-    /// Only `ranger_getFault` returns these. In the first release, the proof alone is the evidence.
+    /// Only `ranger_getFault` returns these.
     package var proof, evidence: Bytes?
-    /// Only `ranger_getFaults` returns it. In earlier releases, the positions have no gaps.
+    /// Only `ranger_getFaults` returns it.
     package var position: UInt64?
 
     package static let format: JSONFormat<Self> = format("Fault", numbers: .quantity)
@@ -40,11 +40,11 @@ package struct FaultReport: JSONDocument, Hashable {
                 "replaced", \.isReplaced, .bool, "Whether a load, a reset or a restore has replaced its chain.")
             fields.optional("sealed", \.isSealed, .bool)
             fields.required("id", \.id, .hash)
-            fields.optional("summary", \.summary, .string)
+            fields.defaulted("summary", \.summary, .string)
             fields.required("kind", \.kind, .choice)
             fields.required("rule", \.rule, .string)
             fields.required("height", \.height, numbers)
-            fields.optional("era", \.era, .quantity)
+            fields.defaulted("era", \.era, .quantity)
             fields.nullable("round", \.round, numbers)
             fields.required("block", \.block, .hash)
             fields.required("guilty", \.guilty, .array(.address))
@@ -75,16 +75,16 @@ extension FaultReport {
 extension [FaultReport] {
     /// Where the next page begins, if this one was requested from `start`.
     package func nextPosition(after start: UInt64) -> UInt64 {
-        last?.position.map { $0 &+ 1 } ?? start &+ UInt64(count)
+        last?.position.map { $0 &+ 1 } ?? start
     }
 }
 
 extension ProofSummary {
     package init(_ fault: FaultReport) {
         self.init(
-            id: fault.id, kind: fault.kind, rule: fault.rule, era: fault.era ?? 0, height: fault.height,
+            id: fault.id, kind: fault.kind, rule: fault.rule, era: fault.era, height: fault.height,
             block: fault.block, guilty: fault.guilty)
-        (expected, found, headline) = (fault.expected, fault.found, fault.summary ?? fault.rule)
+        (expected, found, headline) = (fault.expected, fault.found, fault.summary)
         (isDiscarded, isSealed) = (fault.isDiscarded == true, fault.isSealed ?? (fault.guilty.count > 1))
     }
 }

@@ -41,7 +41,6 @@ public struct FaultRequest: Sendable, Hashable {
 extension FaultRequest: JSONDocument {
     private static let custom: String = FaultKind.custom.rawValue
 
-    /// Defaults are not written, because nodes of earlier releases reject the fields that they do not know.
     package static let format: JSONFormat<Self> = .object("FaultRequest", blank: Self(fault: custom)) { fields in
         let (faultKey, absentKey): (String, String) = ("fault", "absent")
         fields.computed(

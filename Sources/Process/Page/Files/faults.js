@@ -80,11 +80,7 @@ export async function listFaults(url, start) {
   for (let count = 0; count < pagesPerPollMax; count++) {
     /** @type {Fault[]} */
     const page = await callAt(url, ["ranger_getFaults", hex(next), hex(pageSize)]).catch(() => []);
-    for (const fault of page) {
-      // Nodes of earlier releases report no positions, and have no gaps.
-      fault.position ??= hex(next);
-      next = number(fault.position) + 1;
-    }
+    for (const fault of page) next = number(fault.position) + 1;
     listed.push(...page);
     if (page.length < pageSize) break;
   }
@@ -150,7 +146,7 @@ async function readForgery(fault) {
   fault.forgeryAskedAt = now();
   let best = fault.forgery ?? null;
   for (const { url } of honest.slice(-explainedPerPollMax).reverse()) {
-    // A node of an earlier release lacks the method.
+    // If a node does not respond, the next one is asked.
     const found = await callAt(url, ["ranger_getForgery", fault.id]).catch(() => null);
     if (found?.outcome === "confirmed" || !best) best = found;
     if (best?.outcome === "confirmed") break;

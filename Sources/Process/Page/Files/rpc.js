@@ -58,7 +58,7 @@ const unrelayed = ["testnet_command", "eth_sendTransaction"];
  * @param {string} ownAddress
  */
 export async function useRoster(ownAddress) {
-  // Nodes of earlier releases have none.
+  // A node that was set up by hand has none.
   const roster = (await post(connection.url, [["council_roster"]], surveyTimeout))[0]?.result;
   Object.assign(connection, { isRelaying: Boolean(roster) && (prefix !== "" || roster.supervisor.kind !== "launcher") });
   relayPaths.clear();

@@ -76,7 +76,7 @@ async function injectionEntry({ id, name, height, culprits, verdict, text }) {
 /** @param {{name: string, url: string}} node */
 async function readNotices({ name, url }) {
   const known = notices.get(name) ?? [];
-  const [added] = await ask(url, ["council_notices", known.at(-1)?.number ?? "0x0", true, true]);
+  const [added] = await ask(url, ["council_notices", known.at(-1)?.number ?? "0x0"]);
   const shown = (added ?? []).filter((/** @type {any} */ { notice }) => shownNotices.includes(notice));
   notices.set(name, [...known, ...shown].slice(-rememberedMax));
 }

@@ -60,7 +60,7 @@ struct HelpLayout {
 
     /// Returns `text` unchanged unless it is the help of one of the long commands.
     static func arranged(_ text: String, for arguments: [String]) -> String {
-        guard text.hasPrefix("OVERVIEW:"), let command = arguments.first(where: { $0 != "help" && $0 != "testnet" }),
+        guard text.hasPrefix("OVERVIEW:"), let command = arguments.first(where: { $0 != "help" }),
             let sections = sectionsByCommand[command]
         else { return text }
         return HelpLayout(command: command, sections: sections)
@@ -109,7 +109,7 @@ private struct HelpEntry: Equatable {
     let section: String
     var text: String
 
-    var name: Substring? { text.split(whereSeparator: \.isWhitespace).first { $0.hasPrefix("--") } }
+    var name: Substring? { text.split { $0.isWhitespace || $0 == "," }.first { $0.hasPrefix("--") } }
 
     /// - Parameter lines: The heading of a section, followed by its options.
     static func all(in lines: [Substring]) -> [HelpEntry] {

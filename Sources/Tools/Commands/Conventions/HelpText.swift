@@ -5,8 +5,6 @@ import Launcher
 enum HelpText {
     private static let width: Int = 80
     private static let column: Int = 14
-    /// In the argument parser's layout.
-    private static let descriptionColumn: Int = 26
 
     private static let firstDaily: [(command: any ParsableCommand.Type, summary: String)] = [
         (UpCommand.self, "Start four validators and two rangers, or resume them"),
@@ -65,16 +63,5 @@ enum HelpText {
                 ? ["\(last) \(item)"] : [last, String(repeating: " ", count: column) + item]
         }
         return lines.joined(separator: "\n")
-    }
-
-    /// The first long name of an option is the documented one. The others keep working, but the parser cannot hide them.
-    static func withoutOlderSpellings(_ help: String) -> String {
-        // The first name, the older ones, the value, and the space up to the description, which may be on the next line.
-        help.replacing(/(?m)^(\x20{2}(?:-\w, )?--[\w-]+)(?:, --[\w-]+)+((?: \[?<[^>]+>\]?)?)\s+/) { match -> String in
-            let label: String = "\(match.1)\(match.2)"
-            let fits: Bool = label.count < descriptionColumn
-            return label + (fits ? "" : "\n")
-                + String(repeating: " ", count: descriptionColumn - (fits ? label.count : 0))
-        }
     }
 }

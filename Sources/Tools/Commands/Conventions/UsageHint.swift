@@ -7,9 +7,9 @@ enum UsageHint {
 
     /// The parser's message, with the hint in place of its guess at a misspelled option.
     static func added(to message: String, about arguments: [String]) -> String {
-        let words: [String] = Array(arguments.drop { $0 == "testnet" })
         let first: Substring = message.prefix { $0 != "\n" }
-        guard let command = words.first, let hint = hint(for: command, Array(words.dropFirst()), error: first) else {
+        guard let command = arguments.first, let hint = hint(for: command, Array(arguments.dropFirst()), error: first)
+        else {
             return message
         }
         let error: Substring = first.firstRange(of: ". Did you mean").map { first[..<$0.lowerBound] } ?? first

@@ -56,7 +56,7 @@ struct FollowCommand: AsyncParsableCommand {
     var last: UInt64?
 
     @Option(
-        name: [.customLong("listen"), .long],
+        name: .customLong("listen"),
         help: ArgumentHelp("Where to serve the verified chain by JSON-RPC, or none.", valueName: "host:port"))
     var rpc = "127.0.0.1:8645"
 
@@ -76,7 +76,7 @@ struct FollowCommand: AsyncParsableCommand {
     var headers: [String] = []
 
     @Option(
-        name: [.customLong("timeout"), .long],
+        name: .customLong("timeout"),
         help: ArgumentHelp(
             "How long to wait for a node before trying the next one; with --until, the audit ends after the last.",
             valueName: "time"))

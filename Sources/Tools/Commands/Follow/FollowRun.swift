@@ -105,7 +105,7 @@ actor FollowRun {
         var readers: [StoreReader] = []
         for _ in 0..<Crew.threadCount { readers.append(try await follower.reader()) }
         var configuration = RPCConfiguration(
-            port: endpoint.port, clientVersion: "Firetower/\(RunningNode.version)/follow",
+            port: endpoint.port, clientVersion: "Firetower/\(Release.version)/follow",
             profile: profile)
         (configuration.host, configuration.checksOthers) = (endpoint.host, true)
         configuration.featureMethods = Feature.installed.compactMap(\.methodsWithoutNode)

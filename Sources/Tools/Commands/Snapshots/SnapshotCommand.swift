@@ -69,7 +69,7 @@ struct DeleteSnapshotCommand: ResultCommand {
     }
 }
 
-struct RestoreSnapshotCommand: ResultCommand {
+struct RestoreSnapshotCommand: ResultCommand, AnyReleaseCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore", abstract: "Restore a snapshot, replacing the network or as a second network.",
         discussion: "All blocks after the snapshot are lost, unless --to names another directory.")

@@ -101,6 +101,7 @@ struct SnapshotRestore {
             let isRecord: Bool = file.name == NetworkFolder.snapshotRecordName
             try copy(file, to: isRecord ? draft.recordPath : "\(draft.path)/\(file.name)")
         }
+        try DirectoryMigration.run(onDraft: draft)
         let nodes: [NodeRecord] = try draft.record().nodes
         for node in nodes {
             // The original may have had its files elsewhere.

@@ -56,10 +56,6 @@ extension Provision {
             (!manifest.children, "shards are child chains, and \"children\" is false"),
             (manifest.emulation.isEnabled, "shards need blocks at a fixed interval, so leave out like and automine"),
             (manifest.blockTime < shardBlockTimeMin, "shards need a block time of at least \(shardBlockTimeMin.text)"),
-            (
-                manifest.effectiveIdlePeriod > max(manifest.blockTime, .seconds(1)),
-                "shards need empty blocks, so leave out idlePeriod"
-            ),
             (manifest.emptyBlockPeriod != nil, "shards need empty blocks, so leave out emptyBlockPeriod"),
             (manifest.gasLimit < shardGasLimitMin, "shards need a gasLimit of at least \(shardGasLimitMin.grouped)"),
             (manifest.gasLimit > TestnetManifest.transactionGasMax, "shards need a gasLimit of at most 2^53"),

@@ -217,7 +217,7 @@ struct Kubernetes {
         var arguments: [String] = workload.arguments(config: "\(PodFiles.settingsPath)/\(config)")
         switch workload.kind {
         case .node: mounts.append(["name": "genesis", "mountPath": .string(PodFiles.genesisFolder), "readOnly": true])
-        case .router: arguments += ["--data", PodFiles.dataPath]
+        case .router: arguments += ["--data-dir", PodFiles.dataPath]
         case .service: arguments += ["--data-dir", "\(PodFiles.dataPath)/data"]
         }
         // For commands that `kubectl exec` runs.

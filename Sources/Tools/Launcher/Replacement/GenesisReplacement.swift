@@ -59,9 +59,7 @@ package struct GenesisReplacement: Sendable {
         -> [String]
     {
         let old: Genesis = try network.genesis()
-        let baseline: ChainBaseline =
-            System.exists(folder.baselinePath)
-            ? try .init(file: folder.baselinePath) : .init(old, keepsHardfork: fork?.keepsHardfork == true)
+        let baseline: ChainBaseline = try .init(file: folder.baselinePath)
         var manifest: TestnetManifest = .init(baseline)
         let settings: NodeConfiguration = try .init(file: folder.configPath(of: name))
         manifest.tool = settings.tool
@@ -214,7 +212,6 @@ package struct GenesisReplacement: Sendable {
         let clockOffset: Int64 = Int64(genesis.timestampMilliseconds) - Int64(System.wallMilliseconds())
         for node in record.nodes {
             names.append(try draftConfiguration(of: node, for: genesis, clockOffset: clockOffset))
-            names.append("\(node.name)/\(NetworkFolder.earlierDraftName)")
             data.append(try network.dataDirectory(of: node))
         }
         let isLoad: Bool = chain == nil && genesis.start.stateFile != nil
@@ -275,7 +272,6 @@ package struct GenesisReplacement: Sendable {
         for node in network.record.nodes {
             let data: String = try network.dataDirectory(of: node)
             try System.makeDirectories("\(target)/\(node.name)")
-            // A node of an earlier release still holds its lock files.
             for file in NetworkFolder.dataEntries.found(in: data)
             where file.name != ChainReplacement.scratchName && !file.name.hasSuffix(".lock") {
                 try share(file, in: "\(target)/\(node.name)")

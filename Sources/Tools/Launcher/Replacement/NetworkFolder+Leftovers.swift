@@ -42,12 +42,10 @@ extension NetworkFolder {
             }
     }
 
-    /// Call it before a node starts.
-    package func requireWholeChain() throws(TestnetError) { if let mixedChains { throw mixedChains } }
-
-    /// Call it before a node's data is deleted. Beside the draft of a refused load, that would look like an interrupted one.
-    func removeEarlierDrafts() throws(TestnetError) {
-        try requireWholeChain()
+    /// Refuses a directory with parts of two chains. The drafts of refused loads go, because they would look like those of
+    /// an interrupted one after a node's data is deleted.
+    func removeDraftsOfWholeChain() throws(TestnetError) {
+        if let mixedChains { throw mixedChains }
         for member in members { try ListedEntry.scratch(Self.earlierDraftName).remove(in: directory(of: member.name)) }
     }
 

@@ -19,14 +19,8 @@ extension System {
         if unsafe link(source, target) != 0 { try FileManager.default.copyItem(atPath: source, toPath: target) }
     }
 
-    /// Makes a file durable, or the names in a directory.
     static func sync(_ path: String) throws(TestnetError) {
-        guard !TemporaryDirectories.contain(path) else { return }
-        let file: Int32 = unsafe open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
-        defer { if file >= 0 { close(file) } }
-        // Some file systems cannot sync a directory.
-        guard file < 0 || !(Syscall.sync(file) || errno == EINVAL || errno == ENOTSUP) else { return }
-        throw .operation("cannot write \(path)", reason: systemReason())
+        try configured { () throws(ConfigurationError) in try SettingsFile.sync(path) }
     }
 
     static func syncTree(_ path: String) throws(TestnetError) {

@@ -82,6 +82,7 @@ extension LocalNetwork {
         }
         let direct: RemoteNetwork = try unobserved()
         try await direct.refresh()
+        try direct.requireOwnRelease()
         let reached: [NodeRecord] = direct.reachableNodes
         guard reached.count < record.nodes.count else { return direct }
         // Outside the containers, only published or forwarded ports respond.
@@ -94,9 +95,14 @@ extension LocalNetwork {
         let candidates: [Endpoint] = reached.isEmpty ? published.filter { !silent.contains($0) } : [reached[0].rpc]
         // The first usually responds. The others are asked together, so that frozen nodes cost one timeout.
         for endpoints in [candidates.prefix(1), candidates.dropFirst()] {
-            let views: [RemoteNetwork?] = try await together(Array(endpoints)) { endpoint in
-                // If no node of this network has that port, the direct view reports why each node is absent.
-                try? await RemoteNetwork(through: RPCAddress(endpoint), local: self)
+            let views: [RemoteNetwork?] = try await together(Array(endpoints)) { endpoint throws(TestnetError) in
+                do throws(TestnetError) {
+                    return try await RemoteNetwork(through: RPCAddress(endpoint), local: self)
+                } catch {
+                    if case .otherRelease = error { throw error }
+                    // If no node of this network has that port, the direct view reports why each node is absent.
+                    return nil
+                }
             }
             for case let view? in views where view.reachable(record.nodes).count >= reached.count + (isCluster ? 0 : 1)
             { return view }

@@ -53,6 +53,15 @@ package struct NetworkLocation: Sendable {
         }
     }
 
+    /// How to move a running network to this program's release.
+    var upgradeAdvice: String {
+        guard supervisor.kind == .launcher else {
+            return
+                "To upgrade it, stop its nodes, repeat `prepare` with this program, and start them from the new files"
+        }
+        return "To upgrade it, run `\(command("down"))` and then `\(command("up"))`"
+    }
+
     /// Why this process cannot do something that needs the launcher, and what the user can do instead.
     package func refusal(to doing: String, instead arguments: String) -> TestnetError {
         let advice: String = supervisorAdvice(arguments).map { "; \($0)" } ?? ", and has no command that does the same"

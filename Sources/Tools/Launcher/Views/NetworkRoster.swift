@@ -15,10 +15,13 @@ package struct NetworkRoster: JSONDocument {
     package var ownChain: String?
     /// The root chain first, and each chain before its children.
     package var chains: [ChainRoster] = []
+    /// The release that the nodes run. Nil if they are too old to say.
+    var release: String? = Release.version
 
     package subscript(path: String?) -> ChainRoster? { chains.first { $0.path == path } }
 
-    package static let format: JSONFormat<Self> = .object("NetworkRoster", blank: Self()) { fields in
+    package static let format: JSONFormat<Self> = .object("NetworkRoster", blank: Self(release: nil)) { fields in
+        fields.optional("release", \.release, .string, "The version of Firetower that the nodes run.")
         fields.required("supervisor", \.supervisor, Supervisor.format)
         fields.nullable("ownChain", \.ownChain, .string, "The path of this node's chain, or null for the root chain.")
         fields.required("chains", \.chains, .array(ChainRoster.format, max: chainsMax))

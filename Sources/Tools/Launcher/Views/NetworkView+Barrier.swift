@@ -16,17 +16,16 @@ extension NetworkView {
     ///   - node: The coordinator. By default, one on the side of a partition that has the most validators.
     ///   - syncing: The nodes whose long sync it waits for, besides the coordinator. Nil stands for all.
     ///   - timeout: Nil to wait for as long as the late nodes make progress.
-    /// - Returns: Nil if the nodes run a version without barriers.
     @discardableResult
     package func barrier(
         through node: NodeRecord? = nil, includingServices: Bool = false, awaiting syncing: [NodeRecord]? = [],
         timeout: Duration? = nil
     )
-        async throws(TestnetError) -> (position: Position, absent: [Absence])?
+        async throws(TestnetError) -> (position: Position, absent: [Absence])
     {
         var candidates: ArraySlice<NodeRecord> = await preferringSynced(
             node.map { [$0] } ?? Links(self).groups.first ?? [])[...]
-        var names: [String]? = syncing?.map(\.name)
+        let names: [String]? = syncing?.map(\.name)
         let start: ContinuousClock.Instant = .now
         var patience: Patience = Patience(timeout ?? Readiness.deadline, from: start)
         while let coordinator = candidates.first {
@@ -48,10 +47,7 @@ extension NetworkView {
                     throw .operation(
                         "the network has not caught up", reason: "\(rejection.message). See \(command("status"))")
                 }
-                // Earlier releases refuse that parameter.
-                if error.rejection == .other, names.take() != nil { continue }
                 candidates.removeFirst()
-                if candidates.isEmpty, error.rejection == .unknownMethod { return nil }
                 if candidates.isEmpty { throw TestnetError(error) }
             }
         }

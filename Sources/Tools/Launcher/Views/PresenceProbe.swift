@@ -6,7 +6,7 @@ internal import Primitives
 
 /// Finds out by JSON-RPC which nodes run, where no process id tells.
 enum PresenceProbe: Sendable {
-    case responded(peers: [Address], links: LinkState?)
+    case responded(peers: [Address], links: LinkState?, release: String? = Release.version)
     /// Nothing listens at its port, or another node does.
     case absent
     /// Its name does not resolve.
@@ -28,6 +28,7 @@ enum PresenceProbe: Sendable {
             chain.services.map { service in Task { await ask(service) } }
         }
         var roster: NetworkRoster = roster
+        roster.release = Release.version
         let supervisor: Supervisor.Kind = roster.supervisor.kind
         for (index, tasks) in asked.enumerated() {
             var probes: [PresenceProbe] = []
@@ -43,6 +44,9 @@ enum PresenceProbe: Sendable {
                     .unreachable
                 default: probe.presence(of: address, among: probes)
                 }
+            }
+            for case .responded(_, _, let release) in probes where release != Release.version {
+                roster.release = release
             }
             roster.chains[index].links = probes.compactMap(\.links).max { $0.version < $1.version }
             for (node, probe) in zip(roster.chains[index].record.nodes, probes) {
@@ -72,8 +76,8 @@ enum PresenceProbe: Sendable {
     }
 
     private var hasResponded: Bool { if case .responded = self { true } else { false } }
-    private var peers: [Address] { if case .responded(let peers, _) = self { peers } else { [] } }
-    private var links: LinkState? { if case .responded(_, let links) = self { links } else { nil } }
+    private var peers: [Address] { if case .responded(let peers, _, _) = self { peers } else { [] } }
+    private var links: LinkState? { if case .responded(_, let links, _) = self { links } else { nil } }
 
     static func ask(_ node: NodeRecord, at address: RPCAddress) async -> PresenceProbe {
         let position: RPCRequest<PositionReport> = CoordinationAPI.position(nil)
@@ -82,10 +86,11 @@ enum PresenceProbe: Sendable {
             let results: BatchResults = try await RPCClient(address, timeout: timeout).mixedBatch([
                 position.raw, links.raw,
             ])
-            // Earlier releases do not say who they are.
             let facts: NodeFacts? = try results.valueUnlessRefused(of: position)?.node
             guard facts?.address ?? node.address == node.address else { return .absent }
-            return .responded(peers: facts?.peers ?? [], links: try results.valueUnlessRefused(of: links))
+            return .responded(
+                peers: facts?.peers ?? [], links: try results.valueUnlessRefused(of: links),
+                release: facts.map(\.release) ?? Release.version)
         } catch {
             return PresenceProbe(error)
         }

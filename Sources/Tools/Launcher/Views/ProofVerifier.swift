@@ -64,7 +64,7 @@ package actor ProofVerifier {
         if case .success(let fault?) = await checks[id]?.result { return fault }
         if checks.count >= Self.checksMax { checks = [:] }
         let check: Task<ProvenFault?, any Error> = Task {
-            guard let evidence = try await client.faultWithProof(id)?.evidenceFile else {
+            guard let evidence = try await client.faultWithProof(id)?.evidence else {
                 if let position = report.position, try await client.call(RangerAPI.faults(position, 1)).first?.id != id
                 {
                     return nil
@@ -79,11 +79,10 @@ package actor ProofVerifier {
 }
 
 extension FaultReport {
-    /// Earlier releases report neither the era nor whether the block was sealed.
     package func states(_ fault: ProvenFault) -> Bool {
         (kind, rule, height, block, Set(guilty)) == (
             fault.kind, fault.rule, fault.height, fault.block, Set(fault.guilty)
         )
-            && era ?? fault.era == fault.era && isSealed ?? fault.isSealed == fault.isSealed
+            && era == fault.era && isSealed ?? fault.isSealed == fault.isSealed
     }
 }

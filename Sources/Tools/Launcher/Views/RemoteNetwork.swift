@@ -60,6 +60,14 @@ package struct RemoteNetwork: NetworkView {
         }
         let location: NetworkLocation = local?.location ?? .init(options: options, child: roster.ownChain)
         try self.init(.through(entry.authorized(by: token)), Latest(roster), location, local)
+        try requireOwnRelease()
+    }
+
+    /// A command calls it once, when it opens the network.
+    func requireOwnRelease() throws(TestnetError) {
+        guard roster.release == Release.version || Release.acceptsAny else {
+            throw .otherRelease(roster.release, advice: location.upgradeAdvice)
+        }
     }
 
     /// All nodes are unreachable until the first `refresh`, which also loads the roster again.
@@ -101,7 +109,7 @@ package struct RemoteNetwork: NetworkView {
             }
             throw .operation(
                 "\(entry) does not know the members of its network",
-                reason: "it is not a Firetower node, runs an older version, or has no \(NetworkRoster.fileName) beside "
+                reason: "it is not a Firetower node, or has no \(NetworkRoster.fileName) beside "
                     + "its configuration. To audit another chain, use `\(Invocation.alone("follow URL"))`")
         }
     }
@@ -187,14 +195,11 @@ package struct RemoteNetwork: NetworkView {
         }
     }
 
-    /// Nodes of earlier releases keep no record, and read the directory's.
-    package func linkFaults() throws(TestnetError) -> Links.Faults {
-        if let state = roster[location.child]?.links { return state.faults }
-        return try local?.linkFaults() ?? [:]
-    }
+    package func linkFaults() throws(TestnetError) -> Links.Faults { roster[location.child]?.links?.faults ?? [:] }
 
     package func store(linkFaults: Links.Faults) async throws(TestnetError) {
-        guard var state = roster[location.child]?.links else { return try local?.store(linkFaults: linkFaults) ?? () }
+        // Nodes that allow no fault injection keep no record, and will refuse to apply the faults.
+        guard var state = roster[location.child]?.links else { return }
         (state.version, state.faults) = (state.version + 1, linkFaults)
         for node in reachableNodes {
             do { try await client(node).call(RosterAPI.storeLinks(state)) } catch {

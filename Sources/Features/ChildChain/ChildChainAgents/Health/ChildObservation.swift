@@ -18,8 +18,8 @@ package struct ChildObservation: Sendable {
         /// Another launcher runs the child, so its nodes are not known.
         case unknown
         case unreachable(name: String)
-        /// The report of one of its nodes. Nil if that node is too old to have one.
-        case responding(name: String, HealthReport?)
+        /// The report of one of its nodes.
+        case responding(name: String, HealthReport)
     }
 
     package static let checkName = "children"
@@ -49,7 +49,7 @@ package struct ChildObservation: Sendable {
                     advice: "The child chain will be frozen unless one of its nodes publishes that block."))
         }
         switch nodes {
-        case .unknown, .responding(_, nil):
+        case .unknown:
             let message = "only the registry's record of the child chain was checked, and not its nodes"
             check.findings.append(HealthFinding(.childRemote, .notice, subject: subject, message))
         case .unreachable(let name):
@@ -57,7 +57,7 @@ package struct ChildObservation: Sendable {
                 finding(
                     .childDown, "no node of the child chain \(name) responds",
                     advice: "If it is stopped, run `firetower up --child \(name)`."))
-        case .responding(let name, let report?):
+        case .responding(let name, let report):
             if let worst = report.problems.first {
                 check.findings.append(
                     finding(

@@ -1,3 +1,4 @@
+import ChainRPC
 package import EthRPC
 import NIOCore
 package import Primitives
