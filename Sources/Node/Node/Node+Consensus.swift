@@ -271,6 +271,7 @@ extension Node {
         endPrecedence()
         let wasFull = sync.isFull
         sync.headMoved(to: tail.height)
+        checkDoubtedSeals()
         // Peers that are ahead hear of the last block that was fetched, and not of each.
         let listeners = table.numbers.filter { sync.next == nil || table[$0]?.head ?? 0 <= tail.height }
         announce(certificate, to: listeners)

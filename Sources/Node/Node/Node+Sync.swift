@@ -91,7 +91,11 @@ extension Node {
     }
 
     private mutating func enqueue(_ blocks: [CertifiedBlock], from number: PeerNumber) {
-        for block in blocks where sync.wants(block.block.number, after: tail.height) {
+        for block in blocks {
+            guard sync.wants(block.block.number, after: tail.height) else {
+                if block.certificate.seals.count < ancestry.committee.quorum { sync.doubted = (block, number) }
+                continue
+            }
             do throws(CertificateError) {
                 guard enqueue(try checked(block), from: number) else { return }
             } catch {
@@ -99,7 +103,18 @@ extension Node {
                 return rejectUnsealed(block, error, from: number)
             }
         }
+        checkDoubtedSeals()
         _ = validateNextSealed()
+    }
+
+    /// The council may differ at another height or on another branch, so this waits for a block with the same parent.
+    mutating func checkDoubtedSeals() {
+        guard let (block, sender) = sync.doubted, block.block.number <= tail.height else { return }
+        sync.doubted = nil
+        guard ranger.seals[block.block.number]?.header.parentHash == block.block.header.parentHash,
+            let error = sealError(of: block)
+        else { return }
+        rejectUnsealed(block, error, from: sender)
     }
 
     /// Takes a sealed block for which no peer answers.

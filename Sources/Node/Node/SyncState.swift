@@ -19,6 +19,8 @@ struct SyncState: Sendable {
     /// What blocks of the queue name for the heights above them.
     private var councils: [(after: Height, council: Council)] = []
     private(set) var request: Request?
+    /// A block that came too early or too late to be queued, and seems to have too few seals.
+    var doubted: (block: CertifiedBlock, sender: PeerNumber)?
     /// The block at the head of the queue is being executed.
     private(set) var isValidating = false
     /// Peers that did not answer or had nothing, while there are others to ask.

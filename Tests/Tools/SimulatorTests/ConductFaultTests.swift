@@ -124,6 +124,21 @@ import Testing
         try run.expectNobodyFroze()
     }
 
+    @Test(arguments: [1, 3])
+    func `too few seals are also noticed on a block that the ranger already has`(seals: Int) throws {
+        let run = try FaultRun(.silentProposer, .conduct, seed: 1)
+        let ranger = try #require(run.rangers.first)
+        var node = try run.node(ranger)
+        let (sealed, peer) = (ranger.chain[2], try #require(node.peers.first))
+        let certificate = CommitCertificate(
+            height: sealed.block.number, round: sealed.certificate.round, block: sealed.block.hash,
+            seals: Array(sealed.certificate.seals.prefix(seals)))
+        let actions = node.handle(
+            .heard(.blocks([CertifiedBlock(block: sealed.block, certificate: certificate)]), from: peer.number),
+            at: run.world.now)
+        #expect(actions.contains { if case .disconnect(peer.number, _) = $0 { true } else { false } } == (seals == 1))
+    }
+
     @Test(arguments: FaultRun.seeds, [false, true])
     func `a lying ranger convinces nobody and is shut out`(seed: UInt64, hasRolledBack: Bool) throws {
         var scenario = SimulatedScenario(seed: Seed(seed))
