@@ -86,7 +86,7 @@ package struct RootCommand: AsyncParsableCommand {
                     to: ValueHint.added(to: text, about: arguments), about: arguments)
                 code.isSuccess
                     ? Console.print(HelpLayout.arranged(text, for: arguments))
-                    : Console.complain(ArgumentSecrets(arguments).redacting(complaint) + "\n")
+                    : Console.complain(shortened(ArgumentSecrets(arguments).redacting(complaint)) + "\n")
             }
             exit(withError: code.isSuccess && Console.hasLostOutput ? ExitCode.failure : code)
         }
@@ -131,8 +131,18 @@ package struct RootCommand: AsyncParsableCommand {
     /// Reports a command's failure here, because the argument parser prints unknown errors as Swift values.
     private static func reported(_ error: any Error) -> any Error {
         guard !(error is ExitCode), exitCode(for: error) == .failure else { return error }
-        Console.complain(ArgumentSecrets(CommandLine.arguments).redacting("Error: \(error.readableDescription)\n"))
+        let text: String = ArgumentSecrets(CommandLine.arguments).redacting("Error: \(error.readableDescription)\n")
+        Console.complain(shortened(text))
         return ExitCode.failure
+    }
+
+    private static let errorBytesMax: Int = 16_000
+
+    /// An error may quote a value of any length from a file.
+    private static func shortened(_ text: String) -> String {
+        guard text.utf8.count > errorBytesMax else { return text }
+        return [text.utf8.prefix(errorBytesMax / 2), text.utf8.suffix(errorBytesMax / 2)]
+            .map { String(decoding: $0, as: UTF8.self) }.joined(separator: " … ")
     }
 }
 

@@ -90,6 +90,12 @@ class Files(unittest.TestCase):
         # The lab reads all files before it looks for the name.
         self.fuzz(SCENARIO, "lab", "--scenarios", self.file.parent, "absent", code=64)
 
+    def test_an_error_about_a_long_value_is_short(self):
+        scenario = SCENARIO | {"steps": [*SCENARIO["steps"], {"do": "kill", "nodes": ["x" * 100_000]}]}
+        _, output, _ = self.attempt(json.dumps(scenario).encode(), ("lab", "--scenarios", self.file.parent, "absent"))
+        self.assertIn("x" * 1_000, output)
+        self.assertLess(len(output), ERROR_BYTES_MAX)
+
     def test_fault_files(self):
         def send_to_node(content):
             body = b'{"jsonrpc": "2.0", "id": 1, "method": "testnet_dryRun", "params": [' + content + b"]}"
