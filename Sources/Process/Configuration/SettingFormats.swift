@@ -7,11 +7,17 @@ package import Primitives
 // around a value.
 
 extension JSONValue {
+    private static let wordBytesMax: Int = 4_096
+
     /// The string without the white space around a single word. Nil if this is not a string.
     package var trimmedString: String? {
         guard let text = string else { return nil }
         if text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7f }) { return text }
-        let words: [Substring] = text.split(whereSeparator: \.isWhitespace)
+        // Splitting megabytes into characters takes seconds. Only code is that long, and its white space is ASCII.
+        let words: [Substring] =
+            text.utf8.count > Self.wordBytesMax
+            ? text.utf8.split(maxSplits: 2) { $0 <= 0x20 }.filter { $0.contains { $0 > 0x20 } }.map(Substring.init)
+            : text.split(whereSeparator: \.isWhitespace)
         return words.count == 1 ? String(words[0]) : text
     }
 }
