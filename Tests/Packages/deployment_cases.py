@@ -2,12 +2,14 @@
 
 import json
 import os
+import re
 import tempfile
 import unittest
 import urllib.request
 from abc import ABC, abstractmethod
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 from deployments import Deployment
 from engine import PROGRAM, attempt, run
@@ -61,6 +63,14 @@ class DeploymentCase(CommandCase, ABC):
         super().setUp()
         self.network: Deployment = self.kind(Path(tempfile.mkdtemp(suffix="net")))
         self.selection = self.network.selection
+
+    def firetower(self, line: str, code: int = 0) -> str:
+        """A command that has only a URL needs the generated token and mnemonic, as in the guide."""
+        file = self.network.directory / ".env"
+        text = file.read_text(encoding="utf-8") if file.exists() else ""
+        secrets = re.findall(r'^(?:export )?(FIRETOWER_RPC_TOKEN|FIRETOWER_MNEMONIC)="?([^"\n]*)', text, re.MULTILINE)
+        with mock.patch.dict(os.environ, secrets):
+            return super().firetower(line, code)
 
     @abstractmethod
     def expect_readiness_after_fault(self, guilty: set[str]) -> None:
