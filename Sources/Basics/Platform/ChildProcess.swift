@@ -49,7 +49,7 @@ package enum ChildProcess {
             unsafe posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO)
         }
         #if canImport(Glibc)
-            // A node must not hold the pipe or the lock of whoever called the launcher.
+            // A node must not inherit the pipes or locks of the launcher's parent process.
             _ = unsafe posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1)
         #endif
 
