@@ -415,7 +415,8 @@ let tools: [Target] = [
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation",
             "EthereumChain", "Forgery", "FaultProofs", "ChainAccess", "NativeCalls", "Governance", "CourtAgents",
-            "SystemContracts", "Coordination", "FaultCatalog", "Ranger", "Incidents", "Misconduct", "NodeAPI",
+            "SystemContracts", "Coordination", "FaultCatalog", "Ranger", "Incidents", "Misconduct", "Storage",
+            "NodeAPI",
             "ToolProfiles", "StateFiles", "Providers", "Configuration", "ChainClient", "IncidentClient",
         ]),
     // The load generator, which sends thousands of transactions a second and measures their inclusion.

@@ -14,7 +14,11 @@ package enum Syscall {
             // On macOS, fsync leaves the data in the drive's cache. Not every file system supports F_FULLFSYNC.
             if fcntl(file, F_FULLFSYNC) == 0 { return true }
         #endif
-        return fsync(file) == 0
+        if fsync(file) == 0 { return true }
+        // SMB and VirtualBox shares cannot sync a directory.
+        var status: stat = stat()
+        return unsafe (errno == EINVAL || errno == ENOTSUP) && fstat(file, &status) == 0
+            && status.st_mode & S_IFMT == S_IFDIR
     }
 
     /// Like `sync`, but may skip metadata that is not needed to read the content.

@@ -65,8 +65,7 @@ public enum SettingsFile {
         guard !TemporaryDirectories.contain(path) else { return }
         let file: Int32 = unsafe open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
         defer { if file >= 0 { close(file) } }
-        // Some file systems cannot sync a directory.
-        guard file >= 0, Syscall.sync(file) || errno == EINVAL || errno == ENOTSUP else { throw refusal(path) }
+        guard file >= 0, Syscall.sync(file) else { throw refusal(path) }
     }
 
     /// The permission bits of the file at `path`, or nil if there is none.

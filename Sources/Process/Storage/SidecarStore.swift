@@ -37,7 +37,16 @@ package final class SidecarStore: Sendable {
     private let database: Mutex<Database?> = .init(nil)
 
     /// - Parameter directory: The data directory of a node.
-    package init(in directory: String) { path = directory + "/blobs.sqlite" }
+    package init(in directory: String) { path = directory + "/" + Self.fileName }
+
+    package static let fileName: String = "blobs.sqlite"
+
+    /// Writes a database as a node does, to find out whether the file system and the length of the path allow that. The
+    /// caller deletes its files.
+    package static func writeTrial(in directory: String) throws(StorageError) {
+        try Database(path: directory + "/" + fileName, mode: .owner)
+            .execute("PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL; CREATE TABLE trial(value)")
+    }
 
     private var exists: Bool { FileManager.default.fileExists(atPath: path) }
 

@@ -6,6 +6,7 @@ internal import CourtAgents
 package import Crypto
 internal import NativeCalls
 internal import Primitives
+internal import Storage
 internal import ToolProfiles
 
 /// Makes a network on disk from a manifest: keys, genesis, one folder a node. Starts nothing.
@@ -136,6 +137,7 @@ public struct Provision: Sendable {
                 try SettingsFile.write([], to: "\(data)/\(NodeConfiguration.neverVotedMark)")
             }
         }
+        if manifest.hosts == nil { try checkDatabases(of: nodes[manifest.council - 1]) }
         try writeShards(of: genesis, through: nodes[0], accounts: accounts)
         var record = NetworkRecord(
             chainID: manifest.chainID, genesisHash: genesis.hash, basePort: manifest.basePort,
@@ -148,6 +150,22 @@ public struct Provision: Sendable {
             try SettingsFile.syncFolder(of: folder.path)
         }
         return record
+    }
+
+    /// Removes the unfinished network if its nodes could not open their databases.
+    private func checkDatabases(of node: NodeRecord) throws(TestnetError) {
+        let data: String = folder.directory(of: node.name) + "/data"
+        do throws(StorageError) { try SidecarStore.writeTrial(in: data) } catch {
+            _ = try folder.remove(includingSnapshots: false)
+            guard case .refused(_, _, _, let message) = error else {
+                throw .operation("cannot create a database", reason: error.description)
+            }
+            throw .operation(
+                "cannot create a database in \(folder.path)",
+                reason: "\(message). SQLite needs a path of less than 500 bytes, and a file system with shared memory "
+                    + "mapping, which some shared folders lack. Choose another directory with --dir")
+        }
+        try ListedEntry.database(SidecarStore.fileName).remove(in: data)
     }
 
     /// Fresh keys, the council's in ascending order of address: that is the council's own order,
