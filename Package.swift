@@ -568,7 +568,7 @@ let featureCommands: [Target] = [
         uses: [
             "Platform", "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Chain", "ChainAccess",
             "RPCServer", "NodeAPI", "ToolProfiles", "StateFiles", "Configuration", "ChainClient", "NodeHost",
-            "DropInService", "Launcher", "Commands", .arguments,
+            "DropInService", "ClientProfiles", "Launcher", "Commands", .arguments,
         ]),
     // The commands `fork`, and the cache in snapshots and `status`.
     shell(

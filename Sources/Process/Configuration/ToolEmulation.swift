@@ -1,6 +1,5 @@
 public import Chain
-import JSON
-package import Primitives
+import Primitives
 public import ToolProfiles
 
 /// A view of the settings with which nodes behave like anvil, Hardhat or Kaia, in a manifest or a config.json.
@@ -98,45 +97,5 @@ extension TestnetManifest {
             return
         }
         self.limits[.callGasMax] = min(self.gasLimit, NodeLimit.callGasMax.range.upperBound)
-    }
-
-    /// Takes from a genesis file of geth what anvil takes.
-    ///
-    /// - Returns: What only a running chain can be given.
-    package mutating func adopt(genesisFile path: String) throws(ConfigurationError) -> (
-        number: Height?, coinbase: Address?
-    ) {
-        let file: GethGenesisFields = try GethGenesisFields.format.load(file: path)
-        (self.alloc, self.timestamp) = (file.alloc, file.timestamp)
-        self.chainID = file.chainID ?? self.chainID
-        self.gasLimit = file.gasLimit ?? self.gasLimit
-        self.baseFeePerGas = file.baseFeePerGas ?? self.baseFeePerGas
-        return (file.number, file.coinbase == .zero ? nil : file.coinbase)
-    }
-}
-
-/// The fields that anvil takes from a genesis file of geth.
-private struct GethGenesisFields {
-    var alloc: [GenesisAccount] = []
-    var chainID: UInt64?
-    var gasLimit: Gas?
-    var baseFeePerGas: UInt256?
-    var timestamp: UInt64?
-    var number: Height?
-    var coinbase: Address?
-
-    static let format: JSONFormat<GethGenesisFields> = .object("GethGenesis", blank: .init()) { fields in
-        let table: SettingTable = .shared
-        fields.options = .readsNull
-        fields.required("alloc", \.alloc, table.alloc.format)
-        fields.optional("gasLimit", \.gasLimit, table.gasLimit.format)
-        fields.optional("baseFeePerGas", \.baseFeePerGas, .amount)
-        fields.defaulted("timestamp", \.timestamp, table.timestamp.format)
-        fields.optional("number", \.number, .unsigned)
-        fields.optional("coinbase", \.coinbase, .lowercaseAddress)
-        fields.check { file, reader throws(JSONMismatch) in
-            guard reader.fields["config"]?.object != nil else { return }
-            file.chainID = try reader.object("config")?.optional("chainId", table.chainID.format)
-        }
     }
 }

@@ -10,6 +10,8 @@ protocol ClientRules {
     static var keys: GenesisKeys { get }
     /// One version for each earlier period in which the client had other rules.
     static var olderVersions: [ClientVersion] { get }
+    /// Whether addresses in `alloc` may lack leading zeros.
+    static var padsAddresses: Bool { get }
 
     /// Whether the client would start with this configuration and nothing in it is meant for another client.
     static func canRun(_ config: JSONReader) -> Bool
@@ -17,6 +19,10 @@ protocol ClientRules {
     /// - Parameter version: Nil for the latest.
     static func configuration(of genesis: GenesisFields, version: ClientVersion?) throws(JSONMismatch)
         -> ChainConfiguration
+}
+
+extension ClientRules {
+    static var padsAddresses: Bool { false }
 }
 
 /// A genesis file, with the two parts that every client reads first.
@@ -41,7 +47,5 @@ struct ChainConfiguration {
     var seals: SealSettings?
     /// Of block 0; nil if its header has none.
     var baseFee: UInt256?
-    /// Whether addresses in `alloc` may lack leading zeros.
-    var padsAddresses = false
     var caveats: [RuleCaveat] = []
 }

@@ -1,9 +1,9 @@
 import Chain
-import Configuration
+package import Configuration
 import EthereumChain
 public import Follower
 import JSON
-import Primitives
+package import Primitives
 import Seals
 import Validation
 
@@ -74,6 +74,47 @@ public struct GenesisDocument: Sendable {
         return (network, source)
     }
 
+    /// Gives a development chain the accounts and settings that anvil takes from a genesis.
+    ///
+    /// - Returns: What only a running chain can be given.
+    package func apply(to manifest: inout TestnetManifest) throws(ImportProblem) -> (
+        number: Height?, coinbase: Address?
+    ) {
+        func number(_ key: String, of fields: JSONReader, in range: ClosedRange<UInt64>) throws(JSONMismatch) -> UInt64?
+        {
+            guard let found = try fields.optional(key, .uint64) else { return nil }
+            guard range.contains(found) else {
+                throw fields.mismatch(key, expected: "a number from \(range.lowerBound) to \(range.upperBound)")
+            }
+            return found
+        }
+        do throws(JSONMismatch) {
+            guard document.has("config") || document.has("alloc") else {
+                throw document.mismatch("alloc", expected: "an object")
+            }
+            // The forks are ignored, so a file for anvil needs no `config`.
+            let empty: JSONReader = try .init([:])
+            let config: JSONReader = try document.object("config") ?? empty
+            manifest.alloc = try accounts(as: Self.client(for: config))
+            guard manifest.alloc.count <= TestnetManifest.allocMax else {
+                throw document.invalid("alloc", "expected at most \(TestnetManifest.allocMax.counted("account"))")
+            }
+            manifest.timestamp = try number("timestamp", of: document, in: 0...Override.timestampMax)
+            manifest.chainID =
+                try number("chainId", of: config, in: TestnetManifest.chainIDs) ?? manifest.chainID
+            manifest.gasLimit = try number("gasLimit", of: document, in: TestnetManifest.gasLimits) ?? manifest.gasLimit
+            manifest.baseFeePerGas = try document.optional("baseFeePerGas", .uint256) ?? manifest.baseFeePerGas
+            let coinbase: Address? = try document.optional("coinbase", .hexAddress)
+            return (try document.optional("number", .uint64), coinbase == .zero ? nil : coinbase)
+        } catch {
+            throw source.problem(error)
+        }
+    }
+
+    private func accounts(as client: ClientProfile.Client) throws(JSONMismatch) -> [GenesisAccount] {
+        try document.object("alloc")?.accounts(padsAddresses: client.rules.padsAddresses) ?? []
+    }
+
     /// The first key that activates a fork by time which no supported client has.
     func unknownFork() throws(ImportProblem) -> String? {
         do throws(JSONMismatch) {
@@ -96,7 +137,7 @@ public struct GenesisDocument: Sendable {
 
     private func network(of genesis: GenesisFields, as profile: ClientProfile) throws(JSONMismatch) -> EthereumNetwork {
         let chain = try profile.client.rules.configuration(of: genesis, version: profile.version)
-        let accounts = try document.object("alloc")?.accounts(padsAddresses: chain.padsAddresses) ?? []
+        let accounts = try accounts(as: profile.client)
         let block = try chain.block(of: genesis, stateRoot: GenesisState(holding: accounts).settlement.stateRoot)
         var network = EthereumNetwork(genesis: block, accounts: accounts, rules: chain.rules, seals: chain.seals)
         network.profile = profile.description

@@ -98,6 +98,7 @@ class Start(unittest.TestCase):
         file = temporary_folder(self.addCleanup) / "genesis.json"
         file.write_text(json.dumps({
             "config": {"chainId": 11, "byzantiumBlock": 0, "ethash": {}}, "number": 40, "timestamp": "0x0", "difficulty": "0x100",
+            "baseFeePerGas": None, "excessBlobGas": None,
             "gasLimit": hex(2**31), "alloc": {STRANGER[2:]: {"balance": hex(2**110)}}}), encoding="utf-8")
         origin = self.start("--init", file, "--chain-id", "12")
         fork = ["--fork-url", origin.url, "--no-storage-caching"]

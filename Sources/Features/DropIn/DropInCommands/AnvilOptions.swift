@@ -1,5 +1,6 @@
 import ArgumentParser
 import Chain
+import ClientProfiles
 import Commands
 import Configuration
 import Crypto
@@ -28,7 +29,8 @@ struct AnvilOptions: ParsableArguments {
     @OptionGroup var genesis: GenesisOptions
     @Option(
         name: .customLong("init"),
-        help: ArgumentHelp("Take the accounts and settings from a genesis file of geth.", valueName: "file"))
+        help: ArgumentHelp(
+            "Take the accounts and settings from a genesis file of geth, Besu or GoQuorum.", valueName: "file"))
     var genesisFile: String?
     @Option(
         parsing: .upToNextOption, help: ArgumentHelp("Give further accounts a balance.", valueName: "address:KLAY"))
@@ -196,7 +198,9 @@ struct AnvilOptions: ParsableArguments {
         var plan: AnvilPlan = AnvilPlan()
         let tool: EmulatedTool = EmulatedTool(rawValue: like.lowercased()) ?? .anvil
         plan.manifest.emulate(tool)
-        if let genesisFile { (plan.height, plan.coinbase) = try plan.manifest.adopt(genesisFile: genesisFile) }
+        if let genesisFile {
+            (plan.height, plan.coinbase) = try GenesisDocument(file: genesisFile).apply(to: &plan.manifest)
+        }
         plan.height = number ?? plan.height
         // A fork continues with the height and the time of its pinned block.
         if !fork.arguments.isEmpty { (plan.height, plan.manifest.timestamp) = (nil, nil) }

@@ -20,6 +20,7 @@ struct Besu: ClientRules {
             createEmptyBlocks policy ceil2Nby3Block gossipedHistoryLimit messageQueueLimit duplicateMessageLimit
             futureMessagesLimit futureMessagesMaxDistance block validators validatorSelectionMode
             """)
+    static let padsAddresses: Bool = true
     static let olderVersions = [ClientVersion(25, 12), ClientVersion(23, 10)]
 
     /// In the order in which a network can migrate through them.
@@ -71,7 +72,6 @@ struct Besu: ClientRules {
         ]
         forks.byHeight.sort { $0.fork < $1.fork }
         chain = try forks.configuration(of: genesis)
-        chain.padsAddresses = true
         base.codeBytesMax = try config.optional("contractSizeLimit", .uint64).map { Int(clamping: $0) }
     }
 
