@@ -79,9 +79,12 @@ extension Node {
         for hash in hashes { _ = mempool.drop(hash) }
     }
 
-    /// A transaction that can pay for the next block stays: a peer may have accepted it after sealing the head.
-    mutating func dropUnderpriced() {
-        let hashes: [Hash32] = pool.underpriced(at: min(tail.header.baseFeePerGas, nextBaseFee))
+    /// Drops what would block its sender's later transactions. A transaction that suits the next block stays: a peer may
+    /// have accepted it after sealing the head.
+    mutating func dropUnminable() {
+        let hashes: [Hash32] = pool.unminable(
+            baseFee: pool.limits.dropsUnderpriced ? min(tail.header.baseFeePerGas, nextBaseFee) : 0,
+            gasLimit: max(tail.header.gasLimit, nextGasLimit))
         if !hashes.isEmpty { drop(hashes) }
     }
 

@@ -37,7 +37,7 @@ public struct PoolLimits: Sendable, Hashable {
     /// code may have several pending, and the balance only has to cover each transaction by itself.
     public var isDefensive: Bool = true
     public var ranking: Ranking = .tip
-    /// If false, a transaction that its sender cannot pay for is accepted, and waits for the funds.
+    /// If false, a transaction that its sender cannot pay for is accepted, and waits for the funds until the next block.
     public var checksBalances: Bool = true
     /// Whether a sealed block drops the pending transactions that cannot pay the base fee, as in anvil.
     public var dropsUnderpriced: Bool = false

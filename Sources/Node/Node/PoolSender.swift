@@ -31,6 +31,8 @@ struct PoolSender: Sendable {
     var pending: ArraySlice<PooledTransaction> { waiting.prefix(pendingCount) }
     var queued: ArraySlice<PooledTransaction> { waiting.dropFirst(pendingCount) }
     var queuedCount: Int { waiting.count - pendingCount }
+    /// Only a transaction that can run holds funds.
+    var pendingCost: UInt256 { queued.reduce(cost) { $0 - $1.cost } }
     var nextNonce: UInt64 { nonce + UInt64(pendingCount) }
 
     /// The pending transactions whose nonce is `nonce` or a higher one.

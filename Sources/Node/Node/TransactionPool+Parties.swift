@@ -29,9 +29,9 @@ extension TransactionPool {
         }
     }
 
-    /// What all that waits may take from an account, as sender and as fee payer, in peb.
+    /// What an account's pending transactions and the fees that it has signed for may take from it, in peb.
     private func reserved(of account: Address) -> UInt256 {
-        parties.promised(by: account) + (senders[account]?.cost ?? 0)
+        parties.promised(by: account) + (senders[account]?.pendingCost ?? 0)
     }
 
     /// Takes over what a block has done to keys, fee payers and recipients, and drops what cannot run for it.

@@ -174,11 +174,15 @@ public struct TransactionPool: Sendable {
             throw .insufficientFunds(balance: sender.balance, need: new.cost)
         }
         let old = sender.transaction(at: new.nonce)
-        let own: UInt256 = sender.cost - (old?.cost ?? 0)
+        let isQueued = !sender.wouldBePending(new.nonce)
+        // Without a budget, only the sum must not overflow.
+        let hasBudget: Bool = limits.isDefensive && limits.checksBalances
+        let all: UInt256 = sender.cost - (old?.cost ?? 0)
+        let own: UInt256 = hasBudget ? sender.pendingCost - (isQueued ? 0 : old?.cost ?? 0) : all
         let others: UInt256 = own + min(parties.promised(by: new.sender), .max - own)
-        let budget: UInt256 = limits.isDefensive && limits.checksBalances ? sender.balance : .max
+        let budget: UInt256 = hasBudget ? sender.balance : .max
         // The others' sum may be above a balance that has fallen since they came.
-        guard others <= budget, new.cost <= budget - others else {
+        guard others <= budget, new.cost <= budget - others, new.cost <= .max - all else {
             throw .overdraft(balance: sender.balance, waiting: others, cost: new.cost)
         }
         if let old {
@@ -190,7 +194,6 @@ public struct TransactionPool: Sendable {
             throw .senderFull(limit: limits.perSenderMax)
         }
         if limits.isDefensive { try checkDelegation(of: sender, for: new) }
-        let isQueued = !sender.wouldBePending(new.nonce)
         let slotsLacking = slots + new.slots - (old?.slots ?? 0) - limits.slotsMax
         let lacksQueue = isQueued && old == nil && queuedCount >= limits.queuedMax
         // Where there is room nobody asks for the price.
@@ -273,11 +276,14 @@ public struct TransactionPool: Sendable {
         return ready.filter { $0.nonce < nextNonce(of: $0.sender) ?? 0 }
     }
 
-    /// The pending transactions whose fee cap is below `baseFee`, and those that need their nonces.
-    func underpriced(at baseFee: UInt256) -> [Hash32] {
-        senders.sorted { $0.key < $1.key }.flatMap { _, sender in
-            sender.pending.drop { $0.transaction.maxFeePerGas >= baseFee }.map(\.transaction.hash)
-        }
+    /// The pending transactions that their sender or such a block cannot afford, and those that need their nonces.
+    func unminable(baseFee: UInt256, gasLimit: Gas) -> [Hash32] {
+        senders.values.flatMap { sender in
+            sender.pending.drop {
+                $0.cost <= sender.balance && $0.transaction.maxFeePerGas >= baseFee
+                    && $0.transaction.gasLimit <= gasLimit
+            }
+        }.sorted { $0.order < $1.order }.map(\.transaction.hash)
     }
 
     /// The transactions that no block can include under these terms.

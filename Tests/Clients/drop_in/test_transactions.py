@@ -196,14 +196,14 @@ class Pool(SharedNetwork):
             self.assertEqual((self.rpc("anvil_dropTransaction", sent[index]), self.counts()), (sent[index], counts))
         self.assertEqual(self.known(*sent), [True] + [False] * 7)
 
-    def test_a_skipped_nonce_or_a_low_gas_limit_loses_no_successor(self):
+    def test_a_skipped_nonce_loses_no_successor_and_a_low_gas_limit_blocks_no_sender(self):
         rpc = self.rpc
         skipped, small, large = rpc.pay(gas=40_000), rpc.pay(gas=21_000), rpc.pay(gas=40_000)
         rpc("anvil_setNonce", DEV0, 1)
         rpc("evm_setBlockGasLimit", 21_000)
-        self.assertEqual((self.mine(), self.mine(), self.counts(), self.known(skipped)), ([small], [], (1, 0), [False]))
-        rpc("evm_setBlockGasLimit", 40_000)
-        self.assertEqual((self.mine(), rpc("eth_getBalance", STRANGER)), ([large], "0x2"))
+        self.assertEqual((self.mine(), self.counts(), self.known(skipped, large)), ([small], (0, 0), [False, False]))
+        later = rpc.pay(gas=21_000)
+        self.assertEqual((self.mine(), rpc("eth_getBalance", STRANGER)), ([later], "0x2"))
 
     def test_a_revert_restores_it(self):
         rpc = self.rpc
@@ -299,9 +299,17 @@ class Options(SharedNetwork):
         spending = rpc.pay(STRANGER, to=DEV0, value=10**18 - 21_000 * GWEI, gasPrice=GWEI)
         self.assertEqual(rpc.head("number"), 0)
         rpc("evm_setAutomine", False)
-        self.assertEqual(self.mine(), [])
         funding = rpc.pay(value=10**18, gasPrice=2 * GWEI)
         self.assertEqual((self.counts(), self.mine(), rpc("eth_getBalance", STRANGER)), ((2, 0), [funding, spending], "0x0"))
+
+    def test_a_block_drops_what_it_cannot_pay_for_or_hold(self):
+        rpc = self.rpc
+        rpc("evm_setAutomine", False)
+        dropped = [rpc.pay(value=hex(10**30), gas=hex(21_000)), rpc.pay(), rpc.pay(DEV1, gas=hex(20_000_000))]
+        rpc("evm_setBlockGasLimit", hex(10_000_000))
+        self.assertEqual((self.mine(), [rpc("eth_getTransactionByHash", sent) for sent in dropped]), ([], [None] * 3))
+        later = [rpc.pay(sender, value="0x2") for sender in (DEV0, DEV1)]
+        self.assertCountEqual(self.mine(), later)
 
     def test_the_number_of_transactions_is_limited_only_under_automine(self):
         self.assertEqual(heights(self.rpc, send_batch(self.rpc, *[PAYMENT] * 5)), [1, 1, 2, 2, 3])

@@ -103,6 +103,17 @@ import Validation
         #expect(nonces(0, in: pool).pending == [1, 2])
     }
 
+    @Test func `a transaction behind a nonce gap holds no funds`() throws {
+        let account = Account(balance: 2_200_000)
+        var pool = pool()
+        try pool.add(entry(0, 5, account: account))
+        try pool.add(entry(0, 0, account: account))
+        #expect(
+            refusal(entry(0, 1, account: account), in: pool)
+                == .overdraft(balance: 2_200_000, waiting: 2_100_000, cost: 2_100_000))
+        #expect(nonces(0, in: pool) == ([0], [5]))
+    }
+
     // MARK: Delegated accounts (EIP-7702)
 
     @Test func `an account that runs other code has one transaction in flight, which may be replaced`() throws {
