@@ -1,6 +1,7 @@
 import Calls
 import Chain
 import Crypto
+import EVM
 import EthRPC
 import Governance
 import JSON
@@ -14,7 +15,8 @@ import Validation
 /// Votes here are transactions to the council's contract by each member's voter, so they need no proposer's turn. These
 /// methods send them for the member that this node is, where the node has the key.
 func governanceMethods(_ context: RPCContext) -> [RPCMethod] {
-    motionMethods(context) + [
+    let turn: SendingTurn = .init()
+    return motionMethods(context) + [
         RPCMethod(
             AccountMethod.istanbul_propose,
             "Votes to add a validator to the council or to remove one. The first vote for a new validator must give "
@@ -25,8 +27,10 @@ func governanceMethods(_ context: RPCContext) -> [RPCMethod] {
                 let node = try arguments.address(0)
                 let reward = try arguments.readOptional(2, addressArgument)
                 let joins = try arguments.flag(1) ?? true
-                _ = try await context.vote(
-                    for: try await context.decision(on: node, joins: joins, paying: reward), agrees: true)
+                _ = try await context.voting(in: turn) { pending throws(RPCError) in
+                    try await context.vote(
+                        for: try await pending.decision(on: node, joins: joins, paying: reward), after: pending)
+                }
                 writer.null()
             }),
         RPCMethod(
@@ -34,23 +38,26 @@ func governanceMethods(_ context: RPCContext) -> [RPCMethod] {
             [.required("node", .address)], result: "null",
             .asking { arguments, writer throws(RPCError) in
                 let node = try arguments.address(0)
-                for motion in try context.ownMotions() where motion.decision.seat?.node == node {
-                    _ = try await context.vote(for: motion.decision, agrees: false)
+                try await context.voting(in: turn) { pending throws(RPCError) in
+                    try await context.withdrawVotes(on: .node(node), after: pending)
                 }
                 writer.null()
             }),
         RPCMethod(
             AccountMethod.governance_vote,
-            "Votes to change a chain parameter, the council's membership or the service partners. Returns the "
-                + "transaction hash.",
+            "Votes to change a chain parameter, the council's membership or the service partners, in place of this "
+                + "validator's earlier vote on that subject. Returns the transaction hash.",
             [.required("name", .text), .required("value", .parameterValue), .optional("height", .quantity)],
             result: "transaction hash",
             .asking { arguments, writer throws(RPCError) in
                 let name = try arguments.read(0, textArgument)
                 let value = try arguments.read(1, parameterArgument)
                 let height = try arguments.readOptional(2, quantityArgument) ?? 0
-                let decision = try await context.decision(named: name, value, from: height)
-                writer.hex(try await context.vote(for: decision, agrees: true))
+                let sent: Hash32 = try await context.voting(in: turn) { pending throws(RPCError) in
+                    try await context.vote(
+                        for: try await pending.decision(named: name, value, from: height), after: pending)
+                }
+                writer.hex(sent)
             }),
     ]
 }
@@ -134,8 +141,62 @@ extension RPCContext {
     /// Enough for a vote in a council of any size.
     private static var voteGas: Gas { 4_000_000 }
 
-    /// Sends the vote of this node's member.
-    fileprivate func vote(for decision: CouncilDecision, agrees: Bool) async throws(RPCError) -> Hash32 {
+    /// Runs `work` on the pending block, once that has all of this validator's earlier votes.
+    fileprivate func voting<Value>(in turn: SendingTurn, _ work: (RPCContext) async throws(RPCError) -> Value)
+        async throws(RPCError) -> Value
+    {
+        let voter: Address = try voterKey().address
+        await turn.take()
+        let outcome: Result<Value, RPCError>
+        do throws(RPCError) {
+            let (next, pending): (UInt64, RPCContext) = (try await nextNonce(of: voter), try await at(.pending))
+            guard try pending.account(voter, at: pending.chain.headHeight)?.nonce ?? 0 >= next else {
+                throw .server(
+                    "the voting account \(voter) has transactions that the next block lacks: vote when they are sealed")
+            }
+            outcome = .success(try await work(pending))
+        } catch {
+            outcome = .failure(error)
+        }
+        await turn.leave()
+        return try outcome.get()
+    }
+
+    /// Sends this validator's vote. As in Klaytn, it replaces the earlier one on its subject.
+    fileprivate func vote(for decision: CouncilDecision, after pending: RPCContext) async throws(RPCError) -> Hash32 {
+        let request: CallRequest = try pending.checkedVote(for: decision, agrees: true)
+        try await withdrawVotes(on: decision.subject, except: decision, after: pending)
+        return try await send(request, by: voterKey())
+    }
+
+    fileprivate func withdrawVotes(
+        on subject: VoteSubject, except kept: CouncilDecision? = nil, after pending: RPCContext
+    )
+        async throws(RPCError)
+    {
+        for decision in try pending.ownMotions().map(\.decision) where decision.subject == subject && decision != kept {
+            let request: CallRequest
+            do { request = try pending.checkedVote(for: decision, agrees: false) } catch {
+                // The contract takes no votes on an outdated proposal, such as one to add a member, so that cannot pass.
+                guard kept != nil, error.code == RPCError.revertedCode else { throw error }
+                continue
+            }
+            _ = try await send(request, by: voterKey())
+        }
+    }
+
+    /// Throws what the contract would revert with.
+    private func checkedVote(for decision: CouncilDecision, agrees: Bool) throws(RPCError) -> CallRequest {
+        // The gas of a vote depends on those that come before it.
+        let request: CallRequest = .init(
+            from: try voterKey().address, to: SystemAddress.council, data: decision.vote(agrees: agrees),
+            gas: Self.voteGas)
+        let trial: CallRun = try run(request, at: chain.headHeight)
+        _ = try answering(limits) { () throws(CallError) in try trial.answer(gas: limits.callGasMax) }
+        return request
+    }
+
+    private func voterKey() throws(RPCError) -> AccountKey {
         guard let node = identity?.address else { throw .server("this node is not a validator") }
         guard let voter = try seats().first(where: { $0.node == node })?.voter else {
             throw .server("this node is not a validator")
@@ -145,12 +206,7 @@ extension RPCContext {
                 "this node does not have the private key of its voting account \(voter): send the vote from that "
                     + "account to the council contract at \(SystemAddress.council)")
         }
-        let request = CallRequest(
-            from: voter, to: SystemAddress.council, data: decision.vote(agrees: agrees), gas: Self.voteGas)
-        // It says at once what would be wrong with the vote. How much gas it takes depends on those that come before it.
-        let trial = try run(request, at: chain.headHeight)
-        _ = try answering(limits) { () throws(CallError) in try trial.answer(gas: limits.callGasMax) }
-        return try await send(request, by: key)
+        return key
     }
 
     /// What a vote about a node means: of one that comes its key and who is paid for it.
@@ -213,7 +269,21 @@ private func parameterArgument(_ value: JSONValue) throws(JSONMismatch) -> Strin
     return number.description
 }
 
+/// What a validator has one vote on.
+private enum VoteSubject: Equatable {
+    case node(Address), parameter(ChainParameter, from: Height), partner(Address)
+}
+
 extension CouncilDecision {
+    fileprivate var subject: VoteSubject {
+        switch self {
+        case .add(let key, _): .node(key.address)
+        case .remove(let node): .node(node)
+        case .set(let parameter, _, let height): .parameter(parameter, from: height)
+        case .partner(let change): .partner(change.service)
+        }
+    }
+
     /// The node that comes or goes; nil where it is about something else.
     fileprivate var seat: (node: Address, joins: Bool)? {
         switch self {
@@ -289,6 +359,10 @@ extension JSONWriter {
                 if let height {
                     writer.name("height")
                     writer.quantity(height)
+                }
+                if case .add(_, let reward) = motion.decision {
+                    writer.name("rewardAddress")
+                    writer.hex(reward)
                 }
                 // A vote is listed only once it is in a block.
                 writer.name("Casted")

@@ -64,6 +64,8 @@ package final class SendingTurn: Sendable {
     /// Nil while nobody has the turn.
     private let waiting: Mutex<[CheckedContinuation<Void, Never>]?> = Mutex(nil)
 
+    package init() {}
+
     package func take() async {
         guard !takeIfFree(orQueue: nil) else { return }
         await withCheckedContinuation { if takeIfFree(orQueue: $0) { $0.resume() } }

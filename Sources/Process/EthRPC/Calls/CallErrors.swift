@@ -8,7 +8,7 @@ import Waiting
 
 extension RPCError {
     /// The code of a revert.
-    static let revertedCode = 3
+    package static let revertedCode = 3
     package static let traceTimeout = server("execution timeout")
 }
 
