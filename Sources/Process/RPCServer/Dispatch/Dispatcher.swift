@@ -141,15 +141,15 @@ package final class Dispatcher: Sendable {
         return writer.finishAnswer()
     }
 
-    /// What is said where no answer came in time, under the ids that wait for one.
-    func timeoutAnswer(to request: JSONValue?) -> ByteBuffer {
+    /// The error under each id of a request that has not run to its end.
+    func refusal(of request: JSONValue?, with error: RPCError) -> ByteBuffer {
         var writer = JSONWriter(limit: limits.responseBytesMax)
         guard let batch = request?.array else {
-            writeError(.timeout, id: request.flatMap { try? RPCCall($0) }?.id ?? .null, to: &writer)
+            writeError(error, id: request.flatMap { try? RPCCall($0) }?.id ?? .null, to: &writer)
             return writer.finish()
         }
         writer.beginArray()
-        for value in batch.prefix(limits.batchMax) { refuse(value, with: .timeout, to: &writer) }
+        for value in batch.prefix(limits.batchMax) { refuse(value, with: error, to: &writer) }
         writer.endArray()
         return writer.finish()
     }

@@ -24,8 +24,10 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         case shakingHands(HTTPRequestHead)
         /// A worker has the request with that number.
         case working(HTTPRequestHead, request: Int, Task<Void, Never>)
-        /// The server's handler has the request, or streams its response.
+        /// The server's handler has the request.
         case passedOn
+        /// The server's handler streams its response.
+        case streaming
         /// The last answer is written; what the client still sends is thrown away until it closes its end.
         case closed
     }
@@ -49,6 +51,8 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
     private var lastCallAcceptsGzip: Bool?
     /// Whether the decoder stops behind the request that is being received.
     private var isLastDecoded = false
+    /// Whether the client has closed its sending side, and all its requests have arrived here.
+    private var isInputClosed: Bool = false
     /// Sends the response to a call that the decoder has not seen.
     private var directResponse: ((HTTPAnswer) -> Void)?
 
@@ -72,6 +76,21 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
     func channelInactive(context: ChannelHandlerContext) {
         leave()
         context.fireChannelInactive()
+    }
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        guard event as? ChannelEvent == .inputClosed else { return context.fireUserInboundEventTriggered(event) }
+        isInputClosed = true
+        closeIfAnswered()
+    }
+
+    /// A stream has no end to wait for.
+    private func closeIfAnswered() {
+        guard isInputClosed else { return }
+        switch state {
+        case .working, .passedOn: return
+        default: context?.triggerUserOutboundEvent(OrderlyClose.Request(), promise: nil)
+        }
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
@@ -146,7 +165,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
             if received > service.limits.discardedBytesMax { return finish(head, answer.closing) }
             state = .discarding(head, answer, received: received)
         case .asking(let head, _): refuse(head, service.tooLarge, received: part.readableBytes)
-        case .idle, .shakingHands, .working, .passedOn, .closed: break
+        case .idle, .shakingHands, .working, .passedOn, .streaming, .closed: break
         }
     }
 
@@ -166,7 +185,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         case .asking(let head, let report):
             work(head) { [service] in await service.reporter.answer(report, host: head.headers.first(name: "host")) }
         case .discarding(let head, let answer, _): finish(head, answer)
-        case .idle, .shakingHands, .working, .passedOn, .closed: break
+        case .idle, .shakingHands, .working, .passedOn, .streaming, .closed: break
         }
     }
 
@@ -199,6 +218,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
             guard case .passedOn = state else { return }
             (state, deadline) = (.idle, .now() + service.limits.idleTimeout)
             respond(answer)
+            closeIfAnswered()
         }
         let request: ClientRequest = ClientRequest(head: head, body: body, caller: caller)
         if !connections.pass(request, to: handler, from: context.channel, then: finish) {
@@ -260,6 +280,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     func send(_ answer: HTTPAnswer, to head: HTTPRequestHead) {
         guard let context else { return }
+        defer { closeIfAnswered() }
         releaseBody()
         let closes = answer.closes || !head.isKeepAlive
         state = closes ? .closed : .idle
@@ -271,7 +292,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         if answer.contentType == HTTPAnswer.streamType {
             let backlogMax: Int = service.limits.webSocketBacklogBytesMax
             _ = context.channel.setOption(.writeBufferWaterMark, value: .init(low: backlogMax / 2, high: backlogMax))
-            state = .passedOn
+            state = .streaming
             return context.flush()
         }
         let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
@@ -310,7 +331,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
             task.cancel()
             finish(head, head.method == .POST ? service.timedOut : service.silent)
         case .idle, .receiving, .asking, .shakingHands, .discarding, .closed: close()
-        case .passedOn: break
+        case .passedOn, .streaming: break
         }
     }
 

@@ -24,6 +24,7 @@ final class HTTPShortcut: ChannelDuplexHandler {
     /// What has arrived behind the call that is being served. No further read starts until it is passed on.
     private var held: [NIOAny] = []
     private var owesRead: Bool = false
+    private var owesEndOfInput: Bool = false
 
     init(service: HTTPService, to handler: HTTPHandler) { (self.service, self.handler) = (service, handler) }
 
@@ -52,6 +53,13 @@ final class HTTPShortcut: ChannelDuplexHandler {
             context.fireChannelRead(NIOAny(bytes))
             remember(bytes)
         }
+    }
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        guard !held.isEmpty, event as? ChannelEvent == .inputClosed else {
+            return context.fireUserInboundEventTriggered(event)
+        }
+        owesEndOfInput = true
     }
 
     private var bodyBytesMax: Int { min(service.limits.inlineBodyBytesMax, service.limits.bodyBytesMax) }
@@ -110,6 +118,7 @@ final class HTTPShortcut: ChannelDuplexHandler {
         let reads: [NIOAny] = held
         (held, handler) = ([], nil)
         for data in reads { context.fireChannelRead(data) }
+        if owesEndOfInput { context.fireUserInboundEventTriggered(ChannelEvent.inputClosed) }
         if owesRead { context.read() }
     }
 

@@ -27,16 +27,24 @@ final class IPCFraming: ChannelDuplexHandler {
                 return context.fireErrorCaught(NIOWebSocketError.invalidFrameLength)
             }
             request.writeInteger(byte)
-            guard endsRequest(byte) else { continue }
-            let whole: ByteBuffer = request
-            (request, depth, isInString) = (ByteBuffer(), 0, false)
-            receive(.text, whole, context)
+            if endsRequest(byte) { passRequest(context) }
         }
     }
 
-    /// What is not an object or an array ends with its line, and gets a parse error.
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if event as? ChannelEvent == .inputClosed, request.readableBytes > 0 { passRequest(context) }
+        context.fireUserInboundEventTriggered(event)
+    }
+
+    private func passRequest(_ context: ChannelHandlerContext) {
+        let whole: ByteBuffer = request
+        (request, depth, isInString, isEscaped) = (ByteBuffer(), 0, false, false)
+        receive(.text, whole, context)
+    }
+
+    /// What is not an object or an array ends with its line, and gets a parse error. So does a line that ends in a string.
     private func endsRequest(_ byte: UInt8) -> Bool {
-        if depth == 0, byte == UInt8(ascii: "\n") { return true }
+        if depth == 0 || isInString, byte == UInt8(ascii: "\n") { return true }
         if isInString {
             (isInString, isEscaped) = (
                 isEscaped || byte != UInt8(ascii: "\""), !isEscaped && byte == UInt8(ascii: "\\")

@@ -86,7 +86,14 @@ struct Listener {
     private func bootstrap(_ configure: @escaping @Sendable (any Channel) throws -> Void) -> ServerBootstrap {
         ServerBootstrap(group: loop)
             .serverChannelOption(.backlog, value: Self.queuedMax)
-            .childChannelInitializer { channel in channel.eventLoop.makeCompletedFuture { try configure(channel) } }
+            // `nc -N` and `socat` close their sending side, and then wait for the responses.
+            .childChannelOption(.allowRemoteHalfClosure, value: true)
+            .childChannelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHandler(OrderlyClose())
+                    try configure(channel)
+                }
+            }
     }
 }
 

@@ -15,10 +15,9 @@ final class WebSocketHandler: ChannelDuplexHandler {
 
     /// A request that a worker has.
     private struct Call {
-        /// What it asked, to answer under its id; nil where only the worker has read it.
-        let request: JSONValue?
+        /// For the ids of a timeout. Empty if the server's handler has the request.
+        let body: Bytes
         let caller: Caller
-        let byteCount: Int
         /// Both are nil if the server's handler has the request.
         let timer: RequestTimer?
         let task: Task<Void, Never>?
@@ -54,6 +53,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
     private var largeAnswersBy: NIODeadline?
     private var largeAnswerCount = 0
     private var wantsRead = false
+    private var isInputClosed: Bool = false
     private var lastHeard = NIODeadline.now()
     private var isAsked = false
     /// What waited to be written when it last grew less, and when that was.
@@ -92,6 +92,12 @@ final class WebSocketHandler: ChannelDuplexHandler {
     func channelInactive(context: ChannelHandlerContext) {
         leave()
         context.fireChannelInactive()
+    }
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        guard event as? ChannelEvent == .inputClosed else { return context.fireUserInboundEventTriggered(event) }
+        isInputClosed = true
+        beginWaiting()
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
@@ -189,7 +195,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
             }
         }
         guard let context, connections.enterWorkers() else {
-            return finish(Answer(service.dispatcher.answer(.busy)), caller, bytes.count)
+            return finish(refusal(of: bytes, with: .busy), caller, bytes.count)
         }
         callCount += 1
         let call = callCount
@@ -206,9 +212,12 @@ final class WebSocketHandler: ChannelDuplexHandler {
                 bound.value.answered(call, answer)
             }
         }
-        calls[call] = Call(
-            request: request, caller: caller, byteCount: bytes.count, timer: timer,
-            task: task)
+        calls[call] = Call(body: bytes, caller: caller, timer: timer, task: task)
+    }
+
+    /// Without its ids, the client could not tell which of its calls has failed.
+    private func refusal(of body: Bytes, with error: RPCError) -> Answer {
+        Answer(service.dispatcher.refusal(of: try? service.dispatcher.parse(body), with: error))
     }
 
     private func passOn(_ request: ClientRequest, to handler: RequestHandler) {
@@ -216,18 +225,20 @@ final class WebSocketHandler: ChannelDuplexHandler {
         release(request.body.count)
         callCount += 1
         let call: UInt64 = callCount
-        calls[call] = Call(request: nil, caller: request.caller, byteCount: 0, timer: nil, task: nil)
+        calls[call] = Call(body: [], caller: request.caller, timer: nil, task: nil)
         // Later, because the handler may respond while `beginWaiting` runs.
         let finish: (HTTPAnswer) -> Void = { answer in
             channel.eventLoop.assumeIsolated().execute { self.answered(call, Answer(answer.body, place: answer.place)) }
         }
-        if !connections.pass(request, to: handler, from: channel, then: finish) { finish(service.busy) }
+        if !connections.pass(request, to: handler, from: channel, then: finish) {
+            finish(.json(refusal(of: request.body, with: .busy)))
+        }
     }
 
     /// A worker's answer has come, unless it comes too late.
     private func answered(_ number: UInt64, _ answer: Answer) {
         guard let call = calls.removeValue(forKey: number) else { return }
-        finish(answer, call.caller, call.byteCount)
+        finish(answer, call.caller, call.body.count)
         beginWaiting()
     }
 
@@ -238,6 +249,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
             begun += 1
         }
         waiting.removeFirst(min(begun, waiting.count))
+        if isInputClosed, calls.isEmpty { context?.triggerUserOutboundEvent(OrderlyClose.Request(), promise: nil) }
         readOn()
     }
 
@@ -305,7 +317,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
         for (number, call) in calls where call.timer?.isOver(at: now) == true {
             calls[number] = nil
             call.task?.cancel()
-            finish(Answer(service.dispatcher.timeoutAnswer(to: call.request)), call.caller, call.byteCount)
+            finish(refusal(of: call.body, with: .timeout), call.caller, call.body.count)
         }
         beginWaiting()
         let backlog = backlog
