@@ -11,6 +11,8 @@ package struct BlockPrefix: Hashable, Sendable {
         package let original: Hash32
         /// Its status on the origin. Nil if that is not known, as before Byzantium.
         package var succeeded: Bool?
+        /// On the origin. Nil if a cache of an earlier release lacks it.
+        package var gasUsed: Gas?
         /// Whether it is the copy of an OP Stack deposit, for whose gas `changes` lend the sender the money.
         package var isDeposit: Bool = false
 
@@ -22,8 +24,8 @@ package struct BlockPrefix: Hashable, Sendable {
     package var entries: [Entry] = []
     /// They give the block the origin's header fields, and the senders of deposits their funds.
     package var changes: [Override.Change] = []
-    /// That of the last transaction on the origin.
-    package var gasUsed: Gas = 0
+    /// Whether the user accepts that fees, and so balances, differ from the origin's.
+    package var allowsGasDifference: Bool = false
 
     package init() {}
 

@@ -13,6 +13,8 @@ public struct ForkSettings: Hashable, Sendable {
     public var blockNumber: Int64?
     /// The fork starts after this transaction. It applies only to the first start, so no file has it.
     package var transactionHash: Hash32?
+    /// Whether its replay may use other amounts of gas than the origin has.
+    package var allowsGasDifference: Bool = false
     /// That transaction, once `up` has replayed it. The same command line can then resume the network.
     package var replayedTransaction: Hash32?
     public var isOffline: Bool = false
@@ -20,7 +22,7 @@ public struct ForkSettings: Hashable, Sendable {
     public var prefersCache: Bool = false
     /// Whether state is asked for by block number, even if the origin takes hashes.
     public var readsByNumber: Bool = false
-    /// Whether a development node is not asked for its hardfork and its instance.
+    /// Whether the origin is not asked for the metadata and the hardfork of a development node.
     public var skipsNodeInfo: Bool = false
     /// Whether a new fork reads its origin only through Ethereum's methods, and so without its account keys.
     public var readsAsEthereum: Bool = false
@@ -29,7 +31,7 @@ public struct ForkSettings: Hashable, Sendable {
     /// Nil for the default. Empty for a cache in the network's directory.
     public var cacheDirectory: String?
     /// Names the cache of a development node's state, in the network's directory. Such a node can have another state
-    /// under the same block hash after a restart, so other forks must not use its values.
+    /// under the same block hash after a cheat code or a restart, so other forks must not use its values.
     package var developmentCache: Hash32?
     /// For each request.
     public var timeout: Duration = .seconds(45)

@@ -46,7 +46,7 @@ class Tables(unittest.TestCase):
         mentioned = set(re.findall(r"--[\w-]+", run("anvil", "--help").stdout))
         supported, ignored = first_column("Supported option"), first_column("Ignored option")
         self.assertLessEqual(set(supported), mentioned)
-        own = {"--validators", "--rangers", "--like", "--offline", "--fork-cache", "--fork-as-ethereum", "--help", "--version"}
+        own = {"--validators", "--rangers", "--like", "--offline", "--fork-cache", "--fork-as-ethereum", "--fork-allow-gas-difference", "--help", "--version"}
         self.assertLessEqual(declared - own, {option.split()[0] for option in supported + ignored})
         # The missing file stops a command line that has passed all checks of its options.
         missing = ["anvil", "--init", str(temporary_folder(self.addCleanup) / "missing.json")]

@@ -424,6 +424,21 @@ class AtTransaction(WithForks):
             self.assertEqual((done.returncode, f"{self.sent[2]} has another status" in done.stderr), (1, True), done.stderr)
         self.assertFalse(network.exists())
 
+    def test_other_gas_than_the_origins_fails_unless_it_is_allowed(self):
+        def answer(method, *parameters):
+            found = origin.answer(method, *parameters)
+            if (method, parameters) == ("eth_getTransactionReceipt", (self.sent[0],)):
+                found["result"]["gasUsed"] = hex(21_001)
+            return found
+
+        proxy = Proxy(types.SimpleNamespace(answer=answer))
+        self.addCleanup(proxy.close)
+        for target in self.sent[:2]:
+            done = run("anvil", *ONE_NODE, "-f", proxy.url, "--fork-transaction-hash", target, check=False)
+            self.assertEqual((done.returncode, self.sent[0] in done.stderr, "21,001" in done.stderr), (1, True, True), done.stderr)
+        rpc = self.start("-f", proxy.url, "--fork-transaction-hash", self.sent[1], "--fork-allow-gas-difference")
+        self.assertEqual(block(rpc)["transactions"], self.sent[:2])
+
     def test_another_chain_id_keeps_the_effects(self):
         rpc = self.start("-f", origin.url, "--fork-transaction-hash", self.sent[3], "--chain-id", 5)
         self.assertEqual((rpc("eth_getBalance", NEWCOMER), rpc.head("gasUsed")), ("0x3", origin.head("gasUsed")))

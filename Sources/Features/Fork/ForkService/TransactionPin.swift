@@ -120,10 +120,11 @@ struct TransactionPin {
             var entry: BlockPrefix.Entry = .init(transaction, original: original)
             let receipt: JSONValue? = receipts.first { $0["transactionHash"]?.word?.hash == original }
             (entry.succeeded, entry.isDeposit) = (receipt?["status"]?.word.map { !$0.isZero }, isDeposit)
+            entry.gasUsed = receipt?["gasUsed"]?.word?.asUInt64
             prefix.entries.append(entry)
         }
         prefix.changes += headerChanges(for: manifest, replaying: prefix.transactions, isKaia: origin.isKaia)
-        prefix.gasUsed = receipts[0]["gasUsed"]?.word?.asUInt64 ?? 0
+        prefix.allowsGasDifference = manifest.fork?.allowsGasDifference == true
         return (prefix, warnings)
     }
 
@@ -181,7 +182,10 @@ extension OriginClient {
             guard !receipt.isNull else {
                 throw OriginUnavailable("the origin \(address) has no receipt of transaction \(hash)")
             }
-            receipts.append(["transactionHash": .string(hash.hex), "status": receipt["status"] ?? .null])
+            receipts.append([
+                "transactionHash": .string(hash.hex), "status": receipt["status"] ?? .null,
+                "gasUsed": receipt["gasUsed"] ?? .null,
+            ])
         }
         return receipts
     }

@@ -23,6 +23,10 @@ package struct ForkOptions: ParsableArguments {
         help: ArgumentHelp("Fork after this transaction, by executing its block again up to it.", valueName: "hash"),
         transform: { try Hash32(hex: $0) })
     var transactionHash: Hash32?
+    @Flag(
+        name: .customLong("fork-allow-gas-difference"),
+        help: "Start although a replayed transaction uses another amount of gas, so balances differ from the origin's.")
+    var allowsGasDifference: Bool = false
     @Option(
         name: .customLong("fork-header"),
         help: ArgumentHelp("A header for the origin, such as 'Authorization: Bearer TOKEN'.", valueName: "header"))
@@ -93,6 +97,9 @@ package struct ForkOptions: ParsableArguments {
         guard transactionHash == nil || settings(over: nil)?.blockNumber == nil else {
             throw ValidationError("--fork-transaction-hash conflicts with a fork's block number")
         }
+        guard !allowsGasDifference || transactionHash != nil else {
+            throw ValidationError("--fork-allow-gas-difference requires --fork-transaction-hash")
+        }
         guard !cachesLocally || cacheFile == nil else {
             throw ValidationError("--no-storage-caching conflicts with --fork-cache")
         }
@@ -109,6 +116,7 @@ package struct ForkOptions: ParsableArguments {
         let flags: [(String, Bool)] = [
             ("offline", isOffline), ("no-storage-caching", cachesLocally), ("fork-state-by-number", readsByNumber),
             ("no-fork-node-info", skipsNodeInfo && !origins.isEmpty), ("fork-as-ethereum", readsAsEthereum),
+            ("fork-allow-gas-difference", allowsGasDifference),
         ]
         return values.compactMap { name, value in value.map { "--\(name)=\($0)" } }
             + flags.filter(\.1).map { "--\($0.0)" }
@@ -124,6 +132,7 @@ package struct ForkOptions: ParsableArguments {
         }
         settings.blockNumber = blockNumber ?? origins.compactMap(\.blockNumber).first ?? settings.blockNumber
         if let transactionHash { (settings.transactionHash, settings.blockNumber) = (transactionHash, nil) }
+        settings.allowsGasDifference = allowsGasDifference
         settings.headers += headers
         (settings.cacheFile, settings.retries) = (cacheFile ?? settings.cacheFile, retries ?? settings.retries)
         settings.retryBackoff = retryBackoff.map { .milliseconds($0) } ?? settings.retryBackoff

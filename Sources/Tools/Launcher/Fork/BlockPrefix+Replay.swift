@@ -11,21 +11,32 @@ extension BlockPrefix {
     /// A full block of mainnet reads thousands of values, one after the other.
     private static let fetchTimeout: Duration = .seconds(600)
 
-    /// Mines it as the first block of a new fork. It fails if a transaction has another status than on the origin, and
-    /// warns if the last one uses another amount of gas.
+    /// Mines it as the first block of a new fork. It fails if a transaction has another status than on the origin, or
+    /// uses another amount of gas.
     package func replay(on network: LocalNetwork, warn: (String) -> Void) async throws(TestnetError) {
         guard let last = entries.last?.original else { return }
         do {
             try await mine(on: network)
             let chain: ChainClient = network.chainClient()
-            var used: Gas = 0
             for entry in entries {
-                used = try await entry.checkedReceipt(on: chain).gasUsed
-                if entry.isDeposit { try await entry.reclaimUnusedGas(used: used, on: chain) }
+                let used: Gas = try await entry.checkedReceipt(on: chain).gasUsed
+                // The gas of a deposit is free, and before Regolith its receipt shows the limit.
+                if entry.isDeposit {
+                    try await entry.reclaimUnusedGas(used: used, on: chain)
+                } else if let original = entry.gasUsed, original != used {
+                    let difference: String =
+                        "transaction \(entry.original) has used \(used.grouped) gas on the fork, but \(original.grouped) on the origin"
+                    guard allowsGasDifference else {
+                        throw TestnetError.operation(
+                            difference,
+                            reason:
+                                "the state differs from the origin's. Choose the origin's --hardfork, or accept that with --fork-allow-gas-difference"
+                        )
+                    }
+                    warn(difference)
+                }
             }
             if entries.contains(where: \.isDeposit) { try await network.barrier() }
-            guard used != gasUsed else { return }
-            warn("transaction \(last) has used \(used.grouped) gas on the fork, but \(gasUsed.grouped) on the origin")
         } catch {
             throw TestnetError.operation(
                 "failed to replay fork transaction prefix up to \(last)", reason: error.readableDescription)
