@@ -16,6 +16,8 @@ package struct ProviderError: Error, Sendable, CustomStringConvertible {
 
     /// Where Hardhat, Ganache and some providers put a contract's output within `data`.
     private static let outputFields: [String] = ["data", "result", "txHash", "originalError"]
+    /// For a call, these are usually its own failure, such as a lack of gas or funds.
+    private static let callFailureCodes: Set<Int64?> = [-32000, -32602]
 
     package init(_ cause: ProviderTrouble, _ description: String, retryAfter: Duration? = nil) {
         (self.cause, self.description, self.retryAfter) = (cause, description, retryAfter)
@@ -27,13 +29,9 @@ package struct ProviderError: Error, Sendable, CustomStringConvertible {
             code: json["code"]?.int64 ?? 0, message: json["message"]?.string ?? json.string ?? "no message",
             data: json["data"]?.string)
         self.init(
-            ProviderTrouble(code: refusal.code, message: refusal.message, hasOutput: Self.isOutput(json["data"])),
+            ProviderTrouble(code: refusal.code, status: status, hasOutput: Self.isOutput(json["data"])),
             refusal.description, retryAfter: retryAfter)
         (self.refusal, self.json, self.status) = (refusal, json, (200..<300).contains(status) ? nil : status)
-        // Servers also send 400, 403 and 500 with ordinary errors, so only these statuses say more than the text.
-        if [401, 413, 429, 502, 503, 504].contains(status), cause != .execution, !isLimit {
-            cause = ProviderTrouble(status: status)
-        }
     }
 
     package init(_ refusal: RPCRefusal) {
@@ -50,30 +48,25 @@ package struct ProviderError: Error, Sendable, CustomStringConvertible {
         case .httpStatus(_, let code):
             self.init(ProviderTrouble(status: code), error.description)
             status = code
-        case .answerTooLarge: self.init(.sizeLimit, error.description)
+        case .answerTooLarge: self.init(.tooLarge, error.description)
         case .unreachable, .timedOut, .closed, .malformed: self.init(.temporary, error.description)
         }
     }
 
     /// Whether a smaller request may succeed.
-    package var isLimit: Bool { [.batchLimit, .rangeLimit, .sizeLimit].contains(cause) }
+    var mayBeLimit: Bool { cause == .tooLarge || cause == .unknown }
 
-    /// Whether it is the node's own answer to this call, which a client should see as it is.
-    package var isAnswer: Bool {
-        refusal != nil && [.execution, .other, .unsupported, .rangeLimit, .sizeLimit].contains(cause)
-    }
+    /// Whether the node has answered this call with an error, which a client should see as it is once retries have ended.
+    package var isAnswer: Bool { refusal != nil && [.execution, .unknown, .unsupported, .tooLarge].contains(cause) }
 
-    /// Whether the provider says that a limit is exceeded, and not which one.
-    package var isUnnamedLimit: Bool {
-        guard let refusal, refusal.code == ProviderTrouble.limitCode, cause == .throttled, status != 429 else {
-            return false
-        }
-        return ProviderTrouble(code: 0, message: refusal.message, hasOutput: false) == .other
+    /// Whether it counts as the result of such a request, which is therefore not retried.
+    package func isResult(of kind: RequestKind) -> Bool {
+        guard cause == .unknown else { return isAnswer && cause != .tooLarge }
+        return kind == .change || (kind == .execution && Self.callFailureCodes.contains(refusal?.code))
     }
 
     private static func isOutput(_ data: JSONValue?) -> Bool {
         guard let data else { return false }
-        guard let text = data.string else { return outputFields.contains { isOutput(data[$0]) } }
-        return text.hasPrefix("0x") || text.prefix("revert".count).lowercased() == "revert"
+        return data.string?.hasPrefix("0x") ?? outputFields.contains { isOutput(data[$0]) }
     }
 }

@@ -40,7 +40,7 @@ package struct RemoteNode: Sendable {
     func retrying(within timeout: Duration) -> RemoteNode {
         var node: RemoteNode = self
         node.retries = RetryPolicy(within: timeout, backoff: Self.backoff)
-        node.retries.causes = [.throttled, .temporary, .malformed]
+        node.retries.causes = [.throttled, .temporary]
         return node
     }
 
@@ -48,7 +48,7 @@ package struct RemoteNode: Sendable {
 
     /// The answers to several calls, in their order.
     func ask(_ calls: [RemoteCall]) async -> [Result<JSONValue, RemoteFailure>] {
-        await client.ask(calls, retrying: retries).map { $0.mapError(RemoteFailure.init) }
+        await client.askUnlessRefused(calls, retrying: retries).map { $0.mapError(RemoteFailure.init) }
     }
 
     /// The results before the first error or null. Only the first call throws its error, or returns its null.
@@ -125,18 +125,16 @@ public struct RemoteFailure: Error, Hashable, Sendable, CustomStringConvertible 
 typealias RemoteCall = RawRequest
 
 extension RemoteFailure {
-    private static let invalidRequestCodes: Set<Int64> = [-32600, -32602]
     /// geth's code for a response that is too large.
     private static let oversizeCode: Int64 = -32003
 
     fileprivate init(_ error: ProviderError) {
         let kind: Kind =
             switch (error.cause, error.refusal?.code) {
-            // A gateway's message says nothing about a block.
-            case (.malformed, _): .silent
-            case (.unsupported, let code?) where !Self.invalidRequestCodes.contains(code): .unknownMethod
-            case (_, nil), (_, Self.oversizeCode), (.throttled, _), (.temporary, _), (.unauthorized, _): .silent
-            default: error.isLimit || error.status ?? 0 >= 500 ? .silent : .absent
+            case (.unsupported, _?): .unknownMethod
+            case (_, nil), (_, Self.oversizeCode): .silent
+            case (.unknown, _), (.execution, _): error.status ?? 0 >= 500 ? .silent : .absent
+            default: .silent
             }
         self.init(kind, error.description, pause: error.retryAfter)
     }

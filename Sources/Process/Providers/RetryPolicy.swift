@@ -1,6 +1,6 @@
 /// Decides whether failed calls are repeated, and after how long. Each request uses up a copy.
 package struct RetryPolicy: Sendable {
-    package var causes: Set<ProviderTrouble> = [.throttled, .temporary, .lagging, .malformed]
+    package var causes: Set<ProviderTrouble> = [.throttled, .temporary, .lagging, .unknown]
     private var budget: Int
     private var delay: Duration
     private let delayMax: Duration
@@ -20,6 +20,12 @@ package struct RetryPolicy: Sendable {
     package init(within timeout: Duration, backoff: Duration) {
         self.init(retries: .max / Self.throttledFactor, backoff: backoff)
         self.timeout = timeout
+    }
+
+    package func except(_ excluded: ProviderTrouble...) -> RetryPolicy {
+        var policy: RetryPolicy = self
+        policy.causes.subtract(excluded)
+        return policy
     }
 
     /// The time to wait before the next attempt, or nil to give up.

@@ -17,6 +17,7 @@ import unittest
 from unittest import mock
 
 import requests
+from websockets.sync.client import connect
 
 from support.anvil import ONE_NODE, start_anvil
 from support.bytecode import STORE, slot_of, store
@@ -145,6 +146,87 @@ class Providers(unittest.TestCase):
             self.expect_logs(rpc)
             found = {one["id"]: int(one["result"], 16) for one in requests.post(rpc.url, json=calls, timeout=DEADLINE).json()}
             self.assertEqual(found, {f"n{slot}": slot + 10 for slot in range(1, 6)})
+
+    def test_limits_and_throttling_are_outlasted_whatever_their_code_and_text(self):
+        for code in (-32000, -32008, -32012, -32603):
+            def limited(call, code=code):
+                query = call["params"][0] if call["method"] == "eth_getLogs" else {}
+                return refusal(call, code, "execution reverted") if query.get("fromBlock") != query.get("toBlock") else None
+
+            provider = self.provider(on_call=limited)
+            rpc = self.fork(provider.url)
+            for client in (rpc, self.gateway(provider.url)):
+                self.expect_logs(client)
+            turns = itertools.count()
+            provider.on_call = lambda call, code=code, turns=turns: refusal(call, code, "purple zebra") if next(turns) < 4 else None
+            self.assertEqual(slot_of(rpc, 2, "0x3"), 12)
+            provider.on_call = lambda call, code=code: refusal(call, code, "purple zebra")
+            for call in (("eth_getStorageAt", CONTRACT, "0x1", "latest"), ("eth_getLogs", ALL_LOGS | {"fromBlock": "0x1"})):
+                self.assertIn("purple zebra", rpc.answer(*call)["error"]["message"])
+
+    def test_the_gateway_leaves_an_upstream_only_for_a_read_that_another_serves(self):
+        refused = {"eth_getCode", "eth_sendRawTransaction"}
+        first = self.provider(on_call=lambda call: refusal(call, -32005, "no") if call["method"] in refused else None)
+        front = self.gateway(first.url, self.origin.url)
+        for call, code, is_left in [(("eth_sendRawTransaction", "0x00"), -32005, False), (("eth_getBalance", "nobody"), -32602, False),
+                                    (("eth_getCode", CONTRACT, "latest"), None, True)]:
+            self.assertEqual((front.error_code(*call), front("gateway_status")["upstreams"][1]["isServing"]), (code, is_left), call)
+
+    def test_a_websocket_call_gets_an_error_with_its_id_whatever_the_upstream_returns(self):
+        provider = self.provider()
+        calls = [{"jsonrpc": "2.0", "id": number, "method": "eth_getBalance", "params": [DEV0, "latest"]} for number in (7, 8)]
+        with connect(self.gateway(provider.url).url.replace("http", "ws")) as client:
+            for status, body in (504, "<html>"), (503, None), (200, "<html>"), (429, refusal({}, -32005, "slow down")):
+                provider.on_request = lambda _, request, answer=(status, {}, body): answer if "getBalance" in str(request) else None
+                for message in (calls[0], calls):
+                    client.send(json.dumps(message))
+                    found = json.loads(client.recv(DEADLINE))
+                    errors = [one["id"] for one in (found if message is calls else [found]) if "error" in one]
+                    self.assertEqual(errors, [7, 8] if message is calls else [7], status)
+
+    def test_the_nonce_of_a_pruned_node_is_neither_returned_nor_cached(self):
+        provider, calls = self.provider(), [("eth_getTransactionCount", DEV0, tag) for tag in ("latest", "0x2")]
+        # With other development accounts, the sender is not read at the start.
+        alone, paired = (self.fork(*urls, options=["--mnemonic-random", "12"]) for urls in ([provider.url], [provider.url, self.origin.url]))
+        besu = {"eth_getBalance": None, "eth_getCode": None, "eth_getTransactionCount": "0x0"}
+        provider.on_call = lambda call: {"result": besu[call["method"]]} if call["method"] in besu else None
+        self.assertEqual([alone.error_code(*call) for call in calls], [-32000] * 2)
+        self.assertEqual([paired(*call) for call in calls], ["0x5", "0x2"])
+        provider.on_call = lambda _: None
+        self.assertEqual([alone(*call) for call in calls], ["0x5", "0x2"])
+
+    def test_the_lone_nonces_in_an_older_cache_are_replaced(self):
+        cache, calls = temporary_folder(self.addCleanup) / "cache.sqlite", [("eth_getTransactionCount", DEV0, tag) for tag in ("latest", "0x2")]
+        for options in (["-f", self.origin.url], ["-f", self.origin.url], ["--offline"]):
+            is_new = not cache.exists()
+            rpc = self.cached_fork(cache, *options)
+            self.assertEqual([rpc(*call) for call in calls], ["0x5", "0x2"])
+            if is_new:
+                with contextlib.closing(sqlite3.connect(cache)) as database, database:
+                    self.assertEqual(database.execute("DELETE FROM records WHERE key = ?", (f"balance {DEV0.lower()}",)).rowcount, 1)
+                    for pattern, value in ((f"nonce {DEV0}", bytes(32)), ("eth_getTransactionCount %", b'"0x0"')):
+                        self.assertEqual(database.execute("UPDATE records SET value = ? WHERE key LIKE ?", (value, pattern)).rowcount, 1)
+
+    def test_a_wrong_bloom_neither_hides_logs_nor_stops_them(self):
+        node = start_anvil(self.addCleanup, *ONE_NODE)[1]
+        node("anvil_setCode", CONTRACT, STORE)
+        for bloom in ("00", "11"):
+            def changed(call, bloom=bloom, lags=True):
+                if call["method"] == "eth_getLogs" and lags:
+                    return {"result": []}
+                found = node.answer(call["method"], *call["params"])
+                return {"result": found["result"] | {"logsBloom": "0x" + bloom * 256}} if "getBlockBy" in call["method"] else found
+
+            provider, logs = self.provider(node, on_call=changed), []
+            front = self.gateway(provider.url)
+            wanted, query = front("eth_newFilter", {}), {"fromBlock": hex(node.head("number") + 1)}
+            node.pay()
+            expected = store(node, 1, 1)["logs"]
+            wait_until("the log", lambda logs=logs, front=front, wanted=wanted: logs.extend(front("eth_getFilterChanges", wanted)) or logs)
+            rpc = self.fork(provider.url)
+            self.assertEqual((logs, rpc.error_code("eth_getLogs", query)), (expected, -32000))
+            provider.on_call = lambda call, changed=changed: changed(call, lags=False)
+            self.assertEqual(rpc("eth_getLogs", query), expected)
 
     def test_a_lagging_server_is_asked_again_also_for_its_logs(self):
         turns = itertools.cycle([True, False])

@@ -5,6 +5,7 @@ import contextlib
 import http.client
 import json
 import os
+import random
 import shutil
 import signal
 import sqlite3
@@ -17,14 +18,13 @@ from support.anvil import ONE_NODE, expect_no_remains, start_anvil
 from support.bytecode import slot_of, store
 from support.client import DEADLINE, Client, wait_until, word
 from support.constants import CONTRACT, DEV0, DEV1, STRANGER
-from support.origins import SECRET, Proxy, WithCache, WithOrigin
+from support.gateways import gateway
+from support.origins import GETH, SECRET, Proxy, WithCache, WithOrigin
 from support.paths import STORES
 from support.ports import free_port
 from support.program import program_path, run
 
 CASES = fixtures.CASES / "fork"
-# Only the values of an origin that is no development node go to the shared cache.
-GETH = "Geth/v1.16.0"
 
 
 class History(WithOrigin):
@@ -153,7 +153,7 @@ class DevelopmentOrigin(WithCache):
 
     def test_a_new_fork_and_a_reset_have_the_present_state(self):
         pinned = self.proxy.origin("eth_getBlockByNumber", "0x0", False)["hash"]
-        for client in (None, "HardhatNetwork/2.22.0", "Firetower/1.0.0"):
+        for client in (None, "HardhatNetwork/2.22.0", "Firetower/1.0.0", "Unknown/1.0"):
             self.proxy.client_version = client
             self.restart(1)
             first = self.fork("--fork-chain-id", "31337")
@@ -163,6 +163,14 @@ class DevelopmentOrigin(WithCache):
             found = [(rpc("eth_getBalance", STRANGER), rpc("fork_status")["hash"]) for rpc in (first, self.fork("--fork-chain-id", "31337"))]
             self.assertEqual(found, [("0x2", pinned)] * 2, client)
         self.assertEqual(list((self.folder / "cache").glob("31337-*")), [])
+
+    def test_a_reset_shows_what_a_cheat_code_has_changed_and_leaves_two_caches(self):
+        _, rpc, temporary = start_anvil(self.addCleanup, *ONE_NODE, "--fork-url", f"{self.proxy.url}@0")
+        for balance in ("0x2", "0x3", "0x4"):
+            self.proxy.origin("anvil_setBalance", STRANGER, balance)
+            rpc("anvil_reset", {"forking": {"blockNumber": 0}})
+            self.assertEqual(rpc("eth_getBalance", STRANGER), balance)
+        self.assertEqual(len(list(temporary.glob("**/origin-caches/*"))), 2)
 
     def test_its_entries_in_the_shared_cache_are_ignored(self):
         self.proxy.client_version = GETH
@@ -243,7 +251,7 @@ class BadOrigin(WithOrigin):
         for options in [["--profile", name] for name in ("flaky", "rate-limited", "lagging", "reorgs")] + [faults]:
             port = free_port()
             command = [program_path(), "gateway", "--upstream", self.origin.url, "--port", str(port), "--seed", "1", *options]
-            with self.subTest(options), subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as gateway:
+            with self.subTest(options), subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
                 try:
                     _, rpc, _ = start_anvil(
                         self.addCleanup, *ONE_NODE, "--fork-url", f"http://127.0.0.1:{port}@4", "--no-storage-caching",
@@ -251,7 +259,31 @@ class BadOrigin(WithOrigin):
                     self.assertEqual([slot_of(rpc, slot) for slot in range(6)], [0, 11, 12, 13, 14, 0])
                     self.assertEqual(store(rpc, 7, 1)["status"], "0x1")
                 finally:
-                    gateway.terminate()
+                    process.terminate()
+
+    def test_every_value_is_the_origins_under_each_fault_of_a_provider(self):
+        """The first URL has the faults, and the second is honest. The offline run shows what was cached."""
+        faults = ["lag blocks=2", "null-receipt", "missing-logs", "latency delay=5ms", "rate-limit delay=0", "bad-gateway",
+                  "timeout delay=10ms", "truncate", "log-range limit=2", "log-range limit=1 like=quicknode", "log-count limit=1",
+                  "batch-limit limit=2", "reorder-batch", "finality-lag"]
+        calls = [("eth_getLogs", {"fromBlock": hex(first), "toBlock": "0x5"}) for first in (0, 3, 5)]
+        for number, receipt in enumerate(self.receipts, start=1):
+            calls += [("eth_getStorageAt", CONTRACT, hex(number), "0x5"), ("eth_getStorageAt", CONTRACT, "0x3", hex(number)),
+                      ("eth_getBlockReceipts", hex(number)), ("eth_getLogs", {"blockHash": receipt["blockHash"]}),
+                      ("eth_getBlockByNumber", hex(number), True), ("eth_getTransactionReceipt", receipt["transactionHash"]),
+                      ("eth_getTransactionByHash", receipt["transactionHash"]), ("eth_getTransactionCount", DEV0, hex(number)),
+                      ("eth_call", {"to": STRANGER}, hex(number)), ("eth_getCode", CONTRACT, hex(number))]
+        expected = [self.origin(*call) for call in calls]
+        mixed = [fault if fault == "finality-lag" else f"{fault} rate=20%" for fault in faults]
+        for seed, rules in enumerate([[fault] for fault in faults] + [mixed] * 4):
+            with self.subTest(seed=seed, rules=rules), contextlib.ExitStack() as stack:
+                options = [f"--fault={rule}" for rule in rules]
+                front = stack.enter_context(gateway(program_path(), "--upstream", self.origin.url, "--seed", str(seed), *options))
+                online = ["-f", front.url, "-f", self.origin.url, "--fork-block-number", "5", "--fork-retry-backoff", "1"]
+                for mode in (online, ["--offline"]):
+                    rpc = start_anvil(stack.callback, *ONE_NODE, "--fork-cache", self.folder / f"{seed}.sqlite", *mode)[1]
+                    for index in random.Random(seed).sample(range(len(calls)), len(calls)):
+                        self.assertEqual(rpc(*calls[index]), expected[index], calls[index])
 
     def test_https_needs_a_trusted_certificate(self):
         file = self.folder / "origin.pem"

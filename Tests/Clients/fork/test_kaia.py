@@ -53,7 +53,7 @@ class Kaia:
 
     def answer(self, method, *parameters):
         namespace, name = method.split("_", 1)
-        answer = MISSING if namespace == self.hidden else self.replaced.get(name) or self.node.answer(method, *parameters)
+        answer = MISSING if namespace == self.hidden or name == "metadata" else self.replaced.get(name) or self.node.answer(method, *parameters)
         if method.startswith("eth_getBlockBy") and answer.get("result"):
             answer["result"] |= {"difficulty": "0x1", "extraData": "0x", "mixHash": word(7)}
         return answer

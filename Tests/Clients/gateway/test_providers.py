@@ -2,6 +2,7 @@
 
 import http.server
 import json
+import re
 import subprocess
 import threading
 import unittest
@@ -123,7 +124,7 @@ class Providers(unittest.TestCase):
     def test_an_internal_error_causes_a_failover_or_ends_readiness(self):
         def failing(_, request, response):
             error = {"code": -32603, "message": "internal error"}
-            return {"jsonrpc": "2.0", "id": response["id"], "error": error} if "eth_getLogs" in str(request) else response
+            return {"jsonrpc": "2.0", "id": response["id"], "error": error} if re.search("getLogs|Receipt", str(request)) else response
 
         broken = self.proxy(failing)
         self.assertEqual(self.gateway(broken, self.node)("eth_getLogs", {}), self.node("eth_getLogs", {}))

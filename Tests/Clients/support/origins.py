@@ -17,10 +17,12 @@ from support.paths import temporary_folder
 from support.program import run
 
 SECRET = "k3y0fthe0r1g1n"
+# Only the values of an origin that is no development node go to the shared cache.
+GETH = "Geth/v1.16.0"
 
 
 class Proxy(http.server.ThreadingHTTPServer):
-    """Counts the calls to an origin. It can be switched off, serve HTTPS, refuse blocks by hash, and name another client."""
+    """Counts the calls to an origin. It can be switched off, serve HTTPS, refuse blocks by hash, and pass for another client."""
 
     def __init__(self, origin, certificate=None):
         super().__init__(("127.0.0.1", 0), ProxyHandler)
@@ -57,6 +59,8 @@ class ProxyHandler(http.server.BaseHTTPRequestHandler):
         self.server.calls.append(json.dumps([call["method"], call["params"]]))
         if call["method"] == "web3_clientVersion" and self.server.client_version:
             return {"id": call["id"], "result": self.server.client_version}
+        if call["method"].endswith("_metadata") and self.server.client_version == GETH:
+            return {"id": call["id"], "error": {"code": -32601, "message": "method not found"}}
         return self.server.origin.answer(call["method"], *call["params"]) | {"id": call["id"]}
 
     def do_POST(self):

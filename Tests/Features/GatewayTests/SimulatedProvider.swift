@@ -21,15 +21,22 @@ struct ProvidedBlock: Sendable {
     let header: JSONValue
     let logs: [JSONValue]
 
-    /// - Parameter serial: Different for each block of a test.
-    init(after chain: [ProvidedBlock], serial: UInt64, logCount: UInt64) {
+    /// That of its only transaction, which has the block's hash.
+    var receipt: JSONValue {
+        ["transactionHash": .string(hash.hex), "blockHash": .string(hash.hex), "logs": .array(logs)]
+    }
+
+    /// - Parameters:
+    ///   - serial: Different for each block of a test.
+    ///   - bloom: Nil for the right one.
+    init(after chain: [ProvidedBlock], serial: UInt64, logCount: UInt64, bloom: LogsBloom? = nil) {
         let (hash, number) = (Hash32(1, 0, 0, serial), JSONValue.quantity(UInt64(chain.count)))
         let topics = (0..<logCount).map { Hash32(0, 0, serial, $0) }
-        let bloom = LogsBloom(topics.map { Log(address: .zero, topics: [$0], data: []) })
+        let bloom = bloom ?? LogsBloom(topics.map { Log(address: .zero, topics: [$0], data: []) })
         self.hash = hash
         header = [
             "number": number, "hash": .string(hash.hex), "parentHash": .string((chain.last?.hash ?? .zero).hex),
-            "logsBloom": .string(bloom.bytes.hex),
+            "logsBloom": .string(bloom.bytes.hex), "transactions": [.string(hash.hex)],
         ]
         logs = topics.enumerated().map { index, topic in
             [
@@ -62,6 +69,10 @@ final class SimulatedProvider: UpstreamTransport {
         /// It serves one request in each interval.
         var pace: (clock: ProviderClock, interval: Duration, next: Duration)?
         var omitsLogs = false
+        /// The code with which it refuses these methods.
+        var refusals: [String: Int] = [:]
+        /// Like Besu, it then returns no balance or code, but the nonce 0.
+        var isPruned = false
         var batchMax: Int = .max
         var batchRefusal: BatchRefusal = .oneError
         var rangeMax: Int = .max
@@ -102,8 +113,13 @@ extension SimulatedProvider.Behavior {
         return condition
     }
 
-    private static func error(_ code: Int, _ message: String, for call: JSONValue = .null) -> JSONValue {
-        ["id": call["id"] ?? .null, "error": ["code": .integer(code), "message": .string(message)]]
+    /// Its text says nothing true, and differs each time.
+    private mutating func error(_ code: Int, for call: JSONValue = .null) -> JSONValue {
+        let words = [
+            "rate limit", "batch", "reverted", "block range", "pruned", "header not found", "api key", "zebra",
+        ]
+        let message = "\(random.oneOf(words)) \(random.oneOf(words))"
+        return ["id": call["id"] ?? .null, "error": ["code": .integer(code), "message": .string(message)]]
     }
 
     fileprivate mutating func respond(to request: JSONValue) -> (Int, JSONValue)? {
@@ -120,14 +136,14 @@ extension SimulatedProvider.Behavior {
         }
         let isRefused = happens("batches", if: calls.count > batchMax)
         return switch isRefused ? batchRefusal : .truncation {
-        case .errorForEachCall: (500, .array(calls.map { Self.error(31, "This plan has smaller batches", for: $0) }))
-        case .oneError: (400, Self.error(-32600, "invalid request"))
-        case .unnamedLimit: (200, Self.error(-32005, "limit exceeded"))
-        case .errorForFirstCall: (200, [Self.error(-32600, "batch too large", for: calls[0])])
+        case .errorForEachCall: (500, .array(calls.map { error(31, for: $0) }))
+        case .oneError: (400, error(-32600))
+        case .unnamedLimit: (200, error(-32005))
+        case .errorForFirstCall: (200, [error(-32600, for: calls[0])])
         case .truncation: (200, .array(calls.prefix(batchMax).map { answer($0, from: blocks) }.reversed()))
         case .status413: (413, .null)
         case .bareStatus500: (500, .null)
-        case .rate: (429, Self.error(-32005, "rate limit exceeded"))
+        case .rate: (429, error(-32005))
         }
     }
 
@@ -136,7 +152,12 @@ extension SimulatedProvider.Behavior {
         func result(_ value: JSONValue?) -> JSONValue { ["id": call["id"] ?? .null, "result": value ?? .null] }
         func block(_ field: String, _ value: JSONValue) -> ProvidedBlock? { blocks.last { $0.header[field] == value } }
         counts[method, default: 0] += 1
+        if let code = refusals[method] { return error(code, for: call) }
         switch method {
+        case "eth_getBalance", "eth_getCode": return result(isPruned ? nil : "0x07")
+        case "eth_getTransactionCount": return result(isPruned ? "0x0" : "0x07")
+        case "eth_getBlockReceipts": return result(block("hash", first).map { [$0.receipt] })
+        case "eth_getTransactionReceipt": return result(block("hash", first)?.receipt)
         case "eth_chainId": return result("0x1")
         case "eth_blockNumber": return result(blocks.last?.header["number"])
         case "eth_getBlockByNumber": return result((first == "latest" ? blocks.last : block("number", first))?.header)
@@ -146,21 +167,21 @@ extension SimulatedProvider.Behavior {
         case "eth_getLogs":
             if let hash = first["blockHash"] {
                 guard let logs = block("hash", hash)?.logs else {
-                    return Self.error(-32000, "unknown block", for: call)
+                    return error(-32000, for: call)
                 }
                 return result(
                     .array(logs.filter { _ in !happens("omissions", if: omitsLogs && random.pick(0...1) == 0) }))
             }
             guard let from = first["fromBlock"]?.unsigned.map(Int.init),
                 let last = first["toBlock"]?.unsigned.map(Int.init)
-            else { return Self.error(-32602, "invalid argument", for: call) }
+            else { return error(-32602, for: call) }
             let logs = blocks.prefix(last + 1).dropFirst(from).flatMap(\.logs)
             if happens("ranges", if: last - from >= rangeMax) {
-                return Self.error(-32600, "block range too wide", for: call)
+                return error(-32600, for: call)
             }
-            if happens("results", if: logs.count > logsMax) { return Self.error(-32005, "limit exceeded", for: call) }
+            if happens("results", if: logs.count > logsMax) { return error(-32005, for: call) }
             return result(.array(logs))
-        default: return Self.error(-32601, "method not found", for: call)
+        default: return error(-32601, for: call)
         }
     }
 }

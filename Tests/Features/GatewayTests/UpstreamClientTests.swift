@@ -1,3 +1,4 @@
+import Chain
 import ChainClient
 import Fixtures
 import JSON
@@ -83,8 +84,91 @@ import Testing
         provider.change { $0.rangeMax = 10 }
         let client = try client([provider])
         let wide = RawRequest("eth_getLogs", ["fromBlock": "0x0", "toBlock": .quantity(20_000_000)])
-        for _ in 0..<2 { #expect(await client.ask([wide], retrying: Self.retries)[0].failure?.cause == .rangeLimit) }
-        #expect(provider.counts["eth_getLogs", default: 0] < 20)
+        #expect(await client.ask([wide], retrying: Self.retries)[0].failure?.refusal?.code == -32600)
+        #expect(provider.counts["eth_getLogs"] == 100)
+    }
+
+    @Test(arguments: [-32000, -32005, -32012, -32602, -32603, 7])
+    func `a read with an unknown error fails over, and ends with that error after its retries`(code: Int) async throws {
+        for call in [Self.blocks[3], Self.logs] {
+            let (failing, start) = (SimulatedProvider(Self.chain), clock.elapsed)
+            failing.change { $0.refusals = ["eth_getLogs": code] }
+            let clients = [try client([failing, SimulatedProvider(Self.chain)]), try client([failing])]
+            // Each URL is admitted by its pinned block first.
+            _ = await clients[0].ask([Self.blocks[0]], retrying: Self.retries)
+            if call != Self.logs { failing.change { $0.refusals = [call.method: code] } }
+            #expect(await clients[0].ask([call], retrying: Self.retries)[0].failure == nil && clock.elapsed == start)
+            #expect(await clients[1].ask([call], retrying: Self.retries)[0].failure?.refusal?.code == Int64(code))
+            #expect(clock.elapsed - start == .milliseconds(3_100))
+        }
+    }
+
+    @Test(arguments: [(-32000, 1), (-32602, 1), (-32005, 6), (-32603, 6)])
+    func `a call is retried unless its code is that of its own failure`(code: Int, attempts: Int) async throws {
+        let provider = SimulatedProvider(Self.chain)
+        let client = try client([provider])
+        _ = await client.ask([Self.blocks[0]], retrying: Self.retries)
+        provider.change { $0.refusals = ["eth_call": code] }
+        #expect(await client.ask([RawRequest("eth_call")], retrying: Self.retries)[0].failure?.isAnswer == true)
+        #expect(provider.counts["eth_call"] == attempts)
+    }
+
+    @Test(arguments: [-32000, -32005, -32603], [200, 500])
+    func `a refused transaction stays with its upstream`(code: Int, status: Int) async throws {
+        let providers = [SimulatedProvider(Self.chain), SimulatedProvider(Self.chain)]
+        providers[0].change { $0.execution = (status, ["code": .integer(code), "message": "rate limit"]) }
+        let client = try client(providers, followsHead: true)
+        let send: JSONValue = ["id": 1, "method": "eth_sendRawTransaction"]
+        let attempt = try await client.relay(send.json(), isRepeatable: true)
+        #expect(
+            !client.isDoubtful(attempt, RequestKind(of: "eth_sendRawTransaction")) && client.isDoubtful(attempt, .read))
+        #expect(providers.map { $0.counts["eth_sendRawTransaction"] } == [1, nil] && client.current == 0)
+    }
+
+    @Test func `a refusal of an optional method counts only while the server answers other calls`() async throws {
+        let (provider, call) = (SimulatedProvider(Self.chain), RawRequest("web3_clientVersion"))
+        let client = try client([provider])
+        provider.change { $0.refusals = [call.method: -32012] }
+        #expect(await client.askUnlessRefused([call], retrying: Self.retries)[0].failure?.cause == .unknown)
+        #expect(clock.elapsed == .zero)
+        provider.change { $0.refusals["eth_blockNumber"] = -32012 }
+        #expect(await client.askUnlessRefused([call], retrying: Self.retries)[0].failure?.cause == .temporary)
+    }
+
+    @Test(arguments: [1, 4, 100])
+    func `no nonce comes from a server that lacks the balance`(batchMax: Int) async throws {
+        let (pruned, archive) = (SimulatedProvider(Self.chain), SimulatedProvider(Self.chain))
+        pruned.change { ($0.isPruned, $0.batchMax) = (true, batchMax) }
+        let calls = (0..<5).flatMap { account in
+            ["eth_getBalance", "eth_getTransactionCount", "eth_getCode"].map {
+                RawRequest($0, .integer(account), "0x27")
+            }
+        }
+        #expect(try await client([pruned]).ask(calls, retrying: Self.retries).allSatisfy { (try? $0.get()) != "0x0" })
+        #expect(
+            try await client([pruned, archive]).ask(calls, retrying: Self.retries).allSatisfy {
+                (try? $0.get()) == "0x07"
+            })
+    }
+
+    @Test(arguments: [nil, LogsBloom.empty, LogsBloom(Bytes(repeating: 0x11, count: 256))], [0, 1] as [UInt64])
+    func `receipts decide which logs a block has, whatever its bloom`(bloom: LogsBloom?, logCount: UInt64) async throws
+    {
+        let block = ProvidedBlock(after: Self.chain, serial: 99, logCount: logCount, bloom: bloom)
+        func logs(_ provider: SimulatedProvider) async throws -> UpstreamClient.BlockLogs {
+            try await client([provider]).logs(
+                ofBlock: block.hash, transactions: [block.hash], bloom: block.header.bloom, retrying: Self.retries)
+        }
+        for seed in 0..<20 as Range<UInt64> {
+            let provider = SimulatedProvider(Self.chain + [block], seed: seed)
+            provider.change {
+                ($0.omitsLogs, $0.refusals) = (seed > 0, seed % 2 == 0 ? [:] : ["eth_getBlockReceipts": -32600])
+            }
+            #expect(try await logs(provider) == (block.logs, true))
+        }
+        await #expect { _ = try await logs(SimulatedProvider(Self.chain)) } throws: {
+            ($0 as? ProviderError)?.cause == .lagging
+        }
     }
 
     @Test func `logs of a server that never has the pinned block are not returned`() async throws {
@@ -100,8 +184,7 @@ import Testing
     func `an execution error is never repeated, whatever its text`(reason: String, status: Int) async throws {
         let errors: [JSONValue] = [
             ["code": 3, "message": .string(reason)],
-            ["code": -32000, "message": .string("execution reverted: \(reason)")],
-            ["code": -32603, "message": .string("VM Exception while processing transaction: \(reason)")],
+            ["code": -32015, "message": .string(reason)],
             ["code": -32603, "message": .string(reason), "data": ["data": "0x08c379a0"]],
             ["code": -32005, "message": .string(reason), "data": "0x"],
         ]

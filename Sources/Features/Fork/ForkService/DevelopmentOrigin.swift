@@ -4,7 +4,7 @@ import JSON
 import NodeAPI
 import Primitives
 
-/// What an origin that is a development node says about itself. Other origins are not asked.
+/// What an origin that is a development node says about itself.
 struct DevelopmentOrigin: Sendable {
     var hardfork: Hardfork?
     /// The name that the origin reports, if it is not that of a `Hardfork`.
@@ -27,11 +27,11 @@ struct DevelopmentOrigin: Sendable {
     static func ask(_ client: OriginClient, isAnvil: Bool) async -> DevelopmentOrigin {
         guard !client.settings.skipsNodeInfo else { return DevelopmentOrigin() }
         let calls: [RawRequest] =
-            isAnvil ? [metadata().raw, nodeInfo().raw, configuration().raw] : [hardhatMetadata().raw]
+            [metadata().raw] + (isAnvil ? [nodeInfo().raw, configuration().raw] : [hardhatMetadata().raw])
         let answers: [JSONValue] = await client.askBriefly(calls).map {
             if case .success(let value) = $0 { value } else { .null }
         }
-        let instance: Hash32? = answers[0]["instanceId"]?.word?.hash
+        let instance: Hash32? = answers.compactMap { $0["instanceId"]?.word?.hash }.first
         guard isAnvil else { return DevelopmentOrigin(instance: instance) }
         let name: String? = answers[1]["hardFork"]?.string?.lowercased()
         let hardfork: Hardfork? = name.flatMap { $0.hasPrefix("bpo") ? .osaka : Hardfork(anvilName: $0) }

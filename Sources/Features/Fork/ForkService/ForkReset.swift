@@ -65,13 +65,10 @@ private struct ForkReset: ForkResetting {
         }
     }
 
-    /// Whether the origin is a development node that was reset since its values were cached.
-    private func hasOriginRestarted() async throws -> Bool {
-        guard let fetcher = (node.origin as? NodeOrigin)?.fetcher,
-            let block = try PinnedBlock.read(from: fetcher.cache), let known = block.development.instance,
-            let client = try fetcher.client()
-        else { return false }
-        return await DevelopmentOrigin.ask(client, isAnvil: block.isAnvil).instance ?? known != known
+    /// Whether the origin may have another state now under the same block hash.
+    private func hasDevelopmentOrigin() throws -> Bool {
+        guard let fetcher = (node.origin as? NodeOrigin)?.fetcher, try fetcher.client() != nil else { return false }
+        return try PinnedBlock.read(from: fetcher.cache)?.isDevelopmentNode == true
     }
 
     func currentOrigin() throws -> ForkSettings? {
@@ -89,17 +86,16 @@ private struct ForkReset: ForkResetting {
             .run(on: wanted, asksUnknown: wanted.url != current?.url)
         // Test suites reset before each test, and that should not cost a request to a provider.
         if let origin, let current, wanted.url == current.url, wanted.headers == current.headers,
-            wanted.blockNumber == Int64(origin.pin.number), try await !hasOriginRestarted()
+            wanted.blockNumber == Int64(origin.pin.number), try !hasDevelopmentOrigin()
         {
             return nil
         }
         if wanted.url != current?.url { try await OriginClient(wanted)?.requireOtherChain(than: genesis) }
-        // Only the origin can say whether the cache of a development node is still valid.
+        try OriginCache.Place.removeDevelopmentCaches(in: directory, except: current?.developmentCache)
         if !wanted.isOffline { wanted.developmentCache = nil }
         let (block, fetcher, _) = try await PinnedBlock.find(&wanted, network: directory)
         if genesis.origin == nil, block.clientVersion.contains("Firetower"), let client = try fetcher.client(),
-            case .success(let found) = await client.ask(
-                [CouncilAPI.genesis().raw], otherErrorsAreFinal: true, retries: 0)[0],
+            case .success(let found) = await client.ask([CouncilAPI.genesis().raw], retries: 0)[0],
             found.string == genesis.rlp.hex
         {
             throw OriginUnavailable("a fork cannot use its own RPC endpoint as its origin")

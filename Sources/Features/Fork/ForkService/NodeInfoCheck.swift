@@ -49,7 +49,7 @@ struct NodeInfoCheck: Sendable {
     }
 
     private func ask(_ client: OriginClient) async -> OriginClient.Outcome {
-        await client.ask([DevelopmentOrigin.nodeInfo().raw], otherErrorsAreFinal: true, retries: 0)[0]
+        await client.askUnlessRefused(DevelopmentOrigin.nodeInfo().raw, retries: 0)
     }
 
     private func remembered() throws(OriginUnavailable) -> [String] {

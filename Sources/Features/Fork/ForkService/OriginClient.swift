@@ -5,6 +5,7 @@ import JSON
 import NodeAPI
 import Primitives
 import Providers
+import Synchronization
 import Validation
 
 /// The upstream client with a fork's settings, and the wording of its failures.
@@ -13,6 +14,8 @@ final class OriginClient: Sendable {
 
     let settings: ForkSettings
     private let client: UpstreamClient
+    /// Whether the origin has served a `kaia_` method in place of its `klay_` form.
+    private let prefersKaiaNames: Mutex<Bool> = Mutex(false)
 
     private static let connectionsMax: Int = 8
     private static let probeTimeout: Duration = .seconds(2)
@@ -44,23 +47,43 @@ final class OriginClient: Sendable {
         return self
     }
 
+    /// - Parameter retries: Nil for those of the settings.
+    func policy(retries: Int? = nil) -> RetryPolicy {
+        RetryPolicy(retries: retries ?? settings.retries, backoff: settings.retryBackoff)
+    }
+
     /// One outcome for each call.
-    ///
-    /// - Parameter isFinal: Whether an error that says nothing of its cause is the call's result.
-    func ask(_ calls: [RawRequest], otherErrorsAreFinal isFinal: Bool = false, retries: Int? = nil) async -> [Outcome] {
-        var policy: RetryPolicy = .init(retries: retries ?? settings.retries, backoff: settings.retryBackoff)
-        if !isFinal { policy.causes.insert(.other) }
-        var outcomes: [Outcome] = await client.ask(calls, retrying: policy)
-        // Klaytn's nodes and Kaia's both have klay_, but a provider may allow only kaia_.
-        let refused: [Int] = calls.indices.filter { calls[$0].method.hasPrefix("klay_") && outcomes[$0].isUnsupported }
-        guard !refused.isEmpty else { return outcomes }
-        let renamed: [RawRequest] = refused.map {
-            RawRequest(calls[$0].method.replacing("klay_", with: "kaia_"), parameters: calls[$0].parameters)
+    func ask(_ calls: [RawRequest], retries: Int? = nil) async -> [Outcome] {
+        await underEitherName(calls) { await client.ask($0, retrying: policy(retries: retries)) }
+    }
+
+    /// For a method that the origin may lack. An unknown error then means that it does.
+    func askUnlessRefused(_ call: RawRequest, retries: Int? = nil) async -> Outcome {
+        await underEitherName([call]) { await client.askUnlessRefused($0, retrying: policy(retries: retries)) }[0]
+    }
+
+    /// Klaytn's nodes and Kaia's both have `klay_`, but a provider may allow only `kaia_`.
+    private func underEitherName(_ calls: [RawRequest], _ send: ([RawRequest]) async -> [Outcome]) async -> [Outcome] {
+        func renamed(_ call: RawRequest) -> RawRequest {
+            RawRequest(call.method.replacing("klay_", with: "kaia_"), parameters: call.parameters)
         }
-        for (index, outcome) in zip(refused, await client.ask(renamed, retrying: policy)) where !outcome.isUnsupported {
+        let isRenamed: Bool = prefersKaiaNames.withLock { $0 }
+        var outcomes: [Outcome] = await send(isRenamed ? calls.map(renamed) : calls)
+        let refused: [Int] = calls.indices.filter {
+            calls[$0].method.hasPrefix("klay_") && [.unsupported, .unknown].contains(outcomes[$0].failure?.cause)
+        }
+        guard !refused.isEmpty else { return outcomes }
+        for (index, outcome) in zip(refused, await send(refused.map { isRenamed ? calls[$0] : renamed(calls[$0]) }))
+        where outcome.failure?.cause != .unsupported {
             outcomes[index] = outcome
+            if outcome.failure == nil { prefersKaiaNames.withLock { $0 = !isRenamed } }
         }
         return outcomes
+    }
+
+    func logs(ofBlock hash: Hash32, _ json: JSONValue) async throws(ProviderError) -> UpstreamClient.BlockLogs {
+        try await client.logs(
+            ofBlock: hash, transactions: json.transactionHashes, bloom: json.bloom, retrying: policy())
     }
 
     /// Prepares to repeat a call whose answer was out of date, at the next URL. False if the retries are used up.
@@ -84,7 +107,6 @@ final class OriginClient: Sendable {
     func failure(_ subject: String, _ error: ProviderError) -> OriginUnavailable {
         let advice: String =
             switch error.cause {
-            case .pruned: ". The origin has pruned this state: use an archive node, or fork a later block"
             case .unauthorized: ". Check the key in the URL and the headers"
             case .throttled: ". Raise --retries or --fork-retry-backoff"
             default: ""
@@ -92,11 +114,5 @@ final class OriginClient: Sendable {
         // With several URLs, the error names each.
         let origin: String = client.hasSeveral ? "the origin" : "the origin \(address)"
         return OriginUnavailable("cannot fetch \(subject) from \(origin): \(error)\(advice)")
-    }
-}
-
-extension OriginClient.Outcome {
-    fileprivate var isUnsupported: Bool {
-        if case .failure(let error) = self { error.cause == .unsupported } else { false }
     }
 }

@@ -14,6 +14,8 @@ import Waiting
 
 /// Fills the cache of one pinned block. Of all processes that need a value, one fetches it and the others wait.
 final class OriginFetcher: Sendable {
+    private typealias Failure = (unit: [OriginField], error: ProviderError)
+
     let pin: Origin.Pin
     let cache: OriginCache
     /// Nil while the fork is offline.
@@ -46,7 +48,7 @@ final class OriginFetcher: Sendable {
             return OriginValue(word: StoredKey(found)[Int(index)])
         }
         var words: [UInt256] = []
-        for field in Self.fields(of: key) {
+        for field in Self.units(of: key)[0] {
             guard let bytes = try cache.value(field.name) else { return nil }
             guard bytes.count == 32 else { throw damage }
             words.append(UInt256(bigEndian: bytes))
@@ -65,14 +67,19 @@ final class OriginFetcher: Sendable {
 
     private static func name(ofCode hash: Hash32) -> String { "bytecode \(hash.hex)" }
 
-    private static func fields(of key: OriginKey) -> [OriginField] {
+    /// The fields of a unit are fetched together, and cached all or not at all.
+    private static func units(of key: OriginKey) -> [[OriginField]] {
         switch key {
-        case .account(let address): [.balance(address), .nonce(address), .code(address)]
-        case .slot(let address, let slot): [.slot(address, slot)]
-        case .blockHash(let number): [.blockHash(number)]
+        case .account(let address): [[.balance(address), .nonce(address), .code(address)]]
+        case .slot(let address, let slot): [[.slot(address, slot)]]
+        case .blockHash(let number): [[.blockHash(number)]]
         // The account shows whether null is a valid answer.
-        case .keyWord(let address, _): fields(of: .account(address)) + [.accountKey(address)]
+        case .keyWord(let address, _): units(of: .account(address)) + [[.accountKey(address)]]
         }
+    }
+
+    private func cachedCount(of unit: [OriginField]) throws(OriginUnavailable) -> Int {
+        try unit.count { field throws(OriginUnavailable) in try cache.value(field.name) != nil }
     }
 
     private func missing(_ keys: [OriginKey]) throws(OriginUnavailable) -> [OriginKey] {
@@ -110,68 +117,88 @@ final class OriginFetcher: Sendable {
     }
 
     private func download(_ keys: [OriginKey], from client: OriginClient) async throws(OriginUnavailable) {
-        var seen: Set<OriginField> = []
-        var fields: [OriginField] = []
-        for field in keys.flatMap(Self.fields) where seen.insert(field).inserted {
-            if try cache.value(field.name) == nil { fields.append(field) }
+        var (seen, units): (Set<OriginField>, [[OriginField]]) = ([], [])
+        for unit in keys.flatMap(Self.units) where seen.insert(unit[0]).inserted {
+            if try cachedCount(of: unit) < unit.count { units.append(unit) }
         }
-        guard !fields.isEmpty else { return }
+        guard !units.isEmpty else { return }
         let known: Bool? = client.settings.readsByNumber ? false : takesHashes.withLock { $0 }
-        var failures: [(field: OriginField, error: ProviderError)] = try await download(
-            fields, from: client, byHash: known ?? true)
-        if known == nil, fields.contains(where: \.isState) {
-            let isRefused: Bool = failures.allSatisfy { [.unsupported, .other].contains($0.error.cause) }
-            if failures.count == fields.count, isRefused {
-                failures = try await download(fields, from: client, byHash: false)
-                if failures.isEmpty { takesHashes.withLock { $0 = false } }
-            } else if failures.isEmpty {
-                takesHashes.withLock { $0 = true }
-            }
+        let isTrial: Bool = known == nil && units.contains { $0[0].isState }
+        var failures: [Failure] = try await download(
+            units, from: client, byHash: known ?? true, retries: isTrial ? 0 : nil)
+        if isTrial, failures.isEmpty {
+            takesHashes.withLock { $0 = true }
+        } else if isTrial {
+            let isRefused: Bool = failures.count { [.unsupported, .unknown].contains($0.error.cause) } == units.count
+            failures = try await download(failures.map(\.unit), from: client, byHash: false)
+            if isRefused, failures.isEmpty { takesHashes.withLock { $0 = false } }
         }
-        guard let (field, error) = failures.first else { return }
-        let failure: OriginUnavailable = client.failure(field.text, error)
-        guard case .accountKey = field, error.cause == .unsupported else { throw failure }
-        throw OriginUnavailable("\(failure). \(PinnedBlock.kaiaAdvice)")
+        guard let (unit, error) = failures.first else { return }
+        let advice: String =
+            switch (unit[0], error.cause) {
+            case (.accountKey, .unsupported): ". \(PinnedBlock.kaiaAdvice)"
+            case (.blockHash, _): ""
+            case (_, .unknown), (_, .lagging):
+                ". If the origin has pruned this state, use an archive node, or fork a later block"
+            default: ""
+            }
+        throw OriginUnavailable("\(client.failure(unit[0].text, error))\(advice)")
     }
 
-    /// Caches the values that come, and returns the errors of the others.
-    private func download(_ fields: [OriginField], from client: OriginClient, byHash: Bool)
-        async throws(OriginUnavailable) -> [(field: OriginField, error: ProviderError)]
+    /// Caches the units that come whole, and returns the errors of the others.
+    private func download(_ units: [[OriginField]], from client: OriginClient, byHash: Bool, retries: Int? = nil)
+        async throws(OriginUnavailable) -> [Failure]
     {
-        let requests: [RawRequest] = fields.map { $0.request(at: pin, byHash: byHash) }
-        let outcomes: [OriginClient.Outcome] =
-            byHash && fields.allSatisfy(\.isState)
-            ? await client.ask(requests) : try await askByNumber(requests, client)
-        var (records, failures): ([SharedRecords.Record], [(field: OriginField, error: ProviderError)]) = ([], [])
-        var keyless: [Address] = []
-        for (field, outcome) in zip(fields, outcomes) {
-            if case .accountKey(let address) = field, case .success(.null) = outcome {
+        let requests: [RawRequest] = units.joined().map { $0.request(at: pin, byHash: byHash) }
+        var outcomes: ArraySlice<OriginClient.Outcome> = ArraySlice(
+            byHash && units.allSatisfy { $0[0].isState }
+                ? await client.ask(requests, retries: retries) : try await askByNumber(requests, client))
+        var (records, repairs): ([SharedRecords.Record], [SharedRecords.Record]) = ([], [])
+        var (failures, keyless): ([Failure], [Address]) = ([], [])
+        for unit in units {
+            let own: [OriginClient.Outcome] = unit.map { _ in outcomes.removeFirst() }
+            if case .accountKey(let address) = unit[0], case .success(.null) = own[0] {
                 keyless.append(address)
                 continue
             }
-            switch outcome.map({ ($0, field.value(in: $0)) }) {
-            case .failure(let error): failures.append((field, error))
-            case .success((let result, nil)):
-                failures.append((field, ProviderError(.temporary, "the result is no such value, but \(result.kind)")))
-            case .success((_, let value?)):
-                guard case .code = field else {
-                    records.append((field.name, value))
-                    continue
-                }
-                let hash: Hash32 = keccak256(value)
-                records += [(field.name, hash.bytes)] + (value.isEmpty ? [] : [(Self.name(ofCode: hash), value)])
+            switch Result(catching: { () throws(ProviderError) in try Self.records(of: unit, own) }) {
+            case .failure(let error): failures.append((unit, error))
+            // Earlier releases have cached parts of accounts, which may be wrong.
+            case .success(let found):
+                if try (1..<unit.count).contains(cachedCount(of: unit)) { repairs += found } else { records += found }
             }
         }
         try cache.add(records)
+        try cache.add(repairs, replaces: true)
         for address in keyless {
             let field: OriginField = .accountKey(address)
             if let key = try impliedKey(of: address) {
                 try cache.add([(field.name, key.encoding)])
             } else {
-                failures.append((field, ProviderError(.temporary, "the result is null, but the account exists")))
+                failures.append(([field], ProviderError(.temporary, "the result is null, but the account exists")))
             }
         }
         return failures
+    }
+
+    private static func records(of unit: [OriginField], _ outcomes: [OriginClient.Outcome]) throws(ProviderError)
+        -> [SharedRecords.Record]
+    {
+        var records: [SharedRecords.Record] = []
+        for (field, outcome) in zip(unit, outcomes) {
+            let result: JSONValue = try outcome.get()
+            guard let value = field.value(in: result) else {
+                throw ProviderError(
+                    result.isNull ? .lagging : .temporary, "the result is no such value, but \(result.kind)")
+            }
+            guard case .code = field else {
+                records.append((field.name, value))
+                continue
+            }
+            let hash: Hash32 = keccak256(value)
+            records += [(field.name, hash.bytes)] + (value.isEmpty ? [] : [(name(ofCode: hash), value)])
+        }
+        return records
     }
 
     /// The key of an account for which the origin names none. Nil unless the account does not exist or is a contract,
@@ -184,11 +211,10 @@ final class OriginFetcher: Sendable {
     }
 
     /// A number means another block after a reorganization. So the answers count only if the origin still has the pin.
-    func askByNumber(_ requests: [RawRequest], _ client: OriginClient, otherErrorsAreFinal: Bool = false)
+    func askByNumber(_ requests: [RawRequest], _ client: OriginClient)
         async throws(OriginUnavailable) -> [OriginClient.Outcome]
     {
-        var outcomes: [OriginClient.Outcome] = await client.ask(
-            requests + [EthAPI.block(.height(pin.number)).raw], otherErrorsAreFinal: otherErrorsAreFinal)
+        var outcomes: [OriginClient.Outcome] = await client.ask(requests + [EthAPI.block(.height(pin.number)).raw])
         switch outcomes.removeLast() {
         case .failure(let error): throw client.failure("block \(pin.number)", error)
         case .success(let block): try requirePin(block, at: client)

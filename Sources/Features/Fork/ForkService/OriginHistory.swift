@@ -133,19 +133,18 @@ enum OriginHistory {
         return .failure(ProviderError(RPCRefusal(code: code, message: message, data: json["data"]?.string)))
     }
 
-    /// Other errors are not cached: they may pass.
-    private static func remember(_ refusal: RPCRefusal, as name: String, in cache: OriginCache)
+    /// Only the errors of the EVM and of missing methods are cached, because others may pass.
+    private static func remember(_ error: ProviderError, of request: RawRequest, in cache: OriginCache)
         throws(OriginUnavailable)
     {
-        let isExecution: Bool = ProviderError(refusal).cause == .execution
-        let isRevert: Bool = isExecution && (refusal.code == 3 || refusal.message.lowercased().contains("revert"))
-        let isRepeatable: Bool = refusal.code == RPCRefusal.unknownMethod || ErrorCause(origin: refusal) != nil
-        guard isExecution || isRepeatable else { return }
+        guard let refusal = error.refusal, error.cause == .unsupported || RequestKind(of: request.method) == .execution
+        else { return }
+        let isRevert: Bool = refusal.code == 3 || refusal.data?.hasPrefix("0x") == true
         let json: JSONValue = [
             "code": .number(String(refusal.code)), "message": .string(refusal.message),
             "data": refusal.data.map(JSONValue.string) ?? .null,
         ]
-        try cache.add([((isRevert ? revertPrefix : refusalPrefix) + name, json.encoded)])
+        try cache.add([((isRevert ? revertPrefix : refusalPrefix) + name(of: request), json.encoded)], replaces: true)
     }
 
     /// The key of a result in the cache.
@@ -169,16 +168,16 @@ enum OriginHistory {
             }
             (client, outcome) = (online, try await ask(request, about: subject, online, by: fetcher))
         } catch {
-            if let known = try cache.value(name).flatMap(JSONValue.init(encoded:)) {
-                if try fetcher.client() != nil { pauseRefreshes(of: fetcher) }
-                return .success(known)
-            }
-            if let known = try refusal(refusalPrefix + name, in: cache) { return known }
-            guard try cache.value(absencePrefix + name) != nil else { throw error }
-            return .success(.null)
+            guard let known = try unconfirmedOutcome(name, by: fetcher) else { throw error }
+            return known
+        }
+        if outcome.failure?.isResult(of: RequestKind(of: request.method)) == false,
+            let known = try unconfirmedOutcome(name, by: fetcher)
+        {
+            return known
         }
         let check: OriginLagCheck = .init(fetcher: fetcher, client: client)
-        var policy: RetryPolicy = .init(retries: client.settings.retries, backoff: client.settings.retryBackoff)
+        var policy: RetryPolicy = client.policy()
         var (key, attempt): (String, Int) = (name, 0)
         checking: while case .success(let result) = outcome, OriginLagCheck.isSuspect(result, of: request) {
             let source: Int = client.source
@@ -207,9 +206,22 @@ enum OriginHistory {
         case .success(let result):
             let value: Bytes = result.encoded
             if try cache.value(key) != value { try cache.add([(key, value)], replaces: true) }
-        case .failure(let error): if let refusal = error.refusal { try remember(refusal, as: name, in: cache) }
+        case .failure(let error): try remember(error, of: request, in: cache)
         }
         return outcome
+    }
+
+    /// What the cache has for a request that the origin has failed to answer.
+    private static func unconfirmedOutcome(_ name: String, by fetcher: OriginFetcher) throws(OriginUnavailable)
+        -> OriginClient.Outcome?
+    {
+        let cache: OriginCache = fetcher.cache
+        if let known = try cache.value(name).flatMap(JSONValue.init(encoded:)) {
+            if try fetcher.client() != nil { pauseRefreshes(of: fetcher) }
+            return .success(known)
+        }
+        if let known = try refusal(refusalPrefix + name, in: cache) { return known }
+        return try cache.value(absencePrefix + name).map { _ in .success(.null) }
     }
 
     /// History does not shrink, so the shorter of two lists is from a server that lags.
@@ -227,10 +239,13 @@ enum OriginHistory {
     {
         // A reorganization of the origin cannot change what a block hash means.
         let isNamedByHash: Bool = if case .blockHash = subject { true } else { false }
-        let outcome: OriginClient.Outcome =
+        // For pruned state, Besu returns no balance but the nonce 0.
+        let balance: [RawRequest] =
+            request.asksForNonce ? [RawRequest(EthAPI.balance.name, parameters: request.parameters)] : []
+        let outcomes: [OriginClient.Outcome] =
             isNamedByHash
-            ? await client.ask([request], otherErrorsAreFinal: true)[0]
-            : try await fetcher.askByNumber([request], client, otherErrorsAreFinal: true)[0]
+            ? await client.ask(balance + [request]) : try await fetcher.askByNumber(balance + [request], client)
+        let outcome: OriginClient.Outcome = outcomes.first { $0.failure != nil } ?? outcomes[balance.count]
         if case .failure(let error) = outcome, !error.isAnswer { throw client.failure(request.method, error) }
         return outcome
     }

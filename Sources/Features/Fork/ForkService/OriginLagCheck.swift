@@ -31,14 +31,6 @@ struct OriginLagCheck {
         let json: JSONValue
 
         var transactions: [JSONValue] { json["transactions"]?.array ?? [] }
-
-        /// Nil if it says nothing about the logs. Some chains set all bits in every block.
-        var bloom: LogsBloom? {
-            guard let bytes = json["logsBloom"].flatMap({ try? dataArgument($0) }), bytes.count == LogsBloom.byteCount,
-                bytes.contains(where: { $0 != .max })
-            else { return nil }
-            return LogsBloom(bytes)
-        }
     }
 
     let fetcher: OriginFetcher
@@ -46,12 +38,13 @@ struct OriginLagCheck {
 
     /// One answer is compared with at most this many blocks. An answer that covers more stays unconfirmed.
     private static let blocksMax: Height = 32
-    private static let emptyBloom: LogsBloom = .init(Bytes(repeating: 0, count: LogsBloom.byteCount))
 
     /// Whether a server that lacks a block could return this, without an error.
     static func isSuspect(_ result: JSONValue, of request: RawRequest) -> Bool {
         switch request.method {
         case EthAPI.logs.name: return true
+        // Earlier releases have cached it without asking for the balance.
+        case _ where request.asksForNonce && result.word == 0: return true
         case EthAPI.transaction.name: return result["blockNumber"]?.word == nil
         // Kaia shows a pending transaction in block 0.
         case "klay_getTransactionByHash", KaiaMethod.klay_getTransactionBySenderTxHash.rawValue:
@@ -72,6 +65,7 @@ struct OriginLagCheck {
         async throws(OriginUnavailable) -> Verdict
     {
         if request.method == EthAPI.logs.name { return try await verdict(onLogs: result, of: request) }
+        if request.asksForNonce, !result.isNull { return .confirmed }
         // What the origin does not know at all is most likely in its newest blocks.
         let heights: ClosedRange<Height> = try height(of: subject).map { $0...$0 } ?? 0...fetcher.pin.number
         let block: CheckedBlock? = try await newestBlocks(in: heights).first { block in
@@ -134,34 +128,36 @@ struct OriginLagCheck {
         if case .hash(let hash) = filter.bounds.0, blocks.first?.hash != hash { return .unconfirmed }
         let shown: Set<Height> = Set(logs.compactMap { $0["blockNumber"]?.word?.asUInt64 })
         var isComplete: Bool = blocks.last?.height == heights.lowerBound
-        for block in blocks where !shown.contains(block.height) {
-            if block.bloom == nil, !block.transactions.isEmpty { isComplete = false }
-            guard let bloom = block.bloom, bloom != Self.emptyBloom, filter.mayMatch(bloom) else { continue }
-            guard let all = try await self.logs(of: block) else { return .unconfirmed }
-            if all.isEmpty || all.contains(where: filter.matches) { return .lacks("the logs of block \(block.height)") }
+        for block in blocks
+        where !shown.contains(block.height) && !(block.transactions.isEmpty && block.json.bloom == .empty) {
+            let missing: Verdict = .lacks("the logs of block \(block.height)")
+            switch try await self.logs(of: block) {
+            case .failure(let error):
+                if error.cause == .lagging { return missing }
+                guard error.isAnswer || error.cause == .unknown else {
+                    throw client.failure("the logs of block \(block.height)", error)
+                }
+                return .unconfirmed
+            case .success(let (all, isConfirmed)):
+                let read: [Log] = all.compactMap { try? ChainLog(json: $0).log }
+                if read.contains(where: filter.matches) { return missing }
+                if !isConfirmed || read.count < all.count { isComplete = false }
+            }
         }
         return isComplete ? .confirmed : .unconfirmed
     }
 
-    /// All logs of a block that has some. Empty if the server lags, and nil if the origin does not serve this query.
-    private func logs(of block: CheckedBlock) async throws(OriginUnavailable) -> [Log]? {
-        func read(_ result: JSONValue) -> [Log]? { try? result.array?.map { try ChainLog(json: $0).log } }
+    private func logs(of block: CheckedBlock) async throws(OriginUnavailable) -> Result<
+        UpstreamClient.BlockLogs, ProviderError
+    > {
         let name: String = "logs \(block.hash.hex)"
-        if let known = try fetcher.cache.value(name).flatMap(JSONValue.init(encoded:)) { return read(known) }
-        let request: RawRequest = .init(EthAPI.logs.name, ["blockHash": .string(block.hash.hex)] as JSONValue)
-        switch await client.ask([request], otherErrorsAreFinal: true)[0] {
-        case .failure(let error):
-            guard error.isAnswer || error.isLimit else {
-                throw client.failure("the logs of block \(block.height)", error)
-            }
-            return nil
-        case .success(let result):
-            guard result.array?.allSatisfy({ $0["blockHash"]?.word?.hash == block.hash }) == true,
-                let logs = read(result)
-            else { return nil }
-            if !logs.isEmpty { try fetcher.cache.add([(name, result.encoded)]) }
-            return logs
+        if let known = try fetcher.cache.value(name).flatMap(JSONValue.init(encoded:))?.array {
+            return .success((known, true))
         }
+        let found: UpstreamClient.BlockLogs
+        do { found = try await client.logs(ofBlock: block.hash, block.json) } catch { return .failure(error) }
+        if found.isConfirmed { try fetcher.cache.add([(name, JSONValue.array(found.logs).encoded)]) }
+        return .success(found)
     }
 
     /// The last `blocksMax` of these blocks, newest first, as far as the origin serves them.
@@ -191,7 +187,7 @@ struct OriginLagCheck {
 
     private func download(_ heights: ClosedRange<Height>) async -> [JSONValue] {
         let outcomes: [OriginClient.Outcome] = await client.ask(
-            heights.map { EthAPI.block(.height($0)).raw }, otherErrorsAreFinal: true,
+            heights.map { EthAPI.block(.height($0)).raw },
             retries: fetcher.lacksRecentBlocks.withLock { $0 } ? 0 : nil)
         let blocks: [JSONValue] = outcomes.compactMap { try? $0.get() }.filter { !$0.isNull }
         fetcher.lacksRecentBlocks.withLock { $0 = blocks.count < outcomes.count }

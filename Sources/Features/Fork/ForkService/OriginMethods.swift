@@ -122,7 +122,7 @@ extension OriginClient {
 
     /// A fork has its own pinned block, but it would wait for itself forever to fetch a value.
     func requireOtherChain(than genesis: Genesis) async throws(OriginUnavailable) {
-        guard case .success(let status) = await ask([ForkAPI.status().raw], otherErrorsAreFinal: true, retries: 0)[0],
+        guard case .success(let status) = await ask([ForkAPI.status().raw], retries: 0)[0],
             status["genesisHash"]?.word?.hash == genesis.hash
         else { return }
         throw OriginUnavailable("a fork cannot use its own RPC endpoint as its origin")

@@ -69,6 +69,10 @@ enum OriginField: Hashable, Sendable {
     }
 }
 
+extension RawRequest {
+    var asksForNonce: Bool { MethodCatalog.identity(of: method).originalName == EthAPI.nonce.name }
+}
+
 extension JSONValue {
     /// A hex number of up to 256 bits, with or without leading zeros.
     var word: UInt256? {

@@ -35,12 +35,15 @@ extension PinnedBlock {
     /// Asks whether the origin has account keys, unless the cache says that it does.
     func detectAccountKeys(at client: OriginClient, recordingIn cache: OriginCache) async throws(OriginUnavailable) {
         guard try Self.originKind(in: cache) == .ethereum else { return }
-        let request: RawRequest = OriginField.accountKey(.zero).request(at: pin, byHash: false)
-        switch await client.ask([request], otherErrorsAreFinal: !resemblesKaia)[0] {
+        // At the latest block, no error can come from lag or pruning.
+        let request: RawRequest = .init(KaiaMethod.klay_getAccountKey.rawValue, .string(Address.zero.hex), "latest")
+        switch resemblesKaia ? await client.ask([request])[0] : await client.askUnlessRefused(request) {
         case .success: try cache.add([(resemblesKaia ? Self.kaiaRecord : Self.keysRecord, [1])])
         case .failure(let error):
             // Providers of other chains refuse an unknown method in many ways.
-            if [.unsupported, .unauthorized].contains(error.cause) || (error.isAnswer && !resemblesKaia) { return }
+            if [.unsupported, .unauthorized].contains(error.cause) || (error.cause == .unknown && !resemblesKaia) {
+                return
+            }
             throw OriginUnavailable(
                 "cannot tell whether the origin has account keys: \(client.failure(request.method, error)). \(Self.kaiaAdvice)"
             )

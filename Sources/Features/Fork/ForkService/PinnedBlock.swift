@@ -19,7 +19,8 @@ struct PinnedBlock: Sendable {
 
     var isAnvil: Bool { clientVersion.hasPrefix("anvil") }
     var isDevelopmentNode: Bool {
-        ["anvil", "hardhat", "ganache", "firetower"].contains { clientVersion.lowercased().contains($0) }
+        development.instance != nil
+            || ["anvil", "hardhat", "ganache", "firetower"].contains { clientVersion.lowercased().contains($0) }
     }
 
     private static let versionMethod: MethodDeclaration<Void, String> = .init(
@@ -87,8 +88,8 @@ struct PinnedBlock: Sendable {
                     + "with --fork-cache if the origin is a development node")
         }
         if let fetched {
-            // Without an instance id, nothing shows that the node still has the state that an earlier cache holds.
-            let name: Hash32 = fetched.development.instance ?? UInt256(UInt64.random(in: 1 ... .max)).hash
+            // A cheat code changes the node's state without a trace, so each fork starts with an empty cache.
+            let name: Hash32 = UInt256(UInt64.random(in: 1 ... .max)).hash
             settings.developmentCache = fetched.isDevelopmentNode && settings.cacheFile == nil ? name : nil
             place = OriginCache.Place(settings, network: network)
         }
@@ -115,8 +116,7 @@ struct PinnedBlock: Sendable {
         -> PinnedBlock
     {
         var number: Height? = asked.flatMap { Height(exactly: $0) }
-        async let version: [OriginClient.Outcome] = client.ask(
-            [Self.versionMethod().raw], otherErrorsAreFinal: true, retries: retries)
+        async let version: OriginClient.Outcome = client.askUnlessRefused(Self.versionMethod().raw, retries: retries)
         let outcomes: [OriginClient.Outcome] = await client.ask(
             [EthAPI.chainID().raw, EthAPI.block(number.map(BlockReference.height) ?? .latest).raw], retries: retries)
         var (chain, fields): (JSONValue, JSONValue)
@@ -141,12 +141,12 @@ struct PinnedBlock: Sendable {
             throw OriginUnavailable("the origin \(client.address) has no valid chain id")
         }
         // It only serves to say what differs from the origin's rules, and many providers refuse it.
-        let name: String? = if case .success(let text) = await version[0] { text.string } else { nil }
+        let name: String? = if case .success(let text) = await version { text.string } else { nil }
         var block: PinnedBlock = try .init(chainID: chainID, clientVersion: name ?? "", fields: fields)
         guard number ?? block.pin.number == block.pin.number else {
             throw OriginUnavailable("the origin returned block \(block.pin.number) instead of \(number ?? 0)")
         }
-        if block.isDevelopmentNode { block.development = await .ask(client, isAnvil: block.isAnvil) }
+        block.development = await .ask(client, isAnvil: block.isAnvil)
         return block
     }
 

@@ -8,13 +8,17 @@ package struct ChainTracker<Content: Sendable>: Sendable {
     package struct Block: Sendable {
         package let height: Height
         package let hash, parent: Hash32
-        let bloom: LogsBloom
+        package let transactions: [Hash32]
+        package let bloom: LogsBloom
         package let content: Content
         /// Nil until they are fetched. Blocks from before the start have none, because nobody has seen their logs.
         package fileprivate(set) var logs: [(log: Log, content: Content)]?
 
-        package init(height: Height, hash: Hash32, parent: Hash32, bloom: LogsBloom, content: Content) {
-            (self.height, self.hash, self.parent, self.bloom, self.content) = (height, hash, parent, bloom, content)
+        package init(
+            height: Height, hash: Hash32, parent: Hash32, transactions: [Hash32], bloom: LogsBloom, content: Content
+        ) {
+            (self.height, self.hash, self.parent) = (height, hash, parent)
+            (self.transactions, self.bloom, self.content) = (transactions, bloom, content)
         }
     }
 
@@ -22,7 +26,7 @@ package struct ChainTracker<Content: Sendable>: Sendable {
         /// Answer with `add`.
         case fetchBlock(Hash32)
         /// Answer with `accept`.
-        case fetchLogs(Hash32)
+        case fetchLogs(Block)
         case added(Block)
         /// Oldest first.
         case removed([Block])
@@ -65,7 +69,7 @@ package struct ChainTracker<Content: Sendable>: Sendable {
             return .removed(Array(recent[(shared + 1)...]))
         }
         let isNew: Bool = oldest.hash != recent[shared].hash
-        if isNew, wantsLogs, oldest.logs == nil, oldest.bloom != .empty { return .fetchLogs(oldest.hash) }
+        if isNew, wantsLogs, oldest.logs == nil { return .fetchLogs(oldest) }
         path.removeLast()
         guard isNew else { return next(wantsLogs: wantsLogs) }
         recent.append(oldest)
@@ -85,17 +89,7 @@ package struct ChainTracker<Content: Sendable>: Sendable {
         return true
     }
 
-    /// Returns false if the block's bloom filter or the indexes show that logs are missing.
-    package mutating func accept(_ logs: [(log: Log, content: Content)], indexes: [UInt64]) -> Bool {
-        guard let bloom = path.last?.bloom, !logs.isEmpty, indexes.allSatisfy({ $0 < logs.count }) else { return false }
-        var covered: LogsBloom = LogsBloom(logs.map(\.log))
-        let found: LogsBloom = covered
-        covered.formUnion(bloom)
-        // A saturated filter says only that there are logs.
-        guard covered == found || bloom.bytes.allSatisfy({ $0 == .max }) else { return false }
-        path[path.count - 1].logs = logs
-        return true
-    }
+    package mutating func accept(_ logs: [(log: Log, content: Content)]) { path[path.count - 1].logs = logs }
 
     /// The next heights below the start, highest first. A reorganization may begin at any of them.
     package func missingAncestors(countMax: Int) -> [Height] {

@@ -19,12 +19,12 @@ extension Gateway {
         }
         func finish(_ reply: GatewayReply) {
             chain.requestCount -= 1
-            completion(reply)
+            completion(request.completing(reply))
         }
         guard schedule.rules.isEmpty, !chain.isReorganizing, request.calls.allSatisfy(isPlainRead) else { return false }
         chain.requestCount += 1
         let hasBegun: Bool = upstreams.client.begin(request.body) { [self] attempt in
-            if let reply = upstreams.reply(of: attempt) { return finish(reply) }
+            if let reply = upstreams.reply(of: attempt, to: request) { return finish(reply) }
             Task {
                 do throws(RPCError) {
                     finish(try await upstreams.post(request, after: attempt).reply)

@@ -21,6 +21,7 @@ extension Gateway {
         } catch {
             reply = self.reply(to: request, after: error)
         }
+        reply = request.completing(reply)
         if let beacon = request.calls.first?.beacon { reply = reply.converted(for: beacon) }
         // With automine there is a new block now. Deciding on it at once makes a run repeatable.
         if request.calls.contains(where: { $0.traits.submission != nil }) { await disturbChain() }

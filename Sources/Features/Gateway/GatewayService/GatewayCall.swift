@@ -1,5 +1,6 @@
 import Blobs
 import Chain
+import ChainClient
 import Crypto
 import EthRPC
 import GatewayAgents
@@ -95,6 +96,9 @@ struct GatewayRequest: Sendable {
     /// Nil for the gateway's own calls.
     let caller: Caller?
 
+    /// A longer response to a single call is a result, and is not parsed.
+    private static let errorBytesMax: Int = 16 << 10
+
     init(_ body: Bytes, _ document: JSONValue, from caller: Caller?) {
         (self.body, self.caller, isBatch) = (body, caller, document.array != nil)
         calls = (document.array ?? [document]).map { GatewayCall($0) }
@@ -103,6 +107,7 @@ struct GatewayRequest: Sendable {
     init(_ call: GatewayCall) { (body, calls, isBatch, caller) = (call.json.encoded, [call], false, nil) }
 
     var isOverWebSocket: Bool { caller?.canBeToldLater == true }
+    var kind: RequestKind { calls.map { RequestKind(of: $0.method) }.max() ?? .read }
 
     func isAffected(by fault: GatewayFault, at index: Int) -> Bool {
         switch fault {
@@ -115,6 +120,25 @@ struct GatewayRequest: Sendable {
     func reply(_ responses: [JSONValue], status: Int = 200) -> GatewayReply {
         guard let first = responses.first else { return GatewayReply(status: status, body: []) }
         return GatewayReply(status: status, body: (isBatch ? .array(responses) : first).encoded)
+    }
+
+    /// Adds an error for each call without a response, if the client has a WebSocket and so sees no HTTP status.
+    func completing(_ given: GatewayReply) -> GatewayReply {
+        let isLongResult: Bool =
+            given.status == 200 && given.body.count > Self.errorBytesMax && given.body.first == UInt8(ascii: "{")
+        guard isOverWebSocket, isBatch || !isLongResult else { return given }
+        let found: [JSONValue] = given.responses.filter { $0["result"] != nil || $0.error != nil }
+        let (asked, answered): (Set<JSONValue?>, Set<JSONValue?>) = (
+            Set(calls.compactMap(\.id)), Set(found.map { $0["id"] })
+        )
+        guard found.isEmpty || !asked.isSubset(of: answered) else { return given }
+        let error: RPCError =
+            found.first { !asked.contains($0["id"]) }?.error
+            ?? .internalError("the upstream has returned HTTP status \(given.status) and no response to this call")
+        let missing: [GatewayCall] = calls.filter { $0.id != nil && !answered.contains($0.id) }
+        return reply(
+            found.filter { asked.contains($0["id"]) } + missing.map { $0.response(.failure(error)) },
+            status: given.status)
     }
 
     func reply(_ error: RPCError, status: Int = 200) -> GatewayReply {

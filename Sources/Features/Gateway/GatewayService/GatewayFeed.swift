@@ -135,7 +135,7 @@ final class GatewayFeed {
                 guard tracker.add(try await fetchBlock(.hash(hash))) else {
                     throw .server("the upstream has returned another block than \(hash.hex)")
                 }
-            case .fetchLogs(let hash): try await fetchLogs(of: hash)
+            case .fetchLogs(let block): tracker.accept(try await logs(of: block))
             case .added(let block): publish(.added(Self.feedBlock(block)))
             case .removed(let blocks): for block in blocks { publish(.removed(Self.feedBlock(block))) }
             case .lost:
@@ -150,16 +150,12 @@ final class GatewayFeed {
         }
     }
 
-    private func fetchLogs(of block: Hash32) async throws(RPCError) {
-        let found: [JSONValue] =
-            try await upstreams.call(RawRequest(EthAPI.logs.name, ["blockHash": .string(block.hex)])).array ?? []
-        let logs: [(log: Log, content: JSONValue)] = found.compactMap { json in
-            (try? ChainLog(json: json)).map { ($0.log, json) }
+    private func logs(of block: Tracker.Block) async throws(RPCError) -> [(log: Log, content: JSONValue)] {
+        let found: [JSONValue] = try await upstreams.logs(
+            ofBlock: block.hash, transactions: block.transactions, bloom: block.bloom)
+        do { return try found.map { (try ChainLog(json: $0).log, $0) } } catch {
+            throw await upstreams.lagging("block \(block.height) has an invalid log: \(error)")
         }
-        if logs.count == found.count, tracker.accept(logs, indexes: found.compactMap { $0["logIndex"]?.unsigned }) {
-            return
-        }
-        throw await upstreams.lagging("the logs of block \(block.hex) do not match its bloom filter")
     }
 
     /// Null comes from a server that lags, or follows a rollback. The next round starts from the head again.
@@ -172,11 +168,10 @@ final class GatewayFeed {
     private static func block(_ json: JSONValue) throws(RPCError) -> Tracker.Block {
         guard case .object(let fields) = json, let height = json["number"]?.unsigned,
             let hash = try? Hash32(hex: json["hash"]?.string ?? ""),
-            let parent = try? Hash32(hex: json["parentHash"]?.string ?? ""),
-            let bloom = try? Bytes(hex: json["logsBloom"]?.string ?? ""), bloom.count == LogsBloom.byteCount
+            let parent = try? Hash32(hex: json["parentHash"]?.string ?? "")
         else { throw .server("the upstream has returned an invalid block") }
         return Tracker.Block(
-            height: height, hash: hash, parent: parent, bloom: LogsBloom(bloom),
+            height: height, hash: hash, parent: parent, transactions: json.transactionHashes, bloom: json.bloom,
             content: .object(fields.dictionary.filter { !bodyFields.contains($0.key) }))
     }
 

@@ -16,17 +16,18 @@ struct GatewayReply: Sendable {
     /// Nil if the gateway has made it.
     var source: UpstreamAttempt?
     var place: LargeAnswers.Place?
+    /// Whether it is the injected timeout, for which a WebSocket gets no message.
+    var isWithheld: Bool = false
 
-    /// A WebSocket gets no message for it.
-    static let timedOut = GatewayReply(status: 504, body: Bytes("Gateway Timeout\n".utf8))
+    static let timedOut = GatewayReply(status: 504, body: Bytes("Gateway Timeout\n".utf8), isWithheld: true)
 
     var isThrottled: Bool { source?.isThrottled == true }
     /// Whether another node may do better.
-    var isNodesFailure: Bool { source?.isUpstreamsFailure == true }
+    var isNodesFailure: Bool { source?.isUpstreamsFailure == true || source?.hasInternalError == true }
 
     func answer(overWebSocket: Bool) -> HTTPAnswer {
         let isJSON: Bool = body.first == UInt8(ascii: "{") || body.first == UInt8(ascii: "[") || body.isEmpty
-        let isSent: Bool = !overWebSocket || status != Self.timedOut.status
+        let isSent: Bool = !overWebSocket || !isWithheld
         var answer: HTTPAnswer = .json(HTTPResponseStatus(statusCode: status), ByteBuffer(bytes: isSent ? body : []))
         if let type = contentType ?? (isJSON ? nil : "text/plain") { answer.contentType = type }
         // The header counts whole seconds.

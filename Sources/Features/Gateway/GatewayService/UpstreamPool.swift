@@ -1,3 +1,4 @@
+import Chain
 import ChainAccess
 import ChainClient
 import Coordination
@@ -18,8 +19,9 @@ final class UpstreamPool {
     /// Longer than a node takes for anything.
     private static let requestTimeout: Duration = .seconds(40)
     private static let probeTimeout: Duration = .seconds(1)
-    /// For the parts of a request that the gateway has split, which its client cannot repeat one by one.
-    private static let partRetries: RetryPolicy = .init(retries: 1, backoff: .milliseconds(100))
+    /// For the parts of a request that the gateway has split, which its client cannot repeat one by one. An unknown
+    /// error goes to the client, because its call may be invalid.
+    private static let partRetries: RetryPolicy = RetryPolicy(retries: 1, backoff: .milliseconds(100)).except(.unknown)
 
     init(
         _ settings: Gateway.Settings, on loop: any EventLoop, clock: any UpstreamClock = RealUpstreamClock(),
@@ -84,11 +86,18 @@ final class UpstreamPool {
         reply: GatewayReply, isRepeated: Bool
     ) {
         let isRepeatable: Bool = request.calls.allSatisfy(\.isRepeatable)
-        let attempt: UpstreamAttempt
-        do { attempt = try await client.relay(request.body, isRepeatable: isRepeatable, after: first) } catch {
+        var attempt: UpstreamAttempt
+        do throws(ProviderError) {
+            attempt = try await client.relay(request.body, isRepeatable: isRepeatable, after: first)
+            if hasSeveral, client.isDoubtful(attempt, request.kind),
+                await client.leaveIfOtherServes(request.body, after: attempt)
+            {
+                attempt = try await client.relay(request.body, isRepeatable: isRepeatable)
+            }
+        } catch {
             throw .internalError(error.description)
         }
-        if isOverLimit(attempt), let reply = await replyInParts(to: request) { return (reply, false) }
+        if mayExceedLimit(attempt, of: request), let reply = await replyInParts(to: request) { return (reply, false) }
         if let reply = GatewayReply(attempt) { return (reply, attempt.isRepeated) }
         guard isRepeatable else { throw .responseTooLarge }
         guard let place = large.places.enter() else { throw .busy }
@@ -100,13 +109,14 @@ final class UpstreamPool {
     }
 
     /// Nil if `post` has to continue.
-    func reply(of attempt: UpstreamAttempt) -> GatewayReply? {
-        client.isFinal(attempt) && !isOverLimit(attempt) ? GatewayReply(attempt) : nil
+    func reply(of attempt: UpstreamAttempt, to request: GatewayRequest) -> GatewayReply? {
+        let isFinal: Bool = client.isFinal(attempt) && !(hasSeveral && client.isDoubtful(attempt, request.kind))
+        return isFinal && !mayExceedLimit(attempt, of: request) ? GatewayReply(attempt) : nil
     }
 
     /// The limits of a network's own nodes are the gateway's too.
-    private func isOverLimit(_ attempt: UpstreamAttempt) -> Bool {
-        upstreams[attempt.index].address.isProvider && attempt.exceedsLimit
+    private func mayExceedLimit(_ attempt: UpstreamAttempt, of request: GatewayRequest) -> Bool {
+        upstreams[attempt.index].address.isProvider && attempt.mayExceedLimit(request.kind)
     }
 
     /// Repeats reads in the batches and ranges that the provider accepts. Nil if its refusal stands.
@@ -179,12 +189,26 @@ final class UpstreamPool {
             return .success(result)
         }
         let error: RPCError = response?.error ?? .server("HTTP status \(reply.status)")
-        if reply.source?.isLagging == true { throw await lagging("\(method): \(error.message)") }
+        // Every sound node has a result for these.
+        if call.traits.has(.neverNull), let source = reply.source, client.isDoubtful(source, .read) {
+            throw await lagging("\(method): \(error.message)")
+        }
         guard reply.isThrottled, let source = reply.source?.index else {
             return .failure(RPCError(code: error.code, message: "\(method): \(error.message)", data: error.data))
         }
         nodes.withChoice { $0.rest(source, until: nodes.now + (reply.retryAfter ?? NodeSelector.restTime)) }
         throw RPCError(code: RPCError.busy.code, message: "\(method): \(error.message)")
+    }
+
+    /// A failure has the code of `RPCError.busy`.
+    func logs(ofBlock hash: Hash32, transactions: [Hash32], bloom: LogsBloom) async throws(RPCError) -> [JSONValue] {
+        let once: RetryPolicy = .init(retries: 0, backoff: .zero)
+        do {
+            return try await client.logs(ofBlock: hash, transactions: transactions, bloom: bloom, retrying: once).logs
+        } catch {
+            guard error.cause == .throttled else { throw await lagging(error.description) }
+            throw RPCError(code: RPCError.busy.code, message: error.description)
+        }
     }
 
     /// Leaves an upstream that lacks what it should have, and returns an error after which the feed tries again.

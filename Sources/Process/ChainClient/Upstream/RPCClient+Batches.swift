@@ -7,8 +7,7 @@ import Synchronization
 /// What a client has found out about its server.
 struct ServerTraits: Sendable {
     var batch: LearnedLimit
-    var logRange: LearnedLimit = .init()
-    /// Attempts in a row at which every batch was throttled or got an HTTP error.
+    /// Attempts in a row at which every batch was throttled, or got an HTTP error or an unknown one.
     var refusedAttempts: Int = 0
     /// Whether requests have the field `dialect`. Nil until a provider has shown whether it tolerates that.
     var sendsDialect: Bool?
@@ -33,7 +32,9 @@ extension RPCClient {
         // A rate below the size of a batch, or a bare HTTP error, shows only in that nothing gets through. If some
         // batches do, the provider may count requests, and smaller ones would make it worse.
         let isRefused: Bool = outcomes.allSatisfy {
-            $0.failure.map { $0.cause == .throttled || ($0.status != nil && $0.cause != .execution) } ?? false
+            $0.failure.map {
+                [.throttled, .unknown].contains($0.cause) || ($0.status != nil && $0.cause != .execution)
+            } ?? false
         }
         traits.withLock { traits in
             let (size, limits) = (min(traits.batch.size, UInt64(calls.count)), Self.refusedAttemptsMax)
@@ -52,8 +53,11 @@ extension RPCClient {
         // One task per connection, because a call's timeout would also run while it waits for one.
         let share: Int = ((calls.count - 1) / (lanes * options.batchMax) + 1) * options.batchMax
         return await withTaskGroup(of: (start: Int, outcomes: [Outcome]).self) { group in
-            for start in stride(from: 0, to: calls.count, by: share) {
-                group.addTask { (start, await self.outcomesInTurn(of: calls[start...].prefix(share))) }
+            var rest: ArraySlice<RawRequest> = calls[...]
+            for lane in (0..<lanes).reversed() where !rest.isEmpty {
+                let part: ArraySlice<RawRequest> = lane == 0 ? rest : rest.batch(atMost: share)
+                group.addTask { (part.startIndex, await self.outcomesInTurn(of: part)) }
+                rest.removeFirst(part.count)
             }
             var parts: [(start: Int, outcomes: [Outcome])] = []
             for await part in group { parts.append(part) }
@@ -62,18 +66,11 @@ extension RPCClient {
     }
 
     private func outcomesInTurn(of calls: ArraySlice<RawRequest>) async -> [Outcome] {
-        var (found, sizeMax): ([Outcome], Int) = ([], .max)
+        var found: [Outcome] = []
         while found.count < calls.count {
-            let batch: [RawRequest] = Array(calls.dropFirst(found.count).prefix(min(batchSize, sizeMax)))
-            let outcomes: [Outcome] = await outcomesInToleratedDialect(of: batch)
-            if let answered = learnLimit(from: outcomes, of: batch) {
-                found += outcomes.prefix(answered)
-                sizeMax = batch.count - 1
-                continue
-            }
-            found += outcomes
+            found += await leadingOutcomes(of: calls.dropFirst(found.count).batch(atMost: batchSize))
             // The remaining batches would each wait for the same timeout, or add to the throttling.
-            if let error = outcomes.last?.failure,
+            if let error = found.last?.failure,
                 error.cause == .throttled || (error.cause == .temporary && error.refusal == nil)
             {
                 found += repeatElement(.failure(error), count: calls.count - found.count)
@@ -82,37 +79,57 @@ extension RPCClient {
         return found
     }
 
-    /// If the batch was too large, returns the number of calls at its start that were answered all the same.
-    private func learnLimit(from outcomes: [Outcome], of batch: [RawRequest]) -> Int? {
-        let errors: [ProviderError] = outcomes.compactMap(\.failure)
-        let (count, hasFailed): (UInt64, Bool) = (UInt64(batch.count), errors.count == batch.count)
-        // Providers word this in many ways, so a size that has never worked gets the blame unless an error says more.
-        let isUnexplained: Bool =
-            hasFailed && address.isProvider && count > traits.withLock { $0.batch.accepted }
-            && errors.allSatisfy { $0.cause == .other || ($0.refusal == nil && [403, 500].contains($0.status)) }
-        let firstRefused: Int? = batch.indices.first { index in
-            guard count > 1, let error = outcomes[index].failure else { return false }
-            return error.cause == .batchLimit || (error.cause == .sizeLimit && LogRangeCall(batch[index]) == nil)
-                || (hasFailed && error.isUnnamedLimit) || isUnexplained
-        }
-        traits.withLock { traits in
-            if firstRefused != nil {
-                traits.batch.refuse(count)
-            } else if !hasFailed {
-                traits.batch.accept(count)
+    /// The outcomes of at least the first call. A batch that may be too large is halved, down to one call.
+    private func leadingOutcomes(of batch: ArraySlice<RawRequest>) async -> [Outcome] {
+        let outcomes: [Outcome] = await outcomesInToleratedDialect(of: Array(batch))
+        if let first = firstRefused(in: outcomes) {
+            let part: ArraySlice<RawRequest> = batch.dropFirst(first).batch(atMost: batch.count / 2)
+            let repeated: [Outcome] = await leadingOutcomes(of: part)
+            let cause: ProviderTrouble? = outcomes[first].failure?.cause
+            // An error that a call also gets by itself has nothing to do with the batch.
+            let isOwn: Bool = repeated[0].failure?.cause == cause
+            if !isOwn || cause == .tooLarge {
+                if !isOwn || part.first.flatMap(LogRangeCall.init) == nil {
+                    traits.withLock { $0.batch.refuse(UInt64(batch.count)) }
+                }
+                return outcomes.prefix(first) + repeated
             }
         }
-        return firstRefused
+        if outcomes.contains(where: { $0.failure == nil }) { traits.withLock { $0.batch.accept(UInt64(batch.count)) } }
+        return outcomes
+    }
+
+    /// The first call that may have failed for the size of its batch. Unknown errors count if the batch ends with them,
+    /// and its size has never worked.
+    private func firstRefused(in outcomes: [Outcome]) -> Int? {
+        guard outcomes.count > 1 else { return nil }
+        if let first = outcomes.firstIndex(where: { $0.failure?.cause == .tooLarge }) { return first }
+        guard address.isProvider, outcomes.count > traits.withLock({ $0.batch.accepted }) else { return nil }
+        return outcomes.indices.reversed().prefix { index in
+            outcomes[index].failure.map { $0.cause == .unknown || ($0.cause == .temporary && $0.status == 500) }
+                ?? false
+        }.last
     }
 
     /// anvil refuses a request that has a field which it does not know.
     private func outcomesInToleratedDialect(of batch: [RawRequest]) async -> [Outcome] {
+        func isRefused(_ outcomes: [Outcome]) -> Bool {
+            outcomes.allSatisfy { [.unsupported, .unknown, .tooLarge].contains($0.failure?.cause) }
+        }
         let known: Bool? = traits.withLock { $0.sendsDialect }
         var outcomes: [Outcome] = await send(batch, withDialect: known ?? true)
         guard known == nil else { return outcomes }
-        let isRefused: Bool = outcomes.allSatisfy { [.unsupported, .other, .batchLimit].contains($0.failure?.cause) }
-        if isRefused { outcomes = await send(batch, withDialect: false) }
-        if outcomes.contains(where: { $0.failure == nil }) { traits.withLock { $0.sendsDialect = !isRefused } }
+        if isRefused(outcomes) {
+            let plain: [Outcome] = await send(batch, withDialect: false)
+            guard plain.contains(where: { $0.failure == nil }) else { return plain }
+            // The refusal may have been throttling, which has ended now.
+            outcomes = await send(batch, withDialect: true)
+            guard !isRefused(outcomes) else {
+                traits.withLock { $0.sendsDialect = false }
+                return plain
+            }
+        }
+        if outcomes.contains(where: { $0.failure == nil }) { traits.withLock { $0.sendsDialect = true } }
         return outcomes
     }
 
@@ -128,7 +145,7 @@ extension RPCClient {
             writer.array(calls.indices) { $0.request(calls[$1], id: first + $1, withDialect: withDialect) }
         }
         var common: ProviderError = .init(
-            .batchLimit, "the response omits part of a batch of \(calls.count.counted("call"))")
+            .tooLarge, "the response omits part of a batch of \(calls.count.counted("call"))")
         var found: [Outcome?] = calls.map { _ in nil }
         do throws(RPCClientError) {
             let (document, status, retryAfter) = try await response(to: writer.finish())
@@ -149,8 +166,8 @@ extension RPCClient {
             common = ProviderError(error)
         }
         // An error that may belong to one call must not become the answer to the others.
-        if calls.count > 1, ![.throttled, .temporary, .lagging, .unauthorized].contains(common.cause) {
-            common.cause = .batchLimit
+        if calls.count > 1, ![.throttled, .temporary, .unauthorized].contains(common.cause) {
+            common.cause = .tooLarge
         }
         return found.map { $0 ?? .failure(common) }
     }
@@ -173,7 +190,16 @@ extension RPCClient {
             return .failure(ProviderError(json: error, status: status, retryAfter: retryAfter))
         }
         return response["result"].map(Outcome.success)
-            ?? .failure(ProviderError(.malformed, "the response has neither a result nor an error"))
+            ?? .failure(ProviderError(.temporary, "the response has neither a result nor an error"))
+    }
+}
+
+extension ArraySlice<RawRequest> {
+    /// The first calls. Those for one account stay together if they fit, because the next request may reach another server.
+    fileprivate func batch(atMost size: Int) -> Self {
+        guard count > size else { return self }
+        let end: Int? = (startIndex + 1...startIndex + size).last { !self[$0].readsSameAccount(as: self[$0 - 1]) }
+        return self[..<(end ?? startIndex + size)]
     }
 }
 

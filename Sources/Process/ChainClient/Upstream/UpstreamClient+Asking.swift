@@ -1,4 +1,5 @@
 package import JSON
+import NodeAPI
 package import Providers
 
 // Calls that only read, so that they can be repeated at any upstream.
@@ -9,7 +10,8 @@ extension UpstreamClient {
     private static let unpinnedNullRetriesMax: Int = 3
 
     /// One outcome for each call. If the calls ask for the pinned block by its number, and the upstream lacks it, all
-    /// are repeated. Otherwise a call that has succeeded is never sent again.
+    /// are repeated, and so are adjacent calls for one account of a pinned chain if one of them fails. Any other call
+    /// that has succeeded is never sent again.
     package func ask(_ calls: [RawRequest], retrying policy: RetryPolicy) async -> [Outcome] {
         guard calls.contains(where: { LogRangeCall($0) != nil }) else { return await repeating(calls, policy) }
         var outcomes: [Outcome] = []
@@ -20,6 +22,28 @@ extension UpstreamClient {
             } else {
                 outcomes.append(others.removeFirst())
             }
+        }
+        return outcomes
+    }
+
+    /// For calls that a server may refuse for good and with any code, such as those of a method that it lacks. An unknown
+    /// error is final if it repeats while the server answers another call. If that fails too, the error is temporary.
+    package func askUnlessRefused(_ calls: [RawRequest], retrying policy: RetryPolicy) async -> [Outcome] {
+        var outcomes: [Outcome] = await ask(calls, retrying: policy.except(.unknown))
+        var (remaining, start): (RetryPolicy, ContinuousClock.Instant) = (policy, options.clock.now)
+        while case let open = calls.indices.filter({ outcomes[$0].failure?.cause == .unknown }), !open.isEmpty {
+            let found: [Outcome] = await ask(
+                open.map { calls[$0] } + [EthAPI.blockNumber().raw], retrying: policy.except(.unknown))
+            for (position, outcome) in zip(open, found) { outcomes[position] = outcome }
+            guard let control = found[open.count].failure, control.cause != .unsupported else { break }
+            guard control.cause == .unknown, !Task.isCancelled,
+                let delay = remaining.nextDelay(isThrottled: false, retryAfter: nil, elapsed: options.clock.now - start)
+            else {
+                return outcomes.map { outcome in
+                    outcome.mapError { $0.cause == .unknown ? ProviderError(.temporary, $0.description) : $0 }
+                }
+            }
+            await options.clock.wait(delay)
         }
         return outcomes
     }
@@ -36,7 +60,7 @@ extension UpstreamClient {
         let start: ContinuousClock.Instant = options.clock.now
         while !open.isEmpty, !Task.isCancelled {
             let errors: [Int: ProviderError] = await askEachUpstream(calls, open, into: &outcomes, policy).filter {
-                policy.causes.contains($1.cause)
+                policy.causes.contains($1.cause) && !$1.isResult(of: RequestKind(of: calls[$0].method))
                     && (outcomes[$0].failure != nil || pinRequest != nil || rounds < Self.unpinnedNullRetriesMax)
             }
             (open, rounds) = (errors.keys.sorted(), rounds + 1)
@@ -62,7 +86,9 @@ extension UpstreamClient {
             if hasSeveral { error.description = "\(upstreams[index].name): \(error)" }
             guard let earlier = errors[position] else { return errors[position] = error }
             // An upstream that will never answer must not end the retries at one that may.
-            let keepsEarlier: Bool = earlier.cause == .throttled || !policy.causes.contains(error.cause)
+            let keepsEarlier: Bool =
+                earlier.cause == .throttled || earlier.isResult(of: RequestKind(of: calls[position].method))
+                || !policy.causes.contains(error.cause)
             errors[position] = keepsEarlier ? earlier : error
             errors[position]?.description = "\(earlier); \(error)"
         }
@@ -86,6 +112,9 @@ extension UpstreamClient {
                     }
                     if let common, calls[position] != pinRequest { outcomes[position] = .failure(common) }
                 }
+                for (position, error) in incompleteAccounts(in: calls, errors) {
+                    (errors[position], outcomes[position]) = (error, .failure(error))
+                }
                 open = errors.keys.sorted()
                 return open.first.flatMap { errors[$0] }.map {
                     AttemptFailure(reason: $0.description, retryAfter: $0.retryAfter)
@@ -98,15 +127,31 @@ extension UpstreamClient {
         return errors
     }
 
+    /// The calls that have succeeded, although another for their account has this error. For pruned state, Besu returns
+    /// no balance but the nonce 0.
+    private func incompleteAccounts(in calls: [RawRequest], _ errors: [Int: ProviderError]) -> [Int: ProviderError] {
+        var found: [Int: ProviderError] = [:]
+        // A single server that throttles may never answer three calls in a row.
+        for (failed, error) in errors where pinRequest != nil && (hasSeveral || error.cause != .throttled) {
+            func isOfAccount(_ position: Int) -> Bool { calls[position].readsSameAccount(as: calls[failed]) }
+            let others: [Int] =
+                (0..<failed).reversed().prefix(while: isOfAccount)
+                + Array((failed..<calls.count).prefix(while: isOfAccount))
+            for position in others where errors[position] == nil { found[position] = error }
+        }
+        return found
+    }
+
     /// Nil if the outcome is final.
     private func trouble(with outcome: Outcome, of call: RawRequest, _ policy: RetryPolicy) -> ProviderError? {
         switch outcome {
         case .success(let result):
             return result.isNull && mustHaveResult(call) ? ProviderError(.lagging, "\(call.method) returned null") : nil
         case .failure(let error):
-            // A smaller range is tried first. For a single block, the limit can only be one of the rate.
-            if error.isUnnamedLimit, let query = LogRangeCall(call), query.first != query.last { return nil }
-            return !policy.causes.contains(error.cause) && (error.isAnswer || error.cause == .sizeLimit) ? nil : error
+            guard error.cause == .unknown else { return error.isAnswer || error.cause == .tooLarge ? nil : error }
+            // A smaller range is tried first. A call's own failure goes to each URL once, because one may have pruned.
+            let isRange: Bool = LogRangeCall(call).map { $0.first != $0.last } ?? false
+            return isRange || !policy.causes.contains(.unknown) ? nil : error
         }
     }
 }

@@ -2,7 +2,6 @@ import JSON
 import NodeAPI
 import Primitives
 import Providers
-import Synchronization
 
 /// An `eth_getLogs` for a range of blocks.
 struct LogRangeCall {
@@ -30,6 +29,8 @@ struct LogRangeCall {
 extension UpstreamClient {
     /// For one query. Beyond either limit, the caller gets the provider's refusal.
     private static let (logRequestsMax, logBytesMax): (UInt64, Int) = (1_000, 32 << 20)
+    /// A query also ends if this many requests have covered less than one part of its range in so many.
+    private static let logProgressMin: (requests: UInt64, parts: UInt64) = (100, 50)
 
     func logs(of query: LogRangeCall, _ policy: RetryPolicy) async -> Outcome {
         do throws(ProviderError) {
@@ -50,37 +51,39 @@ extension UpstreamClient {
         -> [JSONValue]
     {
         var (found, bytes, next): ([JSONValue], Int, Height) = ([], 0, query.first)
-        // A limit on results depends on the filter, so it is not kept for other queries.
-        var (own, refusal): (LearnedLimit, ProviderError?) = (.init(), nil)
-        for _ in 0..<Self.logRequestsMax where bytes <= Self.logBytesMax {
-            let allowed: UInt64 = nodes[latest].client.traits.withLock { $0.logRange.size }
-            guard (end - next) / allowed < Self.logRequestsMax else { break }
-            let count: UInt64 = min(end - next, allowed, own.size)
+        // The limit may be one of results, which depends on the filter, so it is not kept for other queries.
+        var (limit, refusal): (LearnedLimit, ProviderError?) = (.init(), nil)
+        for number in 0... as PartialRangeFrom<UInt64> {
+            let isHopeless: Bool =
+                number == Self.logProgressMin.requests
+                && next - query.first < (end - query.first) / Self.logProgressMin.parts
+            if let refusal, isHopeless || number == Self.logRequestsMax || bytes > Self.logBytesMax { throw refusal }
+            // One block is retried, and shows whether the error depends on the range at all.
+            let count: UInt64 = refusal != nil && limit.accepted == 0 ? 1 : min(end - next, limit.size)
             do throws(ProviderError) {
                 let part: [JSONValue] = try await logs(query.part(from: next, count: count), policy)
-                own.accept(count)
-                nodes[latest].client.traits.withLock { $0.logRange.accept(count) }
+                limit.accept(count)
                 found += part
                 next += count
-                if next == end { return found }
+                if next == end { break }
                 bytes += JSONValue.array(part).json().count
             } catch {
-                guard count > 1, error.isLimit || error.isUnnamedLimit else { throw error }
+                guard count > 1, error.mayBeLimit else { throw error }
                 refusal = refusal ?? error
-                own.refuse(count)
-                if error.cause == .rangeLimit { nodes[latest].client.traits.withLock { $0.logRange.refuse(count) } }
+                limit.refuse(count)
             }
         }
-        if let refusal { throw refusal }
-        return try await logs(query.whole, policy)
+        return found
     }
 
     /// A server that lags returns too few logs without an error, so the same batch asks for the pinned block.
     private func logs(_ call: RawRequest, _ policy: RetryPolicy) async throws(ProviderError) -> [JSONValue] {
         let outcomes: [Outcome] = await repeating([call] + (pinRequest.map { [$0] } ?? []), policy)
+        if let error = outcomes.dropFirst().last?.failure {
+            throw ProviderError(error.mayBeLimit ? .temporary : error.cause, "the pinned block: \(error)")
+        }
         let result: JSONValue = try outcomes[0].get()
-        if let error = outcomes.last?.failure { throw ProviderError(.temporary, "the pinned block: \(error)") }
-        guard let logs = result.array else { throw ProviderError(.malformed, "expected logs, found \(result.kind)") }
+        guard let logs = result.array else { throw ProviderError(.temporary, "expected logs, found \(result.kind)") }
         return logs
     }
 }

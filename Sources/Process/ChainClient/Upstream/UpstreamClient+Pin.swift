@@ -60,7 +60,7 @@ extension UpstreamClient {
     }
 
     private func admit(_ index: Int, withChainID found: UInt64?) -> ProviderError? {
-        guard let found else { return ProviderError(.malformed, "it has no valid chain id") }
+        guard let found else { return ProviderError(.temporary, "it has no valid chain id") }
         return state.withLock { state in
             if let known = state.chainID, known != found {
                 return ProviderError(.unsupported, "it has chain id \(found), not \(known)")
@@ -102,5 +102,5 @@ extension UpstreamClient {
 
 extension JSONValue {
     var hexNumber: UInt64? { string.flatMap { try? UInt256(hex: $0) }?.asUInt64 ?? unsigned }
-    fileprivate var hash32: Hash32? { string.flatMap { try? Hash32(hex: $0) } }
+    var hash32: Hash32? { string.flatMap { try? Hash32(hex: $0) } }
 }

@@ -15,33 +15,41 @@ package struct UpstreamAttempt: Sendable {
         (self.index, self.outcome) = (index, outcome)
     }
 
-    /// The JSON-RPC errors in the response.
-    private var errors: [ProviderError] {
+    /// Empty unless the response may contain an error.
+    private var responses: [JSONValue] {
         guard case .success(let response) = outcome,
             let document = JSONValue(responseWithErrors: response.body, status: response.status)
         else { return [] }
-        return (document.array ?? [document]).compactMap { $0["error"] }.filter { !$0.isNull }.map {
-            ProviderError(json: $0, status: response.status)
+        return document.array ?? [document]
+    }
+
+    /// The JSON-RPC errors in the response, or else its HTTP error.
+    fileprivate var errors: [ProviderError] {
+        guard let status else { return [] }
+        let found: [ProviderError] = responses.compactMap { $0["error"] }.filter { !$0.isNull }.map {
+            ProviderError(json: $0, status: status)
         }
+        return found.isEmpty && status >= 300 ? [ProviderError(.init(status: status), "HTTP status \(status)")] : found
     }
 
     private var status: Int? { (try? outcome.get())?.status }
 
     /// Some providers throttle with HTTP status 200.
-    package var isThrottled: Bool { status == 429 || errors.contains { $0.cause == .throttled } }
-    package var isLagging: Bool { errors.contains { $0.cause == .lagging } }
-    /// Whether smaller batches or ranges may succeed.
-    package var exceedsLimit: Bool { status == 413 || errors.contains { $0.isLimit || $0.isUnnamedLimit } }
+    package var isThrottled: Bool { errors.contains { $0.cause == .throttled } }
+    package var hasInternalError: Bool {
+        errors.contains { $0.cause == .unknown && $0.refusal?.code == Self.internalErrorCode }
+    }
 
-    /// Whether another upstream may do better. A failed execution would come back from there as a known transaction.
+    /// Whether smaller batches or ranges may succeed. A batch without any result may have been refused as a whole.
+    package func mayExceedLimit(_ kind: RequestKind) -> Bool {
+        errors.contains { $0.mayBeLimit && (!$0.isResult(of: kind) || responses.allSatisfy { $0["result"] == nil }) }
+    }
+
+    /// Whether the upstream has to be left. A failed execution would come back from the next one as a known transaction.
     package var isUpstreamsFailure: Bool {
-        guard case .success(let response) = outcome else { return true }
-        let errors: [ProviderError] = errors
-        guard !errors.contains(where: { $0.cause == .execution }) else { return false }
-        return response.status == 429 || (response.status >= 500 && !errors.contains(where: \.isLimit))
-            || errors.contains {
-                $0.cause == .throttled || ($0.refusal?.code == Self.internalErrorCode && $0.json?["data"] == nil)
-            }
+        guard case .success = outcome else { return true }
+        let causes: [ProviderTrouble] = errors.map(\.cause)
+        return !causes.contains(.execution) && (causes.contains(.throttled) || causes.contains(.temporary))
     }
 }
 
@@ -65,7 +73,29 @@ extension UpstreamClient {
         }
     }
 
-    /// Returns the final attempt. If all upstreams throttle or report an error of their own, it is the last of those.
+    /// Whether the response has an unknown error that another upstream may not have. A network's own nodes share all
+    /// errors but the internal ones.
+    package func isDoubtful(_ attempt: UpstreamAttempt, _ kind: RequestKind) -> Bool {
+        attempt.errors.contains { $0.cause == .unknown && !$0.isResult(of: kind) }
+            && (upstreams[attempt.index].address.isProvider || attempt.hasInternalError)
+    }
+
+    /// Leaves the upstream of a doubtful attempt if another one serves the request, so an invalid call causes no failover.
+    ///
+    /// - Returns: Whether requests go elsewhere now.
+    package func leaveIfOtherServes(_ body: Bytes, after attempt: UpstreamAttempt) async -> Bool {
+        for index in upstreams.indices
+        where index != attempt.index && choice.members[index].health != nil && choice.hasSameChain(index)
+            && choice.members[index].restsUntil <= nodes.now
+        {
+            let other: UpstreamAttempt = await send(body, to: index)
+            guard !other.isUpstreamsFailure, other.errors.allSatisfy({ $0.cause == .execution }) else { continue }
+            return await leave(attempt.index, because: "it has refused a request that \(upstreams[index].name) serves")
+        }
+        return false
+    }
+
+    /// Returns the final attempt. If all upstreams throttle or fail with an HTTP error, it is the last of those.
     ///
     /// - Parameter first: An attempt of `begin`.
     package func relay(_ body: Bytes, isRepeatable: Bool, after first: UpstreamAttempt? = nil)
