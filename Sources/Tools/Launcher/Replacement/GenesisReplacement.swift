@@ -96,6 +96,12 @@ package struct GenesisReplacement: Sendable {
                 manifest, reading: network.record.accounts.map(\.address) + paid, in: folder)
             manifest.fork?.prefersCache = fork.prefersCache
             manifest.fork?.readsAsEthereum = fork.readsAsEthereum
+            // As after a rollback to that block, `--fork-chain-id` still applies.
+            if let origin = manifest.pinned?.origin, origin.pin == old.origin?.pin,
+                origin.chainID == old.origin?.chainID
+            {
+                manifest.chainID = old.rules.chainID
+            }
         }
         if keepsGasTerms { manifest.gasLimit = max(manifest.gasLimit, old.gasLimit) }
         let warnings: [String] = try dump.map { try manifest.load($0, into: draft) } ?? []
