@@ -172,7 +172,8 @@ let node: [Target] = [
         ]),
     // The records of injections, the merged conduct, and the judge; the explanation of a height, and the diagnosis of a
     // stall.
-    pure("Incidents", uses: ["Primitives", "Chain", "FaultProofs", "FaultCatalog", "Ranger"]),
+    pure(
+        "Incidents", uses: ["Primitives", "Health", "Chain", "FaultProofs", "Coordination", "FaultCatalog", "Ranger"]),
     // All Byzantine behavior, as a wrapper around an unmodified honest node; fault files.
     pure(
         "Misconduct",
@@ -223,8 +224,8 @@ let process: [Target] = [
         "EthRPC",
         uses: [
             "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Blobs", "Validation", "EthereumChain",
-            "Calls", "FaultProofs", "Governance", "Coordination", "Consensus", "Ranger", "RPCServer", "NodeAPI",
-            "ToolProfiles",
+            "Calls", "FaultProofs", "Governance", "Coordination", "Consensus", "Ranger", "Incidents", "RPCServer",
+            "NodeAPI", "ToolProfiles",
         ]),
     // Reads and writes anvil's state files, and serves the blocks of a loaded one.
     shell(
@@ -245,8 +246,8 @@ let process: [Target] = [
         "ChainRPC",
         uses: [
             "Platform", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
-            "Calls", "FaultProofs", "NativeCalls", "Governance", "EconomyContracts", "Ranger", "RPCServer", "NodeAPI",
-            "ToolProfiles", "EthRPC", "StateFiles", "DebugRPC", .nio, .nioPosix,
+            "Calls", "FaultProofs", "NativeCalls", "Governance", "EconomyContracts", "Ranger", "Incidents", "RPCServer",
+            "NodeAPI", "ToolProfiles", "EthRPC", "StateFiles", "DebugRPC", .nio, .nioPosix,
         ]),
     // Which node a client or the gateway uses, what providers' errors mean, their limits, and when to retry.
     pure("Providers", uses: ["Primitives"]),
@@ -263,8 +264,8 @@ let process: [Target] = [
         "ChainClient",
         uses: [
             "Platform", "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess",
-            "Coordination", "Ranger", "Network", "HTTPHeads", "NodeAPI", "Providers", "Configuration", .nio, .nioPosix,
-            .nioHTTP1, .nioWebSocket,
+            "Coordination", "Ranger", "Incidents", "Network", "HTTPHeads", "NodeAPI", "Providers", "Configuration",
+            .nio, .nioPosix, .nioHTTP1, .nioWebSocket,
         ]),
     // Verifies the chains of external networks through their JSON-RPC. `Kaia` has the rules of Klaytn and Kaia, whose
     // blocks it does not execute.
@@ -278,7 +279,7 @@ let process: [Target] = [
     shell(
         "IncidentClient",
         uses: [
-            "Primitives", "Health", "JSON", "Chain", "FaultProofs", "ChainAccess", "Ranger", "Incidents", "NodeAPI",
+            "Primitives", "JSON", "Chain", "FaultProofs", "ChainAccess", "Ranger", "Incidents", "NodeAPI",
             "ChainClient",
         ]),
     // A running node: performs the actions of `Node` on sockets, disk and clock.
@@ -318,15 +319,15 @@ let featureServices: [Target] = [
         "EconomyService",
         uses: [
             "Primitives", "Health", "JSON", "ABI", "EVM", "Chain", "Validation", "Calls", "FaultProofs", "Governance",
-            "EconomyContracts", "EconomyAgents", "RPCServer", "NodeAPI", "EthRPC", "ChainRPC",
+            "EconomyContracts", "EconomyAgents", "Incidents", "RPCServer", "NodeAPI", "EthRPC", "ChainRPC",
         ]),
     // Runs both in a child's nodes; their JSON-RPC methods.
     shell(
         "ChildChainService",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "Calls",
-            "ChainAccess", "NativeCalls", "ChildChainContracts", "ChildChainAgents", "Coordination", "RPCServer",
-            "NodeAPI", "EthRPC", "ChainRPC", "Configuration", "ChainClient", "NodeHost", .logging,
+            "ChainAccess", "NativeCalls", "ChildChainContracts", "ChildChainAgents", "Coordination", "Incidents",
+            "RPCServer", "NodeAPI", "EthRPC", "ChainRPC", "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
     // Runs a channel node, with its log, links and HTTP API; reports on channel nodes in a chain node.
     shell(
@@ -368,8 +369,8 @@ let featureServices: [Target] = [
         uses: [
             "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Compression", "Crypto", "JSON", "EVM",
             "Chain", "Blobs", "Validation", "EthereumChain", "Calls", "ChainAccess", "Governance", "Coordination",
-            "RPCServer", "NodeAPI", "ToolProfiles", "EthRPC", "StateFiles", "DebugRPC", "Configuration", "ChainClient",
-            "NodeHost", .logging,
+            "Incidents", "RPCServer", "NodeAPI", "ToolProfiles", "EthRPC", "StateFiles", "DebugRPC", "Configuration",
+            "ChainClient", "NodeHost", .logging,
         ]),
     // Fetches and caches the origin's values; forwards queries for blocks before the fork; finds the origin of a reset.
     shell(
@@ -416,8 +417,7 @@ let tools: [Target] = [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation",
             "EthereumChain", "Forgery", "FaultProofs", "ChainAccess", "NativeCalls", "Governance", "CourtAgents",
             "SystemContracts", "Coordination", "FaultCatalog", "Ranger", "Incidents", "Misconduct", "Storage",
-            "NodeAPI",
-            "ToolProfiles", "StateFiles", "Providers", "Configuration", "ChainClient", "IncidentClient",
+            "NodeAPI", "ToolProfiles", "StateFiles", "Configuration", "ChainClient", "IncidentClient",
         ]),
     // The load generator, which sends thousands of transactions a second and measures their inclusion.
     shell(
@@ -442,7 +442,7 @@ let tools: [Target] = [
         uses: [
             "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Crypto", "Trie", "JSON", "EVM", "Chain",
             "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs", "ChainAccess", "NativeCalls", "Governance",
-            "SystemContracts", "Coordination", "Consensus", "FaultCatalog", "Node", "Incidents", "Misconduct",
+            "SystemContracts", "Coordination", "Consensus", "FaultCatalog", "Ranger", "Node", "Incidents", "Misconduct",
             "Storage", "Page", "RPCServer", "NodeAPI", "CallDecoding", "EthRPC", "ChainRPC", "Configuration",
             "ChainClient", "Follower", "IncidentClient", "NodeHost", "ServiceHost", "Lab", "Simulator", "Scenarios",
             "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging, .arguments,
@@ -566,7 +566,7 @@ let featureCommands: [Target] = [
     shell(
         "DropInCommands",
         uses: [
-            "Platform", "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Chain", "ChainAccess",
+            "Platform", "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Chain", "ChainAccess", "Incidents",
             "RPCServer", "NodeAPI", "ToolProfiles", "StateFiles", "Configuration", "ChainClient", "NodeHost",
             "DropInService", "ClientProfiles", "Launcher", "Commands", .arguments,
         ]),
@@ -629,8 +629,8 @@ let samples: [Target] = [
         "RPCCases",
         uses: [
             "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs",
-            "SystemContracts", "RPCServer", "NodeAPI", "EthRPC", "ChainRPC", "EconomyService", "ChildChainService",
-            "SampleChain", .nio,
+            "SystemContracts", "Incidents", "RPCServer", "NodeAPI", "EthRPC", "ChainRPC", "EconomyService",
+            "ChildChainService", "SampleChain", .nio,
         ]),
 ]
 
@@ -850,12 +850,12 @@ let toolsTests: [Target] = [
         uses: [
             "Primitives", "Health", "Compression", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation",
             "EthereumChain", "Calls", "FaultProofs", "ChainAccess", "EconomyContracts", "ChildChainContracts",
-            "ChildChainAgents", "CourtAgents", "SystemContracts", "Coordination", "FaultCatalog", "Node", "Misconduct",
-            "Storage", "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles", "EthRPC", "StateFiles", "Configuration",
-            "ChainClient", "NodeHost", "EconomyService", "ChildChainService", "ShardService", "GatewayService",
-            "DropInService", "ForkService", "ClientProfiles", "Launcher", "Load", "Commands", "EconomyCommands",
-            "ChildChainCommands", "ChannelCommands", "PlasmaCommands", "DropInCommands", "SampleChain", "RPCCases",
-            .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
+            "ChildChainAgents", "CourtAgents", "SystemContracts", "Coordination", "FaultCatalog", "Node", "Incidents",
+            "Misconduct", "Storage", "RPCServer", "NodeAPI", "EthJSON", "ToolProfiles", "EthRPC", "StateFiles",
+            "Configuration", "ChainClient", "NodeHost", "EconomyService", "ChildChainService", "ShardService",
+            "GatewayService", "DropInService", "ForkService", "ClientProfiles", "Launcher", "Load", "Commands",
+            "EconomyCommands", "ChildChainCommands", "ChannelCommands", "PlasmaCommands", "DropInCommands",
+            "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
         ]),
     tests("CommandTests", uses: ["Commands", "NodeCommand", .arguments]),
     tests("TidyTests", uses: []),

@@ -70,7 +70,7 @@ FROZEN_TEXTS = [
     ("ChainParameter.swift", "hundredths of "),  # revert strings
     ("EconomyProblem.swift", "the KLAY of a chain below another one"),  # a revert string
     ("MnemonicWords.swift", "abandon ability able"),  # the BIP-39 word list
-    ("NodeStatus.swift", "no seat"),  # a value in `status --json`
+    ("NetworkStatus.swift", "no seat"),  # a value in `status --json`
     ("ScenarioFile.swift", "timeout and patience are two names"),  # names a key of scenarios
 ]
 

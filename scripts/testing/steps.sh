@@ -47,6 +47,7 @@ run_simulations() {
     "$program" simulate --count "$(((count + 49) / 50))" --jobs "$jobs" --quiet --feature blobs
     "$program" simulate --count "$(((count + 9) / 10))" --jobs "$jobs" --quiet --feature conduct
     "$program" simulate --count "$(((count + 9) / 10))" --jobs "$jobs" --quiet --feature verdicts
+    "$program" simulate --count "$(((count + 9) / 10))" --jobs "$jobs" --quiet --feature diagnosis
     "$program" simulate --count "$(((count + 2) / 3))" --jobs "$jobs" --quiet --feature recoveries
     "$program" simulate --count "$(((count + 4) / 5))" --jobs "$jobs" --quiet --channels
     "$program" simulate --count "$(((count + 2) / 3))" --jobs "$jobs" --quiet --plasma

@@ -28,6 +28,10 @@ package struct HealthFinding: Hashable, Sendable {
     package var message: String
     /// What to do, as a sentence. Nil if there is nothing to do.
     package var advice: String?
+    /// The arguments of the `firetower` command that ends it, or that shows more.
+    package var remedy: String?
+    /// Set for a node that is down.
+    package var outage: Outage?
 
     package init(_ code: Code, _ severity: Severity, subject: String, _ message: String, advice: String? = nil) {
         (self.code, self.severity, self.subject) = (code, severity, subject)

@@ -1,17 +1,19 @@
 // Findings that both a node and the launcher can make.
 extension HealthFinding {
     /// How a node is out of service.
-    package enum Outage: String, Sendable {
+    package enum Outage: String, CaseIterable, Sendable {
         case stopped, paused
         case silent = "not responding"
     }
 
     package static func down(_ node: String, isRanger: Bool, _ outage: Outage) -> HealthFinding {
         let command = outage == .stopped ? "start" : outage == .paused ? "resume" : "logs"
-        return HealthFinding(
+        var finding: HealthFinding = HealthFinding(
             isRanger ? .rangerDown : .validatorDown, .warning, subject: node,
             "the \(isRanger ? "ranger" : "validator") is \(outage.rawValue)",
             advice: "Run `firetower \(command) \(node)`.")
+        (finding.remedy, finding.outage) = ("\(command) \(node)", outage)
+        return finding
     }
 
     package static func banned(ranger: String, by node: String) -> HealthFinding {
@@ -24,11 +26,5 @@ extension HealthFinding {
         HealthFinding(
             .validatorNotVoting, .warning, subject: validator, "the validator has lost its vote log",
             advice: "It votes again after every other validator has reported the votes that it has seen.")
-    }
-
-    package static func keyClash(of node: String) -> HealthFinding {
-        HealthFinding(
-            .keyClash, .notice, subject: node, "two processes have used the key of this node",
-            advice: "If both still run, stop one of them.")
     }
 }

@@ -63,7 +63,7 @@ package struct NodeObservation: Sendable {
         }
         if isRanger, let sync {
             let lag = RangerLag(blocks: sync.highest - min(sync.highest, sync.current), seconds: headAge)
-            if let finding = lag.finding(for: name) { rangers.append(finding) }
+            if let lag { rangers.append(lag.finding(for: name)) }
         }
         let blobs: HealthCheck? = .blobs(unavailableBlobs, isFetching: isFetchingBlobs, at: name)
         return [

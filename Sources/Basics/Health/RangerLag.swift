@@ -1,19 +1,21 @@
 import Primitives
 
 /// How far a ranger is behind its chain.
-package struct RangerLag: Sendable {
-    private let blocks, seconds: UInt64
+package struct RangerLag: Hashable, Sendable {
+    private let blocks: UInt64
 
     /// A chain may make hundreds of blocks in a second, or one after an hour, so both limits must be exceeded.
     private static let blocksMax: UInt64 = 2
     private static let secondsMax: UInt64 = 10
 
-    package init(blocks: UInt64, seconds: UInt64) { (self.blocks, self.seconds) = (blocks, seconds) }
-
     /// Nil if the lag is normal.
-    package func finding(for ranger: String) -> HealthFinding? {
+    package init?(blocks: UInt64, seconds: UInt64) {
         guard blocks > Self.blocksMax, seconds > Self.secondsMax else { return nil }
-        return HealthFinding(
+        self.blocks = blocks
+    }
+
+    package func finding(for ranger: String) -> HealthFinding {
+        HealthFinding(
             .rangerLagging, .warning, subject: ranger, "the ranger is \(blocks.counted("block")) behind",
             advice: "It detects faults late until it has caught up. If it does not, see `firetower logs \(ranger)`.")
     }

@@ -69,8 +69,7 @@ extension HeightExplanation {
 
     private var conclusion: [String] {
         let reason: String = diagnosis?.reason.map { ": \($0)" } ?? ""
-        let halted: [String] = views.filter { $0.halt != nil }.map(\.name)
-        let stop: String? = halt.map { "\(halted.enumeration) halted after block \($0.lastGood): \($0.reason)." }
+        let stop: String? = network.stopSentence
         // The reason names the sides of a partition, none of which is more cut off than the others.
         let sides: [[String]] = diagnosis.flatMap { $0.isPartitioned && $0.sides.count > 1 ? $0.sides : nil } ?? []
         let unavailable: [String] =
@@ -92,7 +91,7 @@ extension HeightExplanation {
                 "Its committee (\(committee.listing)) is the same in every round.",
             ] + absent
         case .voting: return ["Block \(height) is not sealed yet\(reason)."] + absent
-        case .waiting: return ["Block \(height) has not been proposed. The latest block is \(views.currentHeight - 1)."]
+        case .waiting: return ["Block \(height) has not been proposed. The latest block is \(network.head ?? 0)."]
         }
     }
 

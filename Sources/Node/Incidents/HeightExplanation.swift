@@ -1,3 +1,4 @@
+package import Health
 public import Primitives
 import Ranger
 
@@ -36,9 +37,12 @@ public struct HeightExplanation: Sendable {
     /// Oldest first.
     public let discarded: [Discarded]
     let views: [HeightView]
+    let network: Diagnosis
     private let received: ReceivedVotes
 
-    public init(of height: Height, _ views: [HeightView]) {
+    /// - Parameter views: Those of `network`, with what the nodes know about this height.
+    package init(of height: Height, _ views: [HeightView], in network: Diagnosis) {
+        self.network = network
         received = ReceivedVotes(views)
         // With a drawn committee, only nodes that have the parent block know it.
         let known: (members: [Address], quorum: Int)? = received.committee ?? views.compactMap(\.committee).first
@@ -46,7 +50,7 @@ public struct HeightExplanation: Sendable {
         committee = known?.members.map(views.name) ?? []
         diagnosis = known.map { StallDiagnosis(at: height, of: $0, views) }
         let all: [ProofSummary] = views.flatMap(\.proofs).filter { $0.height == height }.distinct
-        let old: [ProofSummary] = all.filter(\.isDiscarded)
+        let old: [ProofSummary] = all.filter { $0.isDiscarded || network.hasDiscarded($0) }
         proofs = all.filter { proof in !old.contains { $0.id == proof.id } }
         discarded = old.map(\.era).distinct.sorted().map { era in
             let votes: ReceivedVotes = .init(views, discarded: era)
@@ -64,17 +68,16 @@ public struct HeightExplanation: Sendable {
     /// One for each sealed block.
     var certificates: [HeightRecord.Certificate] { received.certificates }
 
-    var halt: (lastGood: Height, isFork: Bool, reason: String)? {
-        views.compactMap(\.halt).min { $0.lastGood < $1.lastGood }
-    }
+    /// The present ones, whatever the height.
+    package var findings: [HealthFinding] { HealthReport(network.checks).findings }
 
     public var ending: Ending {
-        if let halt, halt.lastGood < height {
-            return halt.lastGood + 1 < height ? .untrusted : halt.isFork ? .forked : .invalid
+        if let stop = network.stop?.report, stop.lastGoodHeight < height {
+            return stop.lastGoodHeight + 1 < height ? .untrusted : stop.cause == .fork ? .forked : .invalid
         }
         if certificates.count > 1 { return .forked }
         if !certificates.isEmpty { return .sealed }
-        if height < views.currentHeight { return .derived }
+        if height <= network.head ?? 0 { return .derived }
         if diagnosis?.canAgree == false { return .noQuorum }
         return received.latestRound > 0 || !received.votes.isEmpty ? .voting : .waiting
     }

@@ -7,16 +7,18 @@ public struct HeightView: Sendable {
 
     public let name: String
     public let address: Address
-    /// Why the node was not asked, such as "stopped". The fields below are then empty.
+    /// Why its blocks and votes are not known or do not count, such as "stopped".
     public var absence: String?
+    /// Whether it runs and can vote although it is absent.
+    public var canVoteUnseen: Bool = false
     public var head: Height = 0
     /// Nil if it has not reported them.
     public var peers: [Address]?
     /// Why it cannot vote although it runs.
     public var inability: String?
     public var disturbances: [ActiveDisturbance] = []
-    /// Set if the node has halted at an invalid block or a fork.
-    public var halt: (lastGood: Height, isFork: Bool, reason: String)?
+    /// Whether the node has halted at an invalid block or a fork.
+    public var hasHalted: Bool = false
     /// In ascending order. Nil if the node does not know the committee of the height.
     public var committee: (members: [Address], quorum: Int)?
     public var certificate: HeightRecord.Certificate?
@@ -30,17 +32,9 @@ public struct HeightView: Sendable {
     public var blocksLackingBlobs: [(height: Height, block: Hash32)] = []
 
     public init(name: String, address: Address) { (self.name, self.address) = (name, address) }
-
-    /// Sets `inability`, after `halt`.
-    public mutating func setInability(hasFailed: Bool, hasLostVotes: Bool) {
-        inability = hasFailed || halt != nil ? "halted" : hasLostVotes ? "lost its vote log" : nil
-    }
 }
 
 extension [HeightView] {
-    /// The height at which nodes have halted, or else the one that is to be sealed next.
-    public var currentHeight: Height { (compactMap { $0.halt?.lastGood }.min() ?? map(\.head).max() ?? 0) + 1 }
-
     /// The nodes to which a blob of one of these blocks is unavailable.
     func lackingBlobs(of blocks: [Hash32]) -> [String] {
         filter { $0.blocksLackingBlobs.contains { blocks.contains($0.block) } }.map(\.name)
@@ -50,11 +44,11 @@ extension [HeightView] {
     var evidence: FaultEvidence {
         var evidence: FaultEvidence = .init()
         evidence.signs = MergedConduct(compactMap(\.conduct)).signs
-        for view in self where view.absence == nil {
+        for view in self {
             let lacking: [FaultSign] = view.blocksLackingBlobs.map {
                 FaultSign(.notice(.blobUnavailable), height: $0.height, block: $0.block)
             }
-            evidence.heads[view.address] = view.head
+            if view.absence == nil { evidence.heads[view.address] = view.head }
             evidence.proofs += view.proofs.map { ($0, view.address) }
             evidence.signs += (view.notices.filter { $0.notice != .blobUnavailable } + lacking).map {
                 .init($0, by: view.address)

@@ -16,7 +16,7 @@ package struct InjectionSummary: Sendable {
 
     package init(_ judgment: Judgment, _ views: [HeightView]) {
         let idle: [Address] = judgment.outcome.idleCulprits { node in
-            views.contains { $0.address == node && $0.halt != nil }
+            views.contains { $0.address == node && $0.hasHalted }
         }
         (self.judgment, culprits) = (judgment, judgment.culprits.filter { !idle.contains($0) }.map(views.name))
         silenced = (judgment.occurrences + [judgment.outcome]).flatMap(\.silenced).distinct.map(views.name)

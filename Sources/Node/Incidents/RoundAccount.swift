@@ -32,7 +32,7 @@ public struct RoundAccount: Sendable {
     /// Whether the proposer was allowed to propose.
     let hasBegun: Bool
     /// Whether a quorum has left it, or a validator has also timed out in the next round.
-    let hasFailed: Bool
+    package let hasFailed: Bool
     /// The members from which nothing of a later round has come.
     private let unheardLater: [String]
     /// The most votes for one block that one node has received.

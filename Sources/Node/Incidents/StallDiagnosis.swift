@@ -23,7 +23,7 @@ public struct StallDiagnosis: Sendable {
             guard let view = known[member] else {
                 return views.contains { $0.peers?.contains(member) == true } ? nil : "cut off"
             }
-            return view.absence ?? view.inability
+            return view.canVoteUnseen ? nil : view.absence ?? view.inability
         }
         func areLinked(_ one: Address, _ other: Address) -> Bool {
             let reports: [Bool] = [peers[one]?.contains(other), peers[other]?.contains(one)].compactMap(\.self)

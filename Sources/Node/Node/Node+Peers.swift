@@ -141,8 +141,12 @@ extension Node {
             tellLocals(to: peer)
         }
         offerProofs(to: [peer.number])
-        if !hello.listen.isEmpty, let before = table.announced(hello.listen, by: peer.address) {
-            noteClash(of: peer.address, before, hello.listen)
+        if !hello.listen.isEmpty { table.learn(hello.listen, key: peer.address) }
+        // Its certificate proves a fork, even if neither side ever seals another block.
+        if let own = ranger.seals[hello.head], own.hash != hello.headHash, isOfOurEra(peer),
+            !forks.explains(hello.headHash, at: hello.head)
+        {
+            send(.getCertificate(hello.head), to: [peer.number])
         }
         requestBlocks()
     }
@@ -154,10 +158,10 @@ extension Node {
         // Two nodes that dial each other at once turn one of the two connections away: nothing is wrong with that.
         // While a large network starts, the handshake of the second one can wait behind hundreds of others.
         let settlingTime: Duration = KeyBook.settlingTime * (table.known.count >= NetworkSize.smallMax ? 10 : 1)
-        guard let peer = table.peers.first(where: { $0.address == other }), peer.hello != nil,
+        guard let peer = table.peers.first(where: { $0.address == other }), let hello = peer.hello,
             now - peer.since >= settlingTime
         else { return }
-        noteClash(of: other, table.keyBook.home(of: other) ?? peer.name, endpoint)
+        noteClash(of: other, hello.listen.isEmpty ? peer.name : hello.listen, endpoint)
     }
 
     private mutating func noteClash(of other: Address, _ first: String, _ second: String) {

@@ -78,8 +78,8 @@ extension Node {
     /// All that a late sealed block says of its reads and writes, where this node has it.
     public func accessList(of block: Hash32) -> BlockAccessList? { investigations.accessList(of: block) }
 
-    /// Keys that were seen at two addresses.
-    public var keyClashes: [KeyClash] { table.keyBook.clashes }
+    /// The keys that two processes are using.
+    public var keyClashes: [KeyClash] { table.keyBook.clashes(at: now) }
 
     /// The nodes it is connected to.
     public var peers: [Peer] { table.peers }

@@ -155,12 +155,6 @@ struct PeerTable: Sendable {
         known.append(Known(endpoint: endpoint, isBootstrap: false, key: key))
     }
 
-    /// A peer's hello says where it listens. Returns where its key listened before, if that was elsewhere.
-    mutating func announced(_ endpoint: String, by key: Address) -> String? {
-        learn(endpoint, key: key)
-        return keyBook.moved(key, to: endpoint)
-    }
-
     /// Records that a key is in use at two endpoints. Returns whether that should be logged now.
     mutating func countClash(of key: Address, _ first: String, _ second: String, at now: Duration) -> Bool {
         keyBook.clash(of: key, first, second, at: now)

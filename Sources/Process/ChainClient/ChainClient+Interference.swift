@@ -1,31 +1,49 @@
 public import ChainAccess
-import Coordination
+import Incidents
 import JSON
 import NodeAPI
 public import Primitives
 import Ranger
 
-// What the nodes contribute to `ChainView.obstacle(for:)`.
+// What the diagnosis of a chain means for its clients. All nodes are asked, because validators that have sealed an
+// invalid block continue to respond as usual.
 extension ChainClient {
-    private typealias Account = (node: Address, status: WatchReport, validators: [ValidatorConduct])
-
     private static let surveyTimeout: Duration = .seconds(2)
-    /// A chain with a younger head has not stalled, so its nodes need not be compared.
-    private static let recentHeadMilliseconds: UInt64 = 1_000
+
+    /// Throws if the chain has an invalid block or a fork, and if no node responds.
+    public static func requireSoundChain(at nodes: [RPCAddress]) async throws(ChainError) {
+        guard try await haltVerdict(at: nodes, within: surveyTimeout).get() else { return }
+        throw .failed(
+            "the council has sealed an invalid block, so results on this chain cannot be trusted",
+            reason: String(InclusionObstacle.haltAdvice.dropLast()))
+    }
+
+    /// Whether the chain has an invalid block or a fork. False does not show that it is sound.
+    public static func hasHalted(at nodes: [RPCAddress], within timeout: Duration? = nil) async -> Bool {
+        await haltVerdict(at: nodes, within: timeout ?? surveyTimeout) == .success(true)
+    }
+
+    /// A failure if no node responds.
+    package static func haltVerdict(at nodes: [RPCAddress], within timeout: Duration) async -> Result<Bool, ChainError>
+    {
+        let survey: Survey = await Surveyor(nodes, timeout: timeout).ask(.blocks).survey
+        guard survey.nodes.contains(where: { $0.failure == nil }) else {
+            return .failure(.unavailable(reason: survey.nodes.last?.failure ?? "no node URL was given"))
+        }
+        return .success(Diagnosis(survey).fault != nil)
+    }
 
     public func interference(with senders: [Address]) async -> InclusionObstacle? {
-        let all: [Account] = await survey()
-        // A node that has missed a recovery is still halted.
-        let era: UInt64? = all.compactMap(\.status.clock.rolledBackAt).max()
-        let current: [WatchReport] = all.map(\.status).filter { $0.clock.rolledBackAt == era }
-        if let stop = current.lazy.compactMap({ $0.stopped ?? $0.ignoredFault }).first {
+        let (survey, responses): (Survey, [Surveyor.Response?]) = await Surveyor(addresses, timeout: Self.surveyTimeout)
+            .ask(.blocks) { _ in [RangerAPI.conduct().raw] }
+        let diagnosis: Diagnosis = .init(survey)
+        if let stop = diagnosis.stop?.report {
             return InclusionObstacle(
                 .halted, "the chain has halted after block \(stop.lastGoodHeight), because \(stop.reason)",
                 advice: InclusionObstacle.haltAdvice)
         }
-        let isRecent: Bool = current.contains { $0.headAgeMilliseconds ?? .max < Self.recentHeadMilliseconds }
-        if !isRecent, let reason = await stallReason() { return InclusionObstacle(.stalled, reason) }
-        return await censorship(of: senders, in: CouncilConduct(all))
+        if !diagnosis.hasFreshHead, let reason = await stallReason() { return InclusionObstacle(.stalled, reason) }
+        return await censorship(of: senders, in: CouncilConduct(responses, in: diagnosis))
     }
 
     public func firstPooled(of account: Address) async throws(ChainError) -> TransactionTerms? {
@@ -56,29 +74,6 @@ extension ChainClient {
             .censored, "the transactions of \(account) are censored by \(who) (observed, not proven)",
             advice:
                 "If that was injected, run `firetower inject --cancel`. `firetower remove NODE` votes a validator out.")
-    }
-
-    /// The accounts of those nodes that respond.
-    private func survey() async -> [Account] {
-        await withTaskGroup(of: Account?.self) { group in
-            for address in addresses { group.addTask { await Self.account(of: address) } }
-            return await group.reduce(into: []) { all, one in if let one { all.append(one) } }
-        }
-    }
-
-    private static func account(of address: RPCAddress) async -> Account? {
-        let client: RPCClient = NodeSelector.client(address, timeout: surveyTimeout)
-        defer { client.close() }
-        let (status, conduct, position) = (CouncilAPI.status(), RangerAPI.conduct(), CoordinationAPI.position(nil))
-        do throws(RPCClientError) {
-            let results: BatchResults = try await client.mixedBatch([status.raw, conduct.raw, position.raw])
-            guard let report = try results.valueUnlessRefused(of: status) else { return nil }
-            let node: Address? = try results.valueUnlessRefused(of: position)?.node?.address
-            return (node ?? .zero, report, node == nil ? [] : try results.valueUnlessRefused(of: conduct) ?? [])
-        } catch {
-            // If the missing nodes keep the chain from moving, `stallReason` names them.
-            return nil
-        }
     }
 
     /// Why the chain makes no block, according to the caller or else the node. Nil if both consider it live.

@@ -1,5 +1,6 @@
 package import Chain
 package import ChainAccess
+import Incidents
 import JSON
 import NodeAPI
 import Primitives

@@ -3,6 +3,7 @@ public import ChainAccess
 package import Coordination
 import Crypto
 public import FaultProofs
+import Incidents
 import JSON
 import NodeAPI
 public import Primitives

@@ -82,3 +82,11 @@ package struct BatchResults: Sendable {
         return try value(of: request)
     }
 }
+
+extension Result<BatchResults, RPCClientError> {
+    /// For a detail that may be unknown. Nil if it was not requested, or has no valid result.
+    package func value<Value>(of request: RPCRequest<Value>) -> Value? {
+        guard case .success(let results) = self, results.outcomes[request.raw] != nil else { return nil }
+        return try? results.value(of: request)
+    }
+}

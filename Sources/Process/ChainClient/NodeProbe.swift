@@ -1,5 +1,6 @@
 import Chain
 import ChainAccess
+import Incidents
 import JSON
 import NodeAPI
 import Primitives

@@ -2,6 +2,7 @@ import Calls
 import Chain
 import EthRPC
 import Health
+import Incidents
 import NodeAPI
 import Primitives
 import RPCServer
@@ -92,7 +93,7 @@ struct NodeStatusReports: ServerStatus {
         let peers = await context.node.peers()
         text.gauge("firetower_head_height", "Height of the latest sealed block.", head)
         text.gauge(
-            "firetower_validated_height", "Height of the latest block that this node has executed.",
+            "firetower_validated_height", "All blocks up to this one are valid and final, as far as this node knows.",
             ranger.validatedHeight)
         text.gauge(
             "firetower_followed_height", "Height of the latest sealed header that this node has seen.",

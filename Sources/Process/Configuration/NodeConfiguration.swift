@@ -237,8 +237,3 @@ extension Endpoint {
     /// For the blank value of a field table.
     package static let placeholder: Endpoint = .init(host: "127.0.0.1", port: 1)
 }
-
-extension NodeConfiguration {
-    /// Starts the reason that a node reports for a halt which ends by itself. The launcher then suggests no restart.
-    public static let waitingPrefix = "waiting: "
-}

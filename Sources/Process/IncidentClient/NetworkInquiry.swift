@@ -2,7 +2,6 @@ import Chain
 package import ChainAccess
 package import ChainClient
 import FaultProofs
-import Health
 package import Incidents
 import JSON
 package import NodeAPI
@@ -11,53 +10,37 @@ import Ranger
 
 /// Asks all nodes of a network what happened. Commands and JSON-RPC methods share it, so that they give one answer.
 package struct NetworkInquiry: Sendable {
-    package struct Member: Sendable {
-        let name: String
-        let address: Address
-        let rpc: RPCAddress
-        let absence: String?
-
-        /// - Parameter absence: Why it cannot be asked, such as "stopped". Nil if it may be running.
-        package init(name: String, address: Address, rpc: RPCAddress, absence: String?) {
-            (self.name, self.address, self.rpc, self.absence) = (name, address, rpc, absence)
-        }
-    }
-
     /// Checks what a node reports against its proofs, and throws `.failed` if they do not hold.
     package typealias Verification = @Sendable ([FaultReport], RPCClient) async throws(ChainError) -> [FaultReport]
     private typealias Answer = (view: HeightView, records: [InjectionRecord], skew: Duration)
 
-    private static let timeout: Duration = .seconds(5)
-
-    private let members: [Member]
+    private let surveyor: Surveyor
     private let verify: Verification
 
-    package init(_ members: [Member], verifying verify: @escaping Verification = { reports, _ in reports }) {
-        (self.members, self.verify) = (members, verify)
+    package init(_ surveyor: Surveyor, verifying verify: @escaping Verification = { reports, _ in reports }) {
+        (self.surveyor, self.verify) = (surveyor, verify)
     }
 
     /// - Parameter height: Nil for the height of the present halt or stall, or else that of the latest block.
     package func explanation(of height: Height?) async throws(ChainError) -> HeightExplanation {
-        guard let height else {
-            let heads: [Answer] = try await ask { client, answer throws(ChainError) in
-                try await answer.view.readStatus(client)
-            }
-            let next: HeightExplanation = try await explanation(of: heads.map(\.view).currentHeight)
-            return next.isUneventful ? try await explanation(of: next.height - 1) : next
-        }
-        let answers: [Answer] = try await ask { client, answer throws(ChainError) in
-            try await answer.view.readStatus(client)
-            try await answer.view.readConsensus(at: height, client)
+        let diagnosis: Diagnosis = .init(await surveyor.ask(.full).survey)
+        let next: HeightExplanation = try await explanation(of: height ?? diagnosis.currentHeight, in: diagnosis)
+        return height == nil && next.isUneventful ? try await explanation(of: next.height - 1, in: diagnosis) : next
+    }
+
+    private func explanation(of height: Height, in diagnosis: Diagnosis) async throws(ChainError) -> HeightExplanation {
+        let answers: [Answer] = try await ask(diagnosis) { client, answer throws(ChainError) in
+            // A node of an earlier era has discarded blocks, but its proofs still count.
+            if answer.view.absence == nil { try await answer.view.readConsensus(at: height, client) }
             try await answer.view.readProofs(client, verify)
         }
-        return HeightExplanation(of: height, answers.map(\.view))
+        return HeightExplanation(of: height, answers.map(\.view), in: diagnosis)
     }
 
     /// The unresolved injections first, and otherwise the latest first.
     package func injections() async throws(ChainError) -> [InjectionSummary] {
         let answers: [Answer] = try await ask { client, answer throws(ChainError) in
             // In this order, the evidence is not older than the head and the records.
-            try await answer.view.readStatus(client)
             answer.records = try await client.injectionRecords(of: answer.view.address)
             try await answer.view.readProofs(client, verify)
             do throws(RPCClientError) {
@@ -101,20 +84,24 @@ package struct NetworkInquiry: Sendable {
             .map { InjectionSummary(Judgment($0, FaultEvidence()), answers.map(\.view)) }
     }
 
-    /// A node that fails counts as absent.
+    /// Reads more from the nodes that have responded to the survey. One that fails now counts as absent.
     ///
     /// - Throws: If no node has answered, or one has reported a fault that its proof does not show.
     private func ask(
+        _ known: Diagnosis? = nil,
         _ read: @escaping @Sendable (RPCClient, inout Answer) async throws(ChainError) -> Void
     ) async throws(ChainError) -> [Answer] {
-        var answers: [Answer] = members.map { (HeightView(name: $0.name, address: $0.address), [], .zero) }
+        let diagnosis: Diagnosis = if let known { known } else { Diagnosis(await surveyor.ask(.status).survey) }
+        let nodes: [Survey.Node] = diagnosis.survey.nodes
+        let asked: [Int] = nodes.indices.filter {
+            nodes[$0].status != nil && diagnosis.hasOtherGenesis(nodes[$0]) == nil
+        }
+        var answers: [Answer] = diagnosis.views.map { ($0, [], .zero) }
         var failures: [ChainError] = []
         await withTaskGroup(of: (Int, Result<Answer, ChainError>).self) { group in
-            for (index, member) in members.enumerated() {
-                answers[index].view.absence = member.absence
-                guard member.absence == nil else { continue }
+            for index in asked {
                 group.addTask { [empty = answers[index]] in
-                    let client: RPCClient = RPCClient(member.rpc, timeout: Self.timeout)
+                    let client: RPCClient = RPCClient(surveyor.addresses[index], timeout: surveyor.timeout)
                     defer { client.close() }
                     var answer: Answer = empty
                     do throws(ChainError) { try await read(client, &answer) } catch { return (index, .failure(error)) }
@@ -131,18 +118,14 @@ package struct NetworkInquiry: Sendable {
             }
         }
         for failure in failures { if case .failed = failure { throw failure } }
-        if let failure = failures.last, answers.allSatisfy({ $0.view.absence != nil }) { throw failure }
+        guard failures.count < asked.count else {
+            throw failures.last ?? .unavailable(reason: nodes.compactMap(\.failure).last ?? "no node is running")
+        }
         return answers
     }
 }
 
 extension HeightView {
-    fileprivate mutating func readStatus(_ client: RPCClient) async throws(ChainError) {
-        // This block is on disk, so its certificate can be read.
-        head = try await client.result(of: EthAPI.blockNumber())
-        read(try await client.result(of: CouncilAPI.status()))
-    }
-
     fileprivate mutating func readConsensus(at height: Height, _ client: RPCClient) async throws(ChainError) {
         let block: BlockReference = .height(height)
         if height <= head, let sealed = try await client.result(of: CouncilAPI.certificate(block))?.certificate,

@@ -4,7 +4,7 @@ import NIOCore
 ///
 /// The listening side decides and tells its verdict; the connecting side follows it, unless the verdict shows that two
 /// processes hold the peer's key. Nodes that connect to each other at the same moment keep the connection that the
-/// smaller key began; apart from that, who is there first stays, unless it has fallen silent.
+/// smaller key began, unless the other one is established already; apart from that, who is there first stays, unless it has fallen silent.
 struct Rivalry {
     /// The connection that is there.
     struct Holder {
@@ -29,7 +29,8 @@ struct Rivalry {
         // Nobody connects twice by intent: the second is another process with the same key, or has lost the first,
         // which then falls silent.
         guard !holder.isInbound else { return false }
-        return !ownKeyIsSmaller && (!holder.isLive || holder.age < simultaneous)
+        // The peer has accepted a live connection and keeps it, so a second process cannot take it over.
+        return !ownKeyIsSmaller && !holder.isLive
     }
 
     /// Whether a connection of ours, which the peer has just accepted, replaces `holder`.

@@ -1,4 +1,4 @@
-import Configuration
+import Incidents
 import Logging
 import Storage
 
@@ -15,7 +15,7 @@ struct DiskPatiences: Sendable {
     /// What this node waits for, in words for people; nil while its disk takes everything.
     var trouble: String? {
         guard let refusal = chain.refusal?.description ?? votes.refusal?.description else { return nil }
-        return "\(NodeConfiguration.waitingPrefix)\(refusal) The node will resume automatically."
+        return "\(NodeCondition.waitingPrefix)\(refusal) The node will resume automatically."
     }
 
     /// Nothing is waited for any more.

@@ -8,6 +8,7 @@ import Misconduct
 import Node
 import NodeAPI
 import Primitives
+import Ranger
 import Waiting
 
 // Arms, cancels and records injections.
@@ -68,7 +69,11 @@ extension Host {
     var firstInvalidHeight: Height? {
         injectionRecords.filter { record in
             record.level == .sealed && record.status == .applied && !record.isDiscarded
-                && record.blocks.contains { byzantine.hasProof(against: $0, at: record.height) }
+                && record.blocks.contains {
+                    // Colluders can fail, and then another block is sealed at that height.
+                    byzantine.hasProof(against: $0, at: record.height)
+                        && node.ranger.seals[record.height]?.hash ?? $0 == $0
+                }
         }.map(\.height).min()
     }
 

@@ -49,7 +49,9 @@ extension Host {
 
     var rangerReport: RangerReport {
         var report: RangerReport = RangerReport(
-            validatedHeight: node.tail.height, followedHeight: node.followedHead, faultCount: board.faults.total,
+            validatedHeight: min(node.standstill?.lastGood ?? node.tail.height, (firstInvalidHeight ?? .max) - 1),
+            followedHeight: node.followedHead,
+            faultCount: board.faults.total,
             rejectedReports: Int(clamping: node.ranger.desk.refusedCount), penalisedPeers: board.penalisedPeers)
         report.pendingEvidence = byzantine.pendingEvidenceCount
         report.droppedFaults = board.faults.dropped
@@ -57,24 +59,13 @@ extension Host {
     }
 
     var watchReport: WatchReport {
-        var report = WatchReport(
-            headHeight: node.tail.height, stopped: node.standstill?.1, haltedBecause: node.halted ?? patience.trouble,
-            archivedVotes: node.ranger.archive.count, archivedHeights: node.ranger.archive.heightCount,
-            keyClashes: node.keyClashes)
-        (report.headAgeMilliseconds, report.activeHeight) = (node.millisecondsSinceHead, node.expectedHeight)
+        var report: WatchReport = byzantine.status(skew: clockSkew)
+        report.condition.haltedBecause = node.halted ?? patience.trouble
         (report.genesisHash, report.refusals) = (board.chain.genesis.hash, peerRefusals.all)
-        report.tokenFingerprint = node.tokenFingerprint
-        report.ignoredFault = ignoredFault.map { StopReport($0, head: node.tail.height) }
-        report.wallClockMilliseconds = wallClockMilliseconds
-        report.disturbances = linkDisturbances + byzantine.disturbances(skew: clockSkew)
-        if let silence = node.votingSilence {
-            (report.silentThrough, report.silentUntilHeard) = (silence.through, silence.waitsFor)
-        }
-        (report.peers, report.banned) = (node.peers.filter { $0.hello != nil }.map(\.address), node.banned)
-        (report.clock.offset, report.clock.pendingOffset) = (node.sealedClockOffset, node.pendingClockOffset)
-        (report.clock.rhythm, report.eras) = (node.clock.rhythm, node.eras)
-        (report.unavailableBlobs, report.isFetchingBlobs) = (node.unavailableBlobs, node.isFetchingBlobs)
-        report.clock.rolledBackAt = report.eras?.latest.map { $0.decidedAt / 1_000 }
+        (report.ignoredFault, report.wallClockMilliseconds) = (
+            ignoredFault.map { StopReport($0, head: node.tail.height) }, wallClockMilliseconds
+        )
+        report.disturbances.insert(contentsOf: linkDisturbances, at: 0)
         return report
     }
 

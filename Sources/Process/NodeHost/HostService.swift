@@ -6,6 +6,7 @@ import EthRPC
 import EthereumChain
 import FaultProofs
 import Forgery
+import Incidents
 import Node
 import NodeAPI
 import Primitives

@@ -49,14 +49,7 @@ extension Coordinator {
         guard let network else {
             throw .server("this node has no roster, so it does not know the other nodes' addresses")
         }
-        let seen: [Address: Sighting] = network.hasOwnProcesses ? [:] : await sightings()
-        let members: [NetworkInquiry.Member] = network.roster.map { node in
-            let absence: ProcessAbsence? = seen[node.address]?.absence ?? network.absence(of: node.process)
-            return .init(
-                name: node.name, address: node.address, rpc: RPCAddress(node.rpc),
-                absence: absence == .unknown ? nil : absence?.rawValue)
-        }
-        do { return try await question(NetworkInquiry(members)) } catch {
+        do { return try await question(NetworkInquiry(network.surveyor())) } catch {
             throw .server("cannot ask the nodes: \(error.readableDescription)")
         }
     }

@@ -1,6 +1,7 @@
 import Chain
 import Coordination
 import EthRPC
+import Incidents
 import Node
 import NodeAPI
 import Primitives
@@ -25,31 +26,42 @@ final class ObservedNetwork: NetworkService {
     func supports(command: String) -> Bool { network.supports(command: command) }
     func run(_ words: [String]) async -> Result<NetworkOutcome, FaultRefusal> { await network.run(words) }
 
-    func othersHaveProvenFault() async -> Bool {
-        let others: [PositionReport] = await coordinator.sightings().values.compactMap(\.report)
-        return isFaulty(await coordinator.host.moment { $0.eras.identity.genesis }.answer, accordingTo: others)
-    }
-
-    private func isFaulty(_ era: Hash32, accordingTo others: [PositionReport]) -> Bool {
-        if others.contains(where: { $0.position?.eraID == era && $0.node?.hasProvenFault == true }) {
-            faultyEra.withLock { $0 = era }
-        }
-        return faultyEra.withLock { $0 == era }
-    }
+    func othersHaveProvenFault() async -> Bool { isFaulty(await diagnosis()) }
 
     func servingObjection(isStalled: Bool) async -> String? {
+        let diagnosis: Diagnosis = await diagnosis()
+        let own: Survey.Node = diagnosis.survey.nodes[0]
+        guard own.status != nil else { return "this node cannot report its position" }
+        guard diagnosis.isCurrent(own.name) else { return "this node has not followed a rollback" }
+        guard own.status?.stopped == nil else { return nil }
+        if isFaulty(diagnosis) { return "other nodes have halted at a proven fault, and this one has not" }
+        return isStalled && diagnosis.head != own.status?.servedHeight
+            ? "other nodes have blocks that this one does not receive" : nil
+    }
+
+    private func isFaulty(_ diagnosis: Diagnosis) -> Bool {
+        let era: Hash32? = diagnosis.leader?.status?.eraID
+        return faultyEra.withLock { faulty in
+            if diagnosis.stop != nil { faulty = era }
+            return faulty != nil && faulty == diagnosis.survey.nodes[0].status?.eraID
+        }
+    }
+
+    /// From the positions of the nodes, this one first. They also come over links, where JSON-RPC may be out of reach.
+    private func diagnosis() async -> Diagnosis {
         let others: [PositionReport] = await coordinator.sightings().values.compactMap(\.report)
-        let report: PositionReport = await coordinator.host.currentReport(on: PositionRequest())
-        guard let own = report.position else { return "this node cannot report its position" }
-        if others.contains(where: { $0.position?.isInLaterEra(than: own) == true }) {
-            return "this node has not followed a rollback"
+        let reports: [PositionReport] = [await coordinator.host.currentReport(on: PositionRequest())] + others
+        let nodes: [Survey.Node] = reports.enumerated().map { index, report in
+            var node: Survey.Node = .init(name: "\(index)", address: .zero, isRanger: false, process: .running)
+            guard let position = report.position else { return node }
+            var status: WatchReport = .init(headHeight: position.height)
+            (status.era, status.eraID) = (position.era, position.eraID)
+            if report.node?.hasProvenFault == true {
+                status.condition.stopped = StopReport(lastGoodHeight: position.height)
+            }
+            node.status = status
+            return node
         }
-        guard report.node?.hasProvenFault != true else { return nil }
-        let current: [PositionReport] = others.filter { $0.position?.eraID == own.eraID }
-        if isFaulty(own.eraID, accordingTo: others) {
-            return "other nodes have halted at a proven fault, and this one has not"
-        }
-        let isLeftBehind: Bool = isStalled && current.contains { $0.position?.height ?? 0 > own.height }
-        return isLeftBehind ? "other nodes have blocks that this one does not receive" : nil
+        return Diagnosis(Survey(nodes))
     }
 }

@@ -1,3 +1,4 @@
+import Incidents
 import Network
 import NodeAPI
 import Primitives

@@ -224,12 +224,12 @@ struct ConsensusDemo {
             let explanation: HeightExplanation = try await FaultLab(network).inquiry().explanation(of: height)
             return explanation.ending == .sealed && explanation.committee.count == validators
         }
-        try await wait(until: "the chain is live") { await ChainCondition(of: network).goesOn }
+        try await wait(until: "the chain is live") { await network.diagnosis().isLive }
         narrator.say("The chain is live again, with a new block \(height) and \(validators.counted("validator")).")
     }
 
     private func waitForHalt() async throws {
-        try await wait(until: "the nodes halt") { await ChainCondition(of: network).cause == .fault }
+        try await wait(until: "the nodes halt") { await network.diagnosis().stop?.witness.status?.stopped != nil }
     }
 
     private func wait(until claim: String, holds: () async throws -> Bool) async throws {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Health
 import IncidentClient
 import Incidents
 import JSON
@@ -22,6 +23,9 @@ struct ExplainCommand: ResultCommand {
         let network: any NetworkView = try await options.open()
         let explanation: HeightExplanation = try await FaultLab(network).inquiry().explanation(of: height)
         for line in explanation.lines { say(line) }
+        // The explanation itself is about a halt or a stall.
+        let others: [HealthFinding] = explanation.findings.filter { ![.chainFault, .chainStalled].contains($0.code) }
+        for line in NetworkHealth.lines(of: height == nil ? others : []) { say(network.pastable(line)) }
         if [.invalid, .forked].contains(explanation.ending),
             let advice = await NetworkRollback(network).recoveryAdvice()
         {

@@ -104,14 +104,12 @@ struct FaultListCommand: AsyncParsableCommand {
             let injections: [InjectionOutcome] = flags.isEmpty ? [] : try await FaultLab(network).inquiry().outcomes()
             for line in Reports.flags(flags, of: injections, network) { say(line) }
             guard !flags.isEmpty else { return }
-            let reader: StatusReader = .init(network)
-            defer { reader.close() }
-            for line in Reports.droppedProofs(await reader.read()) { say(line) }
+            for line in Reports.droppedProofs(await NetworkStatus(of: network).nodes) { say(line) }
         }
     }
 
     private func flags(of network: any NetworkView, in lab: FaultLab) async throws -> [FaultLab.Flag] {
-        let present: [FaultLab.Flag] = try await expect.isEmpty ? lab.flags() : lab.survey()
+        let present: [FaultLab.Flag] = try await expect.isEmpty ? lab.flags() : lab.checkedFlags()
         let (replaced, unproven): ([FaultLab.Flag], Int) = try await network.replacedFaults(besides: present)
         if unproven > 0 {
             let problem: String = "cannot verify \(unproven.counted("fault")) of a replaced chain"

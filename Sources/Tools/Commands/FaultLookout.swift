@@ -1,12 +1,15 @@
 import FaultCatalog
+import Incidents
 import Launcher
 import Primitives
+import Ranger
 
 /// Who can notice a fault.
 struct FaultLookout {
     private let fault: FaultKind
     private let level: FaultLevel
     private let network: any NetworkView
+    private let diagnosis: Diagnosis
     /// By name, the running rangers that can detect it.
     private let rangers: [String]
     /// Who will not notice the fault; nil where every ranger can.
@@ -16,8 +19,10 @@ struct FaultLookout {
     init(for fault: FaultKind, at level: FaultLevel?, in network: any NetworkView) async throws(TestnetError) {
         let level: FaultLevel = fault.level(requestedAs: level ?? fault.levels[0])
         (self.fault, self.level, self.network) = (fault, level, network)
-        let watchmen = try await FaultLab(network).watchmen()
-        guard !(watchmen.watching.isEmpty && watchmen.standing.isEmpty) else {
+        diagnosis = await network.diagnosis()
+        let running: [Survey.Node] = diagnosis.current.filter(\.isRanger)
+        let watching: [String] = running.filter { $0.status?.stopped == nil }.map(\.name)
+        guard !running.isEmpty else {
             rangers = []
             let absence: String = "no ranger \(network.absence(of: network.record.rangers))"
             caution =
@@ -30,22 +35,23 @@ struct FaultLookout {
         // Whoever has stopped executes no block any more, but still sees who votes twice.
 
         let isInBlock = level.needsQuorum || level == .proposal
-        guard let first = watchmen.standing.first, isInBlock || watchmen.isForked || fault == .censorship else {
-            rangers = watchmen.watching + watchmen.standing.map(\.name)
-            caution = watchmen.standing.first.map {
+        let stop: StopReport? = watching.count < running.count ? diagnosis.stop?.report : nil
+        guard let first = stop, isInBlock || first.cause == .fork || fault == .censorship else {
+            rangers = running.map(\.name)
+            caution = stop.map {
                 "the honest nodes have halted, because \($0.reason); only a validator that still votes can misbehave"
             }
             return
         }
-        let names = watchmen.standing.map(\.name).listing
-        guard !watchmen.watching.isEmpty else {
+        let names = running.map(\.name).filter { !watching.contains($0) }.listing
+        guard !watching.isEmpty else {
             throw TestnetError.operation(
                 "no node would detect \(fault.rawValue)",
                 reason:
                     "\(names) stopped validating new blocks because \(first.reason). To roll back to the last good "
                     + "block, run \(network.command("recover --keep-validators"))")
         }
-        rangers = watchmen.watching
+        rangers = watching
         caution = "\(names) stopped validating new blocks and will not detect the fault, because \(first.reason)"
     }
 
@@ -71,10 +77,9 @@ struct FaultLookout {
     }
 
     /// A fault needs new blocks.
-    func checkThatChainGoesOn() async throws(TestnetError) {
-        let condition = await ChainCondition(of: network)
-        guard condition.goesOn else {
-            throw .operation("cannot inject \(fault.rawValue)", reason: condition.text)
+    func checkThatChainGoesOn() throws(TestnetError) {
+        guard diagnosis.isLive else {
+            throw .operation("cannot inject \(fault.rawValue)", reason: network.pastable(diagnosis.text))
         }
     }
 }

@@ -3,6 +3,7 @@ import ChainClient
 import Configuration
 import EthRPC
 import Health
+import Incidents
 import Launcher
 import NodeAPI
 import NodeHost
@@ -83,22 +84,21 @@ final class HostNeighbours: LaunchedNetwork {
 
     var featureCommands: [String] { Feature.installed.flatMap { $0.dashboardCommands } }
 
-    /// Longer than for `status`, because dashboards and metrics also ask while the machine is overloaded.
-    private static let silenceMax: Duration = .seconds(4)
+    func surveyor() async throws -> Surveyor { try await own.refreshedView().surveyor() }
 
     func health() async -> NetworkVerdict? {
         await healthChecks.result { [self] in
             guard let view = try? own.view() else { return nil }
-            let health: NetworkHealth = await NetworkHealth(of: view, silenceMax: Self.silenceMax)
-            return health.statuses.contains { $0.node.name == name && $0.height != nil }
-                ? (health.report, health.condition.conduct) : nil
+            let health: NetworkHealth = await NetworkHealth(of: view, asking: view.refreshedSurveyor())
+            let status: NetworkStatus = health.status
+            return status.diagnosis.survey.nodes.contains { $0.name == name && $0.status != nil }
+                ? NetworkVerdict(health.report, status.diagnosis.condition, status.conduct) : nil
         }
     }
 
     func nodes() async -> [NetworkNode] {
         let areProcesses = hasOwnProcesses
         let network = network
-        await network.launched?.refresh()
         return network.record.nodes.map { node in
             NetworkNode(
                 name: node.name, role: node.role.rawValue, address: node.address, account: node.rewardAddress,

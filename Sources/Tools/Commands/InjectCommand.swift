@@ -308,7 +308,7 @@ struct InjectCommand: AsyncParsableCommand {
                     "cannot satisfy --require \(requirement.rawValue)",
                     reason: "the network has no ranger; add one with \(network.command("add ranger"))")
             }
-            try await lookout.checkThatChainGoesOn()
+            try lookout.checkThatChainGoesOn()
             var trial = FaultTrial(
                 order, observers: try lookout.observers, requirement: requirement, patience: patience)
             if fault == .censorship { trial.allowForCensorship(in: network, sendingTransfers: account == nil) }

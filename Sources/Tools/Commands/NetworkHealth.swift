@@ -1,6 +1,7 @@
 import ChainClient
 import Configuration
 import Health
+import Incidents
 import JSON
 import Launcher
 import NodeAPI
@@ -11,8 +12,7 @@ import Waiting
 ///
 /// This is the only verdict. `status` computes it itself, and a node does so for JSON-RPC, metrics and the dashboard.
 struct NetworkHealth {
-    let statuses: [NodeStatus]
-    let condition: ChainCondition
+    let status: NetworkStatus
     let report: HealthReport
     private let location: NetworkLocation
 
@@ -24,37 +24,36 @@ struct NetworkHealth {
     private static let recoveryTime = Duration.seconds(4)
     private static let pollInterval = Duration.milliseconds(250)
 
-    /// - Parameter silenceMax: A node that takes longer to return its status counts as not responding.
-    init(of network: any NetworkView, silenceMax: Duration = .seconds(2)) async {
-        let reader = StatusReader(network, timeout: silenceMax)
-        statuses = await reader.read()
-        reader.close()
-        let surroundings: ChainSurroundings = ChainSurroundings(network)
-        (condition, location) = (ChainCondition(statuses, in: surroundings), network.location)
-        let compared: NetworkChecks = NetworkChecks(
-            statuses, ChainCondition(statuses, in: surroundings.withoutPaths), chainID: network.record.chainID,
-            isRosterCopy: network.supervisor.kind != .launcher)
-        let responding = statuses.filter { $0.state == .running && $0.trouble == nil }.map(\.node)
-        let asked = responding.map { node in Task { await Self.ownChecks(of: node, in: network) } }
-        var checks: [HealthCheck] = compared.checks + NetworkChecks.token(statuses, in: network)
-        for answer in asked { checks += await answer.value }
+    init(of network: any NetworkView, asking surveyor: Surveyor) async {
+        // These run beside the survey, so that a frozen node costs one timeout.
+        let asked: [(String, Task<[HealthCheck], Never>)] = network.reachableNodes.map { node in
+            (node.name, Task { await Self.ownChecks(of: node, in: network) })
+        }
+        (status, location) = (await NetworkStatus(of: network, asking: surveyor), network.location)
+        let diagnosis: Diagnosis = status.diagnosis
+        let responding: [String] = diagnosis.survey.nodes.filter { $0.status != nil }.map(\.name)
+        var checks: [HealthCheck] =
+            diagnosis.checks + status.conductChecks + HealthCheck.token(diagnosis.survey, in: network)
+        for (name, answer) in asked where responding.contains(name) { checks += await answer.value }
         for hook in Feature.installed.compactMap(\.healthChecks) where !responding.isEmpty {
             checks += await hook(network)
         }
-        report = HealthReport(checks, validatorGroups: compared.validatorGroups)
+        report = HealthReport(checks, validatorGroups: diagnosis.stall?.sides ?? [])
     }
 
     /// Repeats the checks for a while if their result may be temporary, as it is directly after a start or a rollback.
     static func settled(of network: any NetworkView) async -> NetworkHealth {
         let start = ContinuousClock.now
+        var surveyor: Surveyor = network.surveyor()
         while true {
-            let health = await NetworkHealth(of: network)
+            let health = await NetworkHealth(of: network, asking: surveyor)
             guard .now - start < health.timeToSettle, await Poll(every: pollInterval).next() else { return health }
+            surveyor = await network.refreshedSurveyor()
         }
     }
 
     private var timeToSettle: Duration {
-        if report.status == .healthy || condition.cause != nil { return .zero }
+        if report.status == .healthy || status.diagnosis.cause != nil { return .zero }
         return report.status == .unknown ? Self.settlingTime : Self.recoveryTime
     }
 
@@ -70,15 +69,22 @@ struct NetworkHealth {
     /// The findings that the text of the chain's condition does not describe, and the verdict.
     var lines: [String] {
         var lines: [String] = []
+        let undescribed: [HealthFinding] = status.diagnosis.undescribed
+        let described: [HealthFinding] = status.diagnosis.checks.flatMap(\.findings).filter {
+            !undescribed.contains($0)
+        }
         for check in report.checks {
-            let isDescribed: Bool = [HealthCheck.chain, HealthCheck.nodes].contains(check.name)
-            for finding in Self.merged(check.findings) where !isDescribed || finding.code == .nodeSyncing {
-                let text = "\(finding.subject): \(finding.message). \(finding.advice ?? "")"
-                lines.append("\(finding.isProblem ? "Problem" : "Note"): \(printable(text))")
-            }
+            lines += Self.lines(of: check.findings.filter { !described.contains($0) }).map(printable)
             if let reason = check.inconclusive { lines.append("Not checked: \(check.name): \(printable(reason))") }
         }
         return lines + ["Health: \(printable(report.summary))."]
+    }
+
+    static func lines(of findings: [HealthFinding]) -> [String] {
+        merged(findings).map {
+            "\($0.isProblem ? "Problem" : "Note"): \($0.subject): \($0.message).\($0.advice.map { " \($0)" } ?? "")"
+                .printable(atMost: 600)
+        }
     }
 
     /// Makes one of many findings that differ only in their node.
@@ -99,7 +105,7 @@ struct NetworkHealth {
     private static let alikeMax: Int = 8
 
     private func printable(_ text: String) -> String {
-        Invocation.pastable(WatchFrame.cut(text.hasSuffix(" ") ? String(text.dropLast()) : text, 600), in: location)
+        Invocation.pastable(text.printable(atMost: 600), in: location)
     }
 
     /// What only the node itself can tell: the checks of its features, and whether it is catching up.

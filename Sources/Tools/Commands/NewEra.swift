@@ -53,8 +53,11 @@ struct NewEra {
         guard let last = source(among: disks.map(\.disk)) else { return 0 }
         let (chain, head) = (last.chain, last.store.head)
         let council = last.memory.councils?.council(at: head.height + 1) ?? chain.genesis.council
+        // Discarding an invalid block is a recovery, so its fault stays in force. A plain rollback would undo it.
+        let invalid: Height? = last.memory.frozen?.height == head.height + 1 ? head.height + 1 : nil
         let recovery = chain.eras.next(
-            from: head.height, head.hash, council, decidedAt: WallClock.milliseconds, keepsTransactions: false)
+            from: head.height, head.hash, council, decidedAt: WallClock.milliseconds, keepsTransactions: invalid != nil,
+            invalidHeight: invalid)
         let members = disks.map(\.key).filter { council.member($0.publicKey.address) != nil }
         // Whoever comes later knows the council of the genesis alone, but trusts the launcher.
         let launcher = configurations.compactMap(\.decider).first.map { [$0] } ?? []

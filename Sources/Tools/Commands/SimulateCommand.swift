@@ -201,12 +201,13 @@ struct SimulateCommand: ResultCommand {
         }
         if name == "blobs" { return { Simulation.run(.drawnWithBlobs(from: $0), keepsTrace: $1, keepsNotes: $1) } }
         if name == "conduct" { return { Simulation.runConduct(seed: $0, keepsTrace: $1) } }
+        if name == "diagnosis" { return { Simulation.runDiagnosis(seed: $0, keepsTrace: $1) } }
         if name == "verdicts" { return { Simulation.runVerdicts(seed: $0, keepsTrace: $1) } }
         if name == "recoveries" { return { Simulation.runRecovery(seed: $0, keepsTrace: $1) } }
         if name == "coordination" { return { Simulation.runCoordination(seed: $0, keepsTrace: $1) } }
         if let prepare = Feature.installed.compactMap({ $0.simulations[name] }).first { return try prepare() }
         throw ValidationError(
-            "there is no simulation \(name): expected one of \((["blobs", "conduct", "recoveries", "verdicts"] + Feature.installed.flatMap { $0.simulations.keys }).sorted().joined(separator: ", "))"
+            "there is no simulation \(name): expected one of \((["blobs", "conduct", "diagnosis", "recoveries", "verdicts"] + Feature.installed.flatMap { $0.simulations.keys }).sorted().joined(separator: ", "))"
         )
     }
 

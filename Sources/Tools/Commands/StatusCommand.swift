@@ -2,6 +2,7 @@ import ArgumentParser
 import ChainRPC
 import Configuration
 import Health
+import Incidents
 import JSON
 import Launcher
 import NodeAPI
@@ -32,18 +33,23 @@ struct StatusCommand: AsyncParsableCommand {
         // If the node at the URL does not respond, nothing has been checked.
         let network: any NetworkView =
             check && options.url != nil ? try await answering { try await options.open() } : try await options.open()
-        let health = check ? await NetworkHealth.settled(of: network) : await NetworkHealth(of: network)
-        let (statuses, condition) = (health.statuses, health.condition)
+        let health =
+            check
+            ? await NetworkHealth.settled(of: network) : await NetworkHealth(of: network, asking: network.surveyor())
+        let status: NetworkStatus = health.status
         let services: [ServiceStatus] = try ServiceStatus.all(of: network)
         if json {
+            var condition: ChainCondition = status.diagnosis.condition
+            condition.text = network.pastable(condition.text)
             var fields: [String: JSONValue] = [
+                "chain": condition.json,
                 "health": health.report.json, "services": .array(services.map(\.json)),
                 "childChains": .texts(network.descendantNames),
             ]
             for hook in Feature.installed.compactMap(\.statusFields) { fields.merge(await hook(network)) { $1 } }
-            sayJSON(.array(statuses.map { $0.json(in: condition, adding: fields) }))
+            sayJSON(.array(status.nodes.map { status.json(of: $0).setting(fields) }))
         } else {
-            for line in Reports.status(statuses, condition, of: network) { say(line) }
+            for line in Reports.status(status, of: network) { say(line) }
             var table: Table = Table("SERVICE", "STATE", "PID", "URL")
             for one in services {
                 table.add(

@@ -2,6 +2,7 @@ import ArgumentParser
 import Chain
 import Configuration
 import Coordination
+import Incidents
 import JSON
 import Launcher
 import NodeAPI
@@ -37,9 +38,12 @@ struct RecoverCommand: ResultCommand {
         try way.requireOwnDecision()
         guard let (height, guilty) = try await plan(way, in: network) else {
             say("nothing to recover from: no node has halted because of a fault")
-            if case let condition = await ChainCondition(of: network), !condition.goesOn { say(condition.text) }
+            if case let diagnosis = await network.diagnosis(), diagnosis.cause != nil {
+                say(network.pastable(diagnosis.text))
+            }
             return ["recovered": false, "height": .null, "removed": .array([])]
         }
+        try await requireLatestEra(in: network)
         let names: String = guilty.map(\.name).listing
         let (rollBack, remove): (String, String) = dryRun ? ("would roll back", "remove") : ("rolling back", "removing")
         say("\(rollBack) to block \(height)\(guilty.isEmpty ? "" : " and \(remove) \(names) from the council")")
@@ -74,6 +78,21 @@ struct RecoverCommand: ResultCommand {
             say("to add \(node.name) to the council again: \(network.command("add validator \(node.name)"))")
         }
         return .object(outcome.fields.merging(["recovered": true, "removed": removed]) { $1 })
+    }
+
+    /// All nodes that respond may have missed a recovery. A second one would then discard the valid blocks after it.
+    private func requireLatestEra(in network: any NetworkView) async throws {
+        let diagnosis: Diagnosis = await network.diagnosis()
+        for node in network.records(of: diagnosis.survey.nodes.filter { $0.status == nil }) {
+            guard let era = network.local?.era(inDatabaseOf: node), era > diagnosis.leader?.status?.era ?? 0 else {
+                continue
+            }
+            throw TestnetError.operation(
+                "cannot recover",
+                reason:
+                    "\(node.name) has followed a rollback that the responding nodes have missed; \(network.remedy(for: node))"
+            )
+        }
     }
 
     /// With more removed validators, one stands for all in the advice.

@@ -2,6 +2,7 @@ import ArgumentParser
 import Chain
 import ChainClient
 import Configuration
+import Incidents
 import JSON
 import Launcher
 
@@ -91,20 +92,18 @@ struct UpCommand: ResultCommand {
         say("")
         for line in Reports.accounts(network) { say(line) }
         say("")
-        let reader = StatusReader(network)
-        let condition = ChainCondition(await reader.read(), in: ChainSurroundings(network))
-        reader.close()
+        let diagnosis: Diagnosis = await network.diagnosis()
         switch outcome {
         case .alreadyRunning:
-            say("all nodes are already running. \(condition.text)")
+            say("all nodes are already running. \(network.pastable(diagnosis.text))")
         case .started(let resumed, let height, let startToBlock):
             let seconds = startToBlock.seconds(digits: 2)
-            if condition.cause != .fault, condition.cause != .halted {
+            if diagnosis.cause != .fault, diagnosis.cause != .halted {
                 say(
                     "\(resumed ? "resumed" : "up"): block \(height) reached every started node \(seconds) s after the "
                         + "first one started")
             } else {
-                say("up \(seconds) s after the first node started. \(condition.text)")
+                say("up \(seconds) s after the first node started. \(network.pastable(diagnosis.text))")
             }
         }
         for hook in Feature.installed.compactMap(\.afterUp) { try await hook(network, isNew) }

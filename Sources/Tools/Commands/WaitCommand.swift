@@ -1,6 +1,7 @@
 import ArgumentParser
 import ChainClient
 import Coordination
+import Incidents
 import JSON
 import Launcher
 import NodeAPI
@@ -10,7 +11,7 @@ struct WaitCommand: AsyncParsableCommand {
         commandName: "wait", abstract: "Wait until every reachable node and service has caught up.",
         discussion: """
             Afterwards they all show every block, cheat code and rollback that any node had when the command began. \
-            Stopped, paused, partitioned and banned ones are named. If another one is late, the exit code is 1.
+            Stopped, paused, partitioned and banned ones are named. If another one is late, or nodes have different blocks at one height, the exit code is 1.
             """)
 
     @Option(
@@ -33,10 +34,15 @@ struct WaitCommand: AsyncParsableCommand {
         let (position, absent) = try await interruptible { () throws(TestnetError) in
             try await network.barrier(includingServices: true, awaiting: nil, timeout: timeout)
         }
+        let diagnosis: Diagnosis = await network.diagnosis()
+        guard diagnosis.branches == nil else {
+            throw TestnetError.operation(
+                "the nodes do not agree on one chain", reason: network.pastable(diagnosis.text))
+        }
         guard !json else { return sayJSON(BarrierReceipt(position, absent: absent).json) }
         say(
             "every node and service has reached block \(position.height)"
                 + (absent.isEmpty ? "" : ", except \(absent.text)"))
-        if case let condition = await ChainCondition(of: network), !condition.goesOn { say(condition.text) }
+        if !diagnosis.isLive { say(network.pastable(diagnosis.text)) }
     }
 }

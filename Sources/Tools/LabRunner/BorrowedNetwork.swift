@@ -99,10 +99,12 @@ struct BorrowedNetwork: Sendable {
             "see \(network.command("status"))"
         ) { () async throws(TestnetError) in
             let running: [NodeRecord] = network.reachableNodes
-            let heights: [Height?] = await network.positions(of: running).map { $0?.height }
-            goal = goal ?? heights.compactMap(\.self).max().map { $0 + Self.settlingBlocks }
+            let diagnosis: Diagnosis = await network.diagnosis()
+            goal = goal ?? diagnosis.head.map { $0 + Self.settlingBlocks }
             fault = try await NetworkRollback(network).fault()
-            let behind: [String] = zip(running, heights).filter { $1 ?? 0 < goal ?? .max }.map(\.0.name)
+            let behind: [String] = running.map(\.name).filter { name in
+                !diagnosis.current.contains { $0.name == name && $0.status?.headHeight ?? 0 >= goal ?? .max }
+            }
             if let time = reportAt, time <= .now, !behind.isEmpty {
                 report("waiting for new blocks at \(behind.enumeration); see \(network.command("status"))")
                 reportAt = nil

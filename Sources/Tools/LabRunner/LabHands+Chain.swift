@@ -1,6 +1,7 @@
 internal import Chain
 internal import ChainAccess
 internal import ChainClient
+internal import Incidents
 internal import JSON
 internal import Lab
 internal import Launcher
@@ -48,14 +49,7 @@ extension LabHands {
 
     /// The highest block of the running nodes.
     func head() async throws(TestnetError) -> Height {
-        let heights = try await together(network.reachableNodes) { node throws(TestnetError) in
-            let client = network.client(node)
-            defer { client.close() }
-            do throws(RPCClientError) { return try await client.height() } catch {
-                throw .unanswered(node: node.name, error)
-            }
-        }
-        guard let head = heights.max() else { throw network.unavailable() }
+        guard let head = await network.diagnosis().head else { throw network.unavailable() }
         return head
     }
 

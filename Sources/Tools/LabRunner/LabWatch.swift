@@ -52,7 +52,7 @@ struct LabWatch: Sendable {
     /// Watches every node until the task is cancelled.
     func run() async {
         let era: UInt64? =
-            skipsPast ? await network.positions(of: nodes, timeout: Self.patience).compactMap { $0?.era }.max() : nil
+            skipsPast ? await network.diagnosis().leader?.status?.era : nil
         // The blocks of a fork's origin are not watched.
         let first: Height
         do throws(TestnetError) { first = skipsPast ? 0 : try await network.loadGenesis().height } catch {

@@ -4,6 +4,7 @@ internal import ChainClient
 internal import Configuration
 internal import FaultCatalog
 internal import IncidentClient
+internal import Incidents
 internal import JSON
 package import Misconduct
 package import NodeAPI
@@ -196,15 +197,23 @@ extension FaultLab {
     }
 
     private func head(of nodes: [NodeRecord]) async throws(TestnetError) -> Height {
-        let heads: [Height] = try await together(nodes) { node throws(TestnetError) in
-            try await ask(node) { client throws(RPCClientError) in try await client.height() }
-        }
-        return heads.max() ?? 0
+        try await statuses(of: nodes).map(\.servedHeight).max() ?? 0
     }
 
-    /// The highest block that is sealed or under way. `head` lacks the blocks that a node has yet to write to its disk.
+    /// Those of the nodes that are in the latest era.
+    private func statuses(of nodes: [NodeRecord]) async throws(TestnetError) -> [WatchReport] {
+        let reports: [WatchReport] = try await call(CouncilAPI.status(), on: nodes)
+        let entries: [Survey.Node] = zip(nodes, reports).map { node, report in
+            var entry: Survey.Node = node.surveyEntry(.running)
+            entry.status = report
+            return entry
+        }
+        return Survey(entries).currentNodes.compactMap(\.status)
+    }
+
+    /// The highest block that is sealed or under way.
     private func activeHeight(of nodes: [NodeRecord]) async throws(TestnetError) -> Height {
-        try await call(CouncilAPI.status(), on: nodes).map { max($0.activeHeight, $0.headHeight) }.max() ?? 0
+        try await statuses(of: nodes).map { max($0.activeHeight, $0.headHeight) }.max() ?? 0
     }
 
     /// Who is named; nil leaves it to the nodes. Of the rangers one lies: were it all, nobody would be left to ask.

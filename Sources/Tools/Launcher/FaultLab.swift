@@ -5,11 +5,13 @@ internal import Configuration
 public import FaultCatalog
 internal import FaultProofs
 package import IncidentClient
+internal import Incidents
 public import JSON
 package import Misconduct
 package import NodeAPI
 public import Primitives
 internal import Ranger
+internal import Waiting
 
 /// A fault to be committed on purpose.
 public struct FaultOrder: Sendable {
@@ -109,12 +111,7 @@ public struct FaultLab: Sendable {
 
     package func inquiry() throws(TestnetError) -> NetworkInquiry {
         try network.requireReachableNodes()
-        return NetworkInquiry(
-            network.record.nodes.map {
-                .init(
-                    name: $0.name, address: $0.address, rpc: network.address(of: $0),
-                    absence: network.presence(of: $0) == .running ? nil : network.presence(of: $0).rawValue)
-            }, verifying: verifier.verified)
+        return NetworkInquiry(network.surveyor(), verifying: verifier.verified)
     }
 
     func call<Value: Sendable>(_ request: RPCRequest<Value>, on nodes: [NodeRecord]) async throws(TestnetError)
@@ -132,29 +129,33 @@ public struct FaultLab: Sendable {
         return rangers.isEmpty ? running : rangers
     }
 
-    /// Who looks at new blocks, and who does not any more since the chain is at fault.
-    public struct Watchmen: Sendable {
-        public var watching: [String] = []
-        /// Names, and why: "block 42 was sealed, but it is too large".
-        public var standing: [(name: String, reason: String)] = []
-        /// Whether the chain has forked: then whoever stands does not even follow its seals.
-        public var isForked = false
-    }
+    /// Rangers have this long to validate the head.
+    private static let validationTimeout: Duration = .seconds(10)
 
-    /// How the running rangers do.
-    public func watchmen() async throws(TestnetError) -> Watchmen {
-        let rangers = observers.filter { $0.role == .ranger }
-        let answers = try await call(CouncilAPI.status(), on: rangers)
-        var watchmen = Watchmen()
-        for (ranger, answer) in zip(rangers, answers) {
-            guard let stopped = answer.stopped else {
-                watchmen.watching.append(ranger.name)
-                continue
-            }
-            watchmen.standing.append((ranger.name, stopped.reason))
-            watchmen.isForked = watchmen.isForked || stopped.cause == .fork
+    /// The faults that any running node knows, once all have finished checking what they have received.
+    ///
+    /// - Throws: If the absence of a fault would mean nothing: no ranger is running, or a node lags or does not respond.
+    public func checkedFlags() async throws(TestnetError) -> [Flag] {
+        func inconclusive(_ reason: String) -> TestnetError {
+            .operation("cannot check for faults", reason: "\(reason); see \(network.command("status"))")
         }
-        return watchmen
+        let running: [NodeRecord] = try network.requireReachableNodes()
+        guard running.contains(where: { $0.role == .ranger }) else {
+            throw inconclusive("no ranger \(network.absence(of: network.record.rangers))")
+        }
+        let poll: Poll = .init(every: .milliseconds(50), atMost: Self.validationTimeout)
+        var goal: Height = .max
+        while true {
+            let diagnosis: Diagnosis = .init(await network.surveyor().ask(.blocks).survey)
+            goal = min(goal, diagnosis.head ?? 0)
+            for node in diagnosis.survey.nodes where running.contains(where: { $0.name == node.name }) {
+                if let failure = node.failure { throw inconclusive("\(node.name) does not respond: \(failure)") }
+            }
+            guard let reason = diagnosis.unfinishedValidation(through: goal) else { break }
+            guard await poll.next() else { throw inconclusive(reason) }
+        }
+        // Who has said that it was a drill has done nothing wrong.
+        return try await flags(requiringValidators: true).filter { !$0.isDrill }
     }
 
     /// One fault as one ranger recorded it.

@@ -119,9 +119,6 @@ public struct Links: Sendable {
     /// What was last ordered. A file that cannot be read is reported by the next command.
     var inForce: [Edge: Disturbance] { (try? network.linkFaults()) ?? [:] }
 
-    /// Whether a partition is in force.
-    var areCut: Bool { inForce.values.contains(where: \.isCut) }
-
     private func edges(_ choice: Choice) throws(TestnetError) -> [Edge] {
         let names = network.record.nodes.map(\.name)
         switch choice {

@@ -7,7 +7,6 @@ internal import Primitives
 public struct LocalNetwork: Sendable {
     public let folder: NetworkFolder
     public let record: NetworkRecord
-    private(set) var handStarted: HandStartedNodes = .init()
 
     /// Opens the network in `folder`, running or not.
     public init(_ folder: NetworkFolder) throws(TestnetError) {
@@ -48,6 +47,12 @@ public struct LocalNetwork: Sendable {
     ) async throws(TestnetError) -> Bool {
         try requireOwnProcesses(to: "start \(node.name)", instead: "start \(node.name)")
         guard process(node).state == .stopped else { return false }
+        try process(node).requireManaged(to: "start")
+        if let endpoint = await otherProcesses(of: [node])[node.name] {
+            throw .operation(
+                "cannot start \(node.name)",
+                reason: "its key is in use by another process, which listens at \(endpoint); stop that one first")
+        }
         try await PortClaim.check(try PortClaim.all(of: [node], in: folder), canMove: false, report)
         let identity = try process(node).start(executable: executable)
         let readiness = Readiness(network: self, report: report)

@@ -8,7 +8,6 @@ internal import Incidents
 internal import JSON
 internal import NodeAPI
 public import Primitives
-internal import Providers
 internal import Waiting
 
 /// The launcher's side of `rollback` and `recover`. A node coordinates them.
@@ -52,29 +51,22 @@ public struct NetworkRollback: Sendable {
     /// Transactions of left blocks that are looked after.
     private static let transactionsMax = 4_096
 
-    /// Why nodes have stopped. Of several faults, the lowest counts.
+    /// The lowest invalid block or fork of the present era.
     ///
     /// - Parameter lost: Nodes that are not expected to respond again.
     /// - Returns: Nil if no node has stopped, and none has a proof against a block of its chain.
-    /// - Throws: If none of those that respond has stopped, and those may all have signed an invalid block.
+    /// - Throws: If none of those that respond has stopped, and those may all have signed an invalid block. Also for a
+    ///   fork that is not proven yet, because its common block and its signers are unknown.
     public func fault(ignoring lost: [NodeRecord] = []) async throws(TestnetError) -> Fault? {
-        let reader: StatusReader = StatusReader(network)
-        let statuses: [NodeStatus] = await reader.read()
-        reader.close()
-        let stopped = statuses.compactMap { status in status.stopped.map { (status.node, $0) } }
-        if stopped.isEmpty {
-            try requireWitness(among: statuses.filter { !lost.contains($0.node) && (lost.isEmpty || !$0.isLost) })
+        let diagnosis: Diagnosis = await network.diagnosis()
+        guard diagnosis.branches == nil else {
+            throw .operation("the fork is not proven yet", reason: network.pastable(diagnosis.text))
         }
-        let lowest: (NodeRecord, StopReport)? = stopped.min { $0.1.lastGoodHeight < $1.1.lastGoodHeight }
-        guard let (node, stop) = lowest ?? statuses.ignoredFault.map({ ($0.node, $0.report) }) else { return nil }
-        let chain: ChainClient = network.chainClient(of: node)
-        return try await onChain { () throws(ChainError) in
+        if diagnosis.stop?.witness.status?.stopped == nil { try requireWitness(diagnosis, ignoring: lost) }
+        return diagnosis.stop.map { stop, _ in
             Fault(
-                reason: stop.reason, lastGood: stop.lastGoodHeight,
-                signers: network.record.validators(stop.signers),
-                areAllMembers: try await chain.council(sealing: .pending).members.allSatisfy {
-                    stop.signers.contains($0.address)
-                })
+                reason: stop.reason, lastGood: stop.lastGoodHeight, signers: network.record.validators(stop.signers),
+                areAllMembers: !diagnosis.canRemoveSigners)
         }
     }
 
@@ -82,16 +74,16 @@ public struct NetworkRollback: Sendable {
     ///
     /// - Throws: If the chain is live, or would still have no quorum.
     package func lastBlock(continuingWithout lost: [NodeRecord]) async throws(TestnetError) -> Height {
-        let condition: ChainCondition = await ChainCondition(of: network)
+        let diagnosis: Diagnosis = await network.diagnosis()
         let names: [String] = lost.map(\.name)
-        guard !condition.goesOn else {
+        guard !diagnosis.isLive else {
             throw .operation(
                 "nothing to recover from",
                 reason: "the chain is live, so run \(network.command("remove \(names.joined(separator: " "))"))")
         }
-        guard let height = condition.height else { throw network.unavailable() }
+        guard let height = diagnosis.head else { throw network.unavailable() }
         let members: [CouncilMember] = try await onChain { () throws(ChainError) in
-            try await network.chainClient().council(sealing: .pending).members
+            try await network.chainClient(preferring: network.leader(in: diagnosis)).council(sealing: .pending).members
         }
         let failure: String = "cannot continue without \(names.enumeration)"
         if let outsider = lost.first(where: { node in !members.contains { $0.address == node.address } }) {
@@ -100,10 +92,11 @@ public struct NetworkRollback: Sendable {
         guard let rest = try? Council(members.filter { !lost.map(\.address).contains($0.address) }) else {
             throw .operation(failure, reason: "no validator would be left in the council")
         }
-        let running: [NodeRecord] = Links(network).groups.first ?? []
-        let missing: [NodeRecord] = network.record.nodes.filter {
-            rest.member($0.address) != nil && !running.contains($0)
-        }
+        let running: [NodeRecord] = participants(in: diagnosis)
+        let missing: [NodeRecord] = network.records(
+            of: diagnosis.survey.nodes.filter { diagnosis.reach(of: $0) != .peersOnly }
+        )
+        .filter { rest.member($0.address) != nil && !running.contains($0) }
         guard rest.members.count - missing.count >= rest.whole.quorum else {
             throw .operation(
                 failure,
@@ -136,10 +129,8 @@ public struct NetworkRollback: Sendable {
 
     /// - Throws: If the council has no other members.
     package func requireSurvivor(without removed: [NodeRecord], lost: [NodeRecord]) async throws(TestnetError) {
-        let members: [CouncilMember] = try await onChain { () throws(ChainError) in
-            try await network.chainClient().council(sealing: .pending).members
-        }
-        guard members.allSatisfy({ removed.map(\.address).contains($0.address) }) else { return }
+        let members: [Address] = await network.diagnosis().stop?.witness.status?.council ?? []
+        guard members.allSatisfy(removed.map(\.address).contains) else { return }
         let command: String = "recover --keep-validators --without \(lost.map(\.name).joined(separator: ","))"
         throw .operation(
             "no validator would be left in the council", reason: "run \(network.command(command)) to keep the signers")
@@ -170,20 +161,18 @@ public struct NetworkRollback: Sendable {
     }
 
     /// Validators that have sealed an invalid block report nothing, so only a ranger can answer for a silent node.
-    private func requireWitness(among statuses: [NodeStatus]) throws(TestnetError) {
-        let head: Height = statuses.compactMap(\.height).max() ?? 0
-        let silent: [String] = statuses.filter { $0.height == nil }.map(\.node.name)
-        let rangers: [NodeStatus] = statuses.filter { $0.node.role == .ranger && $0.height != nil }
-        guard !rangers.contains(where: { head - ($0.height ?? 0) <= Self.witnessLagMax }) else { return }
-        if let ranger = rangers.first {
+    private func requireWitness(_ diagnosis: Diagnosis, ignoring lost: [NodeRecord]) throws(TestnetError) {
+        if let (ranger, validated) = diagnosis.bestWitness, let head = diagnosis.head {
+            guard head - validated > Self.witnessLagMax else { return }
             throw .operation(
                 "cannot tell whether the chain is valid",
-                reason:
-                    "\(ranger.node.name) has checked only \(ranger.height ?? 0) of \(head) blocks; run \(network.command("wait"))"
-            )
+                reason: "\(ranger) has checked only \(validated) of \(head) blocks; run \(network.command("wait"))")
         }
+        let silent: [String] = diagnosis.survey.nodes.filter { node in
+            node.status == nil && !lost.contains { $0.name == node.name } && (lost.isEmpty || node.process != .lost)
+        }.map(\.name)
         guard !silent.isEmpty else { return }
-        guard statuses.contains(where: { $0.state != .stopped }) else { throw network.unavailable() }
+        guard diagnosis.cause != .down else { throw network.unavailable() }
         throw .operation(
             "cannot tell whether a node has halted",
             reason: "no response from \(silent.enumeration); see \(network.command("status"))")
@@ -207,13 +196,14 @@ public struct NetworkRollback: Sendable {
     }
 
     /// The signers of an invalid block are about to discard their state, so the halted nodes ask for it first.
-    private func keepForgeries() async {
-        let reader: StatusReader = StatusReader(network)
-        defer { reader.close() }
-        guard let stop = await reader.read().compactMap(\.stopped).first(where: { $0.fault != nil }),
-            let proof = stop.fault
-        else { return }
+    private func keepForgeries(in diagnosis: Diagnosis) async {
+        guard let stop = diagnosis.stop?.report, let proof = stop.fault else { return }
         _ = await FaultLab(network).forgery(behind: proof, signedBy: stop.signers)
+    }
+
+    /// The largest side of a partition that has a node of the present era.
+    private func participants(in diagnosis: Diagnosis) -> [NodeRecord] {
+        Links(network).groups.first { $0.contains { diagnosis.isCurrent($0.name) } } ?? []
     }
 
     /// Rolls back to block `height`. If blocks are timed, it returns once the reachable nodes have the next one.
@@ -226,25 +216,27 @@ public struct NetworkRollback: Sendable {
     ) async throws(TestnetError) -> Outcome {
         let start = ContinuousClock.now
         try requireOwnDecision()
-        await keepForgeries()
+        let diagnosis: Diagnosis = await network.diagnosis()
+        await keepForgeries(in: diagnosis)
         let isIdle: Bool = try network.sealsOnlyTransactions()
-        let running: [NodeRecord] = Links(network).groups.first ?? []
+        let running: [NodeRecord] = participants(in: diagnosis)
+        let guides: [NodeRecord] = running.filter { diagnosis.isCurrent($0.name) }
         guard
             let guide = await network.preferringSynced(
-                running.filter { !guilty.contains($0) } + running.filter(guilty.contains)
+                guides.filter { !guilty.contains($0) } + guides.filter(guilty.contains)
             ).first
         else {
             throw network.unavailable()
         }
         let chain: ChainClient = network.chainClient(of: guide, timeout: Self.deadline)
         do throws(ChainError) {
-            let discarded: [Hash32] = keepsTransactions ? try await transactions(above: height, of: running) : []
+            let discarded: [Hash32] = keepsTransactions ? try await transactions(above: height, in: diagnosis) : []
             let absent: [Absence]
             do throws(ChainError) {
                 absent = try await chain.rollBack(
                     to: height, without: guilty.map(\.address), keepsTransactions: keepsTransactions)
             } catch {
-                absent = try await awaitSlowRollback(after: error, through: guide, reaching: running)
+                absent = try await awaitSlowRollback(after: error, through: guide)
             }
             // If blocks come by themselves, the next one shows that the council works.
             let isTimed: Bool = try await chain.miningMode() == .timed && !isIdle
@@ -258,7 +250,7 @@ public struct NetworkRollback: Sendable {
                 transactions: (discarded.count, try await chain.countKnown(discarded)), absent: absent)
         } catch {
             guard case .rejected(let rejection) = error else { throw TestnetError(error) }
-            if rejection.data == "incomplete", let advice = await quorumAdvice(on: chain, reaching: running) {
+            if rejection.data == "incomplete", let advice = await quorumAdvice() {
                 throw .operation("the rollback to block \(height) is incomplete", reason: advice)
             }
             guard rejection.kind == .unknownMethod else {
@@ -277,22 +269,20 @@ public struct NetworkRollback: Sendable {
     /// Discarding many blocks can take longer than a request may. This waits for as long as the nodes make progress.
     ///
     /// - Throws: `failure`, if it has another cause.
-    private func awaitSlowRollback(after failure: ChainError, through guide: NodeRecord, reaching running: [NodeRecord])
+    private func awaitSlowRollback(after failure: ChainError, through guide: NodeRecord)
         async throws(ChainError) -> [Absence]
     {
         guard case .rejected(let rejection) = failure, rejection.data == "incomplete",
             rejection.message.contains(PositionReport.rollingBack)
         else { throw failure }
         Console.complain("the nodes are still discarding blocks\n")
-        let chain: ChainClient = network.chainClient(of: guide, timeout: Self.deadline)
         func barrier() async throws(ChainError) -> (position: Position, absent: [Absence]) {
             do throws(TestnetError) {
                 return try await network.barrier(through: guide, includingServices: true)
             } catch { throw .failed("the rollback is incomplete", reason: "\(error)") }
         }
         let (position, absent): (Position, [Absence]) = try await barrier()
-        let present: [NodeRecord] = running.filter { !absent.map(\.name).contains($0.name) }
-        guard present.contains(guide), await quorumAdvice(on: chain, reaching: present) == nil else { throw failure }
+        guard !absent.map(\.name).contains(guide.name), await quorumAdvice() == nil else { throw failure }
         var request: PositionRequest = .init([position])
         request.awaitsReplay = true
         let client: RPCClient = network.client(guide)
@@ -306,29 +296,12 @@ public struct NetworkRollback: Sendable {
         return try await barrier().absent
     }
 
-    /// Explains how to restore the quorum after a rollback. Nil if `reachable` has one.
-    private func quorumAdvice(on chain: ChainClient, reaching reachable: [NodeRecord]) async -> String? {
-        let council: Council
-        do { council = try await chain.council(sealing: .pending) } catch {
-            return "the new council cannot be read: \(error)"
-        }
-        let members: [NodeRecord] = network.record.validators(council.members.map(\.address))
-        let missing: [NodeRecord] = members.filter { !reachable.contains($0) }
-        let available: Int = members.count - missing.count
-        guard available < council.whole.quorum else { return nil }
-        let remedies: [String] = missing.map { (node: NodeRecord) -> String in
-            switch network.presence(of: node) {
-            case .stopped: return "\(node.name) is stopped: run \(network.command("start \(node.name)"))"
-            case .paused: return "\(node.name) is paused: run \(network.command("resume \(node.name)"))"
-            case .running: return "\(node.name) is partitioned: run \(network.command("heal"))"
-            case .unreachable: return "\(node.name) is not responding: see \(network.command("status"))"
-            }
-        }
-        return """
-            the remaining council has no quorum (validators needed: \(council.whole.quorum), available: \(available)).
-            \(remedies.joined(separator: "\n"))
-            The rollback then completes automatically, so you need not repeat this command.
-            """
+    /// Explains how to restore the quorum after a rollback. Nil if there is one.
+    private func quorumAdvice() async -> String? {
+        let diagnosis: Diagnosis = await network.diagnosis()
+        guard diagnosis.stall?.canAgree == false else { return nil }
+        return "the remaining council has no quorum.\n\(network.pastable(diagnosis.text))\n"
+            + "The rollback then completes automatically, so you need not repeat this command."
     }
 
     private func wait(for node: NodeRecord, above height: Height) async throws(ChainError) {
@@ -339,21 +312,17 @@ public struct NetworkRollback: Sendable {
         else { return }
         throw .failed(
             "\(node.name) has no block above \(height) after \(Self.deadline.text)",
-            reason: "see \(network.command("status"))")
+            reason: network.pastable(await network.diagnosis().text))
     }
 
     /// The transactions in the blocks above `height`, at the node that has the most blocks.
-    private func transactions(above height: Height, of nodes: [NodeRecord]) async throws(ChainError) -> [Hash32] {
-        let heads = zip(nodes, await NodeProbe.ask(nodes.map { (network.client($0), false) })).compactMap {
-            node, found in
-            (try? found.get()).map { (node, $0.health) }
-        }
-        guard let (node, head) = heads.max(by: { $1.1.isAhead(of: $0.1) }) else {
+    private func transactions(above height: Height, in diagnosis: Diagnosis) async throws(ChainError) -> [Hash32] {
+        guard let node = network.leader(in: diagnosis), let head = diagnosis.head else {
             throw .unavailable(reason: "see \(network.command("status"))")
         }
         let chain: ChainClient = network.chainClient(of: node)
         var (hashes, last): ([Hash32], Height) = ([], height)
-        while last < head.height, hashes.count < Self.transactionsMax,
+        while last < head, hashes.count < Self.transactionsMax,
             let next = try await chain.request(CouncilAPI.skipEmptyBlocks(last)),
             let block = try await chain.transactionHashes(at: next)
         {

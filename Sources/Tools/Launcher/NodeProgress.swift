@@ -1,4 +1,5 @@
 internal import ChainClient
+internal import Incidents
 internal import JSON
 internal import NodeAPI
 internal import Primitives

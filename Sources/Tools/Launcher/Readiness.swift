@@ -2,7 +2,8 @@ internal import Chain
 internal import ChainAccess
 internal import ChainClient
 internal import Configuration
-package import Coordination
+internal import Coordination
+internal import Incidents
 internal import JSON
 internal import NodeAPI
 package import Primitives
@@ -119,7 +120,7 @@ public struct Readiness: Sendable {
         throw .operation(
             "\(node.name) runs on another genesis, so its peers refuse it",
             reason: "block 0 of \(path) is \(hash). "
-                + ConditionWords.genesisAdvice(network.record.genesisHash, network.command("resync \(node.name)")))
+                + NetworkFinding.genesisAdvice(network.record.genesisHash, network.command("resync \(node.name)")))
     }
 }
 
@@ -166,11 +167,6 @@ extension RPCClient {
 }
 
 extension NetworkView {
-    /// Nil for a node that does not respond, or whose version reports none.
-    package func positions(of nodes: [NodeRecord], timeout: Duration = .seconds(5)) async -> [Position?] {
-        await positionReports(of: nodes, timeout: timeout).map(\.position)
-    }
-
     func positionReports(of nodes: [NodeRecord], timeout: Duration) async -> [PositionReport] {
         let asked: [Task<PositionReport, Never>] = nodes.map { node in
             Task { await client(node, timeout: timeout).reportOrFailure(on: PositionRequest()) }
@@ -182,33 +178,24 @@ extension NetworkView {
 
     /// Whether a node reaches the others' present block within the timeout.
     package func catchesUp(_ node: NodeRecord, within timeout: Duration) async -> Bool {
-        let others: [NodeRecord] = record.nodes.filter { $0 != node && presence(of: $0) == .running }
-        let targets: [Position] = await positions(of: others, timeout: timeout).compactMap(\.self)
-        guard !targets.isEmpty else { return false }
+        var survey: Survey = await surveyor().ask(.status).survey
+        survey.nodes.removeAll { $0.name == node.name }
+        guard let target = Diagnosis(survey).leader?.status else { return false }
         // A barrier would also wait for every other node, and fail at the timeout. A long sync is no failure here.
         return await Poll(every: .milliseconds(50), atMost: timeout).until {
-            guard let own = await positions(of: [node], timeout: timeout)[0] else { return false }
-            return targets.allSatisfy { (own.era, own.height) >= ($0.era, $0.height) }
+            guard let own = await positionReports(of: [node], timeout: timeout)[0].position else { return false }
+            return (own.era, own.height) >= (target.era, target.headHeight)
         }
     }
 
     /// The block that resumed nodes must reach. The head of a node that has missed a rollback does not count, because the
     /// chain may never be that long again.
-    func heightToAwait(afterStarting started: [NodeRecord], newBlocks: Height) async throws(TestnetError) -> Height {
-        let running: [NodeRecord] = record.nodes.filter { started.contains($0) || presence(of: $0) == .running }
+    func heightToAwait(afterStarting started: [NodeRecord], newBlocks: Height) async -> Height {
         // The barrier that follows reports a node that does not respond.
-        let positions: [Position?] = await positions(of: running)
-        let latest: Position? = positions.compactMap { $0 }.max { $1.isInLaterEra(than: $0) }
-        let current: [NodeRecord] = zip(running, positions)
-            .filter { started.contains($0) && ($1 == nil || $1?.eraID == latest?.eraID) }.map(\.0)
-        let heads = try await together(current) { node throws(TestnetError) -> (height: Height, isAwaiting: Bool) in
-            try await onChain { () throws(ChainError) in
-                let chain: ChainClient = chainClient(of: node)
-                return try await (chain.height(), chain.miningMode() != .timed)
-            }
-        }
-        guard let highest = heads.max(by: { $0.height < $1.height }) else { return latest?.height ?? 0 }
-        return highest.height + (highest.isAwaiting ? 0 : newBlocks)
+        let diagnosis: Diagnosis = .init(await surveyor().ask(.status).survey)
+        let own: [WatchReport] = diagnosis.current.filter { started.map(\.name).contains($0.name) }.compactMap(\.status)
+        guard let highest = own.max(by: { $0.servedHeight < $1.servedHeight }) else { return diagnosis.head ?? 0 }
+        return highest.servedHeight + (highest.clock.rhythm.waits ? 0 : newBlocks)
     }
 }
 

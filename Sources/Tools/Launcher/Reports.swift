@@ -2,6 +2,7 @@ import Chain
 internal import ChainAccess
 internal import Configuration
 internal import Crypto
+internal import Incidents
 internal import NodeAPI
 public import Primitives
 
@@ -53,66 +54,32 @@ public enum Reports {
         var table = Table("SNAPSHOT", "BLOCK", "SAVED")
         let now = System.wallMilliseconds() / 1_000
         for snapshot in snapshots {
-            let age = ChainCondition.text(ofAge: now - min(now, snapshot.savedAt))
+            let age = Diagnosis.text(ofAge: now - min(now, snapshot.savedAt))
             table.add(snapshot.name, "\(snapshot.height)", "\(age) ago")
         }
         return table.lines
     }
 
     /// The table of nodes, and below it how the chain does.
-    package static func status(
-        _ statuses: [NodeStatus], _ condition: ChainCondition, of network: any NetworkView
-    ) -> [String] {
+    package static func status(_ all: NetworkStatus, of network: any NetworkView) -> [String] {
         var table = Table("NODE", "STATE", "PID", "HEIGHT", "ROUND", "HEAD", "PEERS", "VALIDATED", "PROOFS", "JSON-RPC")
-        for row in statuses.rows(in: condition) {
+        for row in all.rows {
             let status: NodeStatus = row[0]
             table.add(
-                row.map(\.node.name).listing, status.stateText(in: condition),
+                row.map(\.node.name).listing, all.state(of: status),
                 row.count > 1 ? "-" : row.cell(\.processID),
                 row.cell(\.height), row.cell(\.certificate?.round),
                 status.head.map { String($0.summary.hash.hex.prefix(10)) } ?? "-",
                 row.cell(\.peers), row.cell(\.ranger?.validatedHeight), row.cell(\.ranger?.faultCount),
                 status.node.url + (row.count > 1 ? " and others; see --json" : ""))
         }
-        let troubles = statuses.compactMap { status in
-            status.trouble.map {
+        let troubles = all.nodes.compactMap { status in
+            status.surveyed.failure.map {
                 "\(status.node.name): \($0)" + (network.launched.map { "\n\($0.process(status.node).log)" } ?? "")
             }
         }
-        return table.lines + ["", condition.text] + notices(statuses, network) + droppedProofs(statuses) + troubles
-    }
-
-    /// What people should not miss: a chain that nodes do not trust any more, and keys in two places.
-    private static func notices(_ statuses: [NodeStatus], _ network: any NetworkView) -> [String] {
-        var notices: [String] = []
-        var advices: [String] = []
-        // Of one fault nodes may have different proofs, and one is enough.
-        for stopped in statuses.compactMap(\.stopped) where !advices.contains(stopped.advice) {
-            advices.append(stopped.advice)
-            let proof =
-                stopped.fault.map {
-                    " \(network.command("faults show \($0.hex.prefix(10))")) explains the fault and how to save the proof."
-                } ?? ""
-            // Removing the convicted validators must leave a council.
-            let hasSurvivor: Bool = statuses.contains {
-                $0.hasSeat != false && $0.node.role == .council && !stopped.signers.contains($0.node.address)
-            }
-            let recover: String = hasSurvivor ? "recover" : "recover --keep-validators"
-            let advice = Invocation.pastable(WatchFrame.cut(stopped.advice, 600), in: network.location)
-            notices.append(
-                !network.hasParent
-                    ? "\(advice)\(proof) To roll back this network, run \(network.command(recover))."
-                    : "\(proof.dropFirst()) A ranger submits the proof to the parent chain, which decides on "
-                        + "the rollback.")
-        }
-        for address in statuses.flatMap(\.keyClashes) {
-            let name = statuses.first { $0.node.address == address }?.node.name ?? address.hex
-            let notice =
-                "Two processes are using the key of \(WatchFrame.cut(name, 60)). Stop one of them, or they will cast "
-                + "conflicting votes."
-            if !notices.contains(notice) { notices.append(notice) }
-        }
-        return notices
+        let text: [String] = [all.diagnosis.text, all.diagnosis.faultAdvice].compactMap(\.self).map(network.pastable)
+        return table.lines + [""] + text + droppedProofs(all.nodes) + troubles
     }
 
     /// An explanation for people, with names in the place of addresses that belong to the network.

@@ -84,7 +84,7 @@ public struct Up: Sendable {
         }
         // The next block may need the reserve committee. The router starts that, and takes the folder's lock for it.
         let (begin, deadline): (ContinuousClock.Instant, Duration) = (.now, try timeout(for: network))
-        try await Plight.telling(of: network, report) { () throws(TestnetError) in
+        try await network.reportingDiagnosis(to: report) { () throws(TestnetError) in
             for ranger in network.reachable(network.record.rangers) {
                 guard let identity = network.process(ranger).identity else { continue }
                 try await Readiness(network: network, report: report)
@@ -177,10 +177,11 @@ public struct Up: Sendable {
         let (network, prefix): (LocalNetwork, BlockPrefix?) =
             try isThere ? (LocalNetwork(folder).changed(to: wishes, report), nil) : await pinAndCreate(wishes, report)
         try network.requireOwnProcesses(to: "start the nodes")
-        let stopped = network.record.nodes.filter { network.process($0).state == .stopped }
+        let (stopped, moved): ([NodeRecord], [String]) = await network.nodesToStart(report)
         // A launcher that was killed leaves this file, and nodes that run but may not be ready.
         let marker: String = "\(folder.directory(of: network.record.nodes[0].name))/starting"
-        let starting: [NodeRecord] = System.exists(marker) ? network.record.nodes : stopped
+        let starting: [NodeRecord] =
+            System.exists(marker) ? network.record.nodes.filter { !moved.contains($0.name) } : stopped
         if starting.isEmpty { return (network, .alreadyRunning, nil) }
         let isWhole = stopped.count == network.record.nodes.count
         if isThere {
@@ -196,7 +197,7 @@ public struct Up: Sendable {
         try configured { () throws(ConfigurationError) in try SettingsFile.write([], to: marker) }
         defer { System.removeFile(marker) }
         do throws(TestnetError) {
-            let outcome = try await Plight.telling(of: network, report) { () throws(TestnetError) in
+            let outcome = try await network.reportingDiagnosis(to: report) { () throws(TestnetError) in
                 try await start(starting, of: network, resumed: isThere, report)
             }
             return (network, outcome, prefix)
@@ -279,7 +280,7 @@ public struct Up: Sendable {
         var target = try network.genesis().height + newBlocks
         if resumed {
             _ = try await together(nodes) { node throws(TestnetError) in try await waitFor(node, 0) }
-            target = try await network.heightToAwait(afterStarting: nodes, newBlocks: newBlocks)
+            target = await network.heightToAwait(afterStarting: nodes, newBlocks: newBlocks)
         }
         let height = target
         let awaited: [NodeRecord] = try network.isShard() ? [] : nodes

@@ -1,3 +1,4 @@
+internal import ChainClient
 import Health
 import IncidentClient
 import Incidents
@@ -21,7 +22,6 @@ public struct Watch: Sendable {
     }
 
     private func show() async {
-        let reader = StatusReader(network, timeout: .seconds(1))
         let canvas = System.terminalSize() == nil ? nil : Canvas()
         canvas?.open()
         var flags = FlagFollower(network)
@@ -29,13 +29,14 @@ public struct Watch: Sendable {
         var lineMode = LineMode()
         var isFirst = true
         repeat {
-            let statuses = await reader.read()
-            let fresh = await flags.follow(statuses)
-            let messages = await console.follow(statuses, of: network)
-            let condition = ChainCondition(statuses, in: ChainSurroundings(network))
+            var surveyor: Surveyor = await network.refreshedSurveyor()
+            surveyor.timeout = .seconds(1)
+            let status: NetworkStatus = await NetworkStatus(of: network, asking: surveyor)
+            let fresh = await flags.follow(status.nodes)
+            let messages = await console.follow(status.nodes, of: network)
             let frame = WatchFrame(
-                record: network.record, statuses: statuses, condition: condition, incidents: flags.incidents,
-                consoleLines: console.recent)
+                record: network.record, status: status, text: network.pastable(status.diagnosis.text),
+                incidents: flags.incidents, consoleLines: console.recent)
             if let canvas {
                 let size = System.terminalSize() ?? (columns: 100, rows: 40)
                 canvas.draw(frame.lines(columns: size.columns, rows: size.rows))
@@ -49,7 +50,6 @@ public struct Watch: Sendable {
             isFirst = false
         } while await Poll(every: Self.interval).next()
         canvas?.close()
-        reader.close()
     }
 }
 
@@ -70,7 +70,7 @@ struct FlagFollower {
     mutating func follow(_ statuses: [NodeStatus]) async -> [FaultLab.Flag] {
         var latest = counts
         for status in statuses { latest[status.node.name] = status.ranger?.faultCount ?? latest[status.node.name] }
-        let rolledBack: [UInt64] = statuses.compactMap { $0.watch?.clock.rolledBackAt }
+        let rolledBack: [UInt64] = statuses.compactMap(\.surveyed.status?.era)
         guard latest != counts || rolledBack != rollbacks else { return [] }
         // What cannot be read now is asked for again.
         guard let (flags, injections) = try? await (lab.flags(), lab.inquiry().outcomes()) else {
@@ -94,14 +94,14 @@ struct LineMode {
 
     mutating func lines(_ frame: WatchFrame, fresh: [FaultLab.Flag]) -> [String] {
         var lines: [String] = []
-        let condition = frame.condition
-        for status in frame.statuses {
-            let state = status.stateText(in: condition)
+        let diagnosis: Diagnosis = frame.status.diagnosis
+        for status in frame.status.nodes {
+            let state = frame.status.state(of: status)
             if let before = states[status.node.name], before != state { lines.append("\(status.node.name): \(state)") }
             states[status.node.name] = state
         }
-        if condition.cause != trouble || condition.goesOn != goesOn { lines.append(condition.text) }
-        (trouble, goesOn) = (condition.cause, condition.goesOn)
+        if diagnosis.cause != trouble || diagnosis.isLive != goesOn { lines.append(frame.text) }
+        (trouble, goesOn) = (diagnosis.cause, diagnosis.isLive)
         if let height = frame.leader?.height, height != head {
             if let head, height < head { lines.append("The chain was rolled back: block \(head) was discarded.") }
             head = height

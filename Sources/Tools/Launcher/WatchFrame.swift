@@ -11,17 +11,16 @@ import Ranger
 /// What `watch` shows at one moment, as text. Knows no terminal.
 package struct WatchFrame {
     let record: NetworkRecord
-    var statuses: [NodeStatus]
-    let condition: ChainCondition
+    let status: NetworkStatus
+    /// That of the diagnosis.
+    let text: String
     /// As `faults` lists them.
     let incidents: [[FaultLab.Flag]]
     /// The latest console.log lines, oldest first. They fill the rows that everything else leaves.
     var consoleLines: [String] = []
 
     /// The status of the node that is furthest.
-    var leader: NodeStatus? {
-        statuses.filter { $0.height != nil }.max { ($0.height ?? 0) < ($1.height ?? 0) }
-    }
+    var leader: NodeStatus? { status.nodes.first { $0.node.name == status.diagnosis.leader?.name } }
 
     /// "block 12 in round 0 by cn1, sealed by cn1 cn2 cn3".
     var headLine: String {
@@ -44,9 +43,12 @@ package struct WatchFrame {
 
     /// "deciding 13, round 1: cn2 proposes; round 0 failed, because nothing came from cn1".
     var decidingLine: String? {
-        guard let (height, report) = statuses.deciding else { return nil }
+        let summaries: [HeightSummary] = status.nodes.filter { status.diagnosis.isCurrent($0.node.name) }.compactMap(
+            \.rounds)
+        let latest: [(Height, RoundReport)] = summaries.compactMap { one in one.rounds.last.map { (one.height, $0) } }
+        guard let (height, report) = latest.max(by: { ($0.0, $0.1.round) < ($1.0, $1.1.round) }) else { return nil }
         // As long as nothing is late, nobody has missed anything.
-        let reason: String? = report.round > 0 || !condition.goesOn ? Assembly(statuses).diagnosis?.reason : nil
+        let reason: String? = report.round > 0 || !status.diagnosis.isLive ? status.diagnosis.stall?.reason : nil
         return "deciding \(height), round \(report.round): \(record.name(of: report.proposer.hex)) proposes"
             + (reason.map { "; \($0)" } ?? "")
     }
@@ -63,29 +65,29 @@ package struct WatchFrame {
             Self.cut(decidingLine ?? "", columns),
             "",
         ]
-        let groups: [[NodeStatus]] = statuses.rows(in: condition)
+        let groups: [[NodeStatus]] = status.rows
         for (index, row) in table.enumerated() {
             let style: Style? =
                 switch index == 0 ? nil : groups[index - 1][0] {
                 case nil: .bold
-                case .some(let status) where guilty.contains(status.node.address): .red
-                case .some(let status) where status.stopped != nil: .green
-                case .some(let status) where status.stateText(in: condition) != "running": .yellow
+                case .some(let first) where status.isConvicted(first.node): .red
+                case .some(let first) where first.surveyed.status?.stopped != nil: .green
+                case .some(let first) where status.state(of: first) != "running": .yellow
                 case .some: nil
                 }
             lines.append(Self.cut(row, columns, style))
         }
         lines.append("")
-        lines += Self.folded(condition.text, columns).map { Self.cut($0, columns, condition.goesOn ? nil : .yellow) }
+        lines += Self.folded(text, columns).map { Self.cut($0, columns, status.diagnosis.isLive ? nil : .yellow) }
         lines += observations.flatMap { Self.folded("\($0.subject): \($0.message)", columns) }.map {
             Self.cut($0, columns, .yellow)
         }
-        let hasRangers = statuses.contains { $0.ranger != nil }
+        let hasRangers = status.nodes.contains { $0.ranger != nil }
         let faults = faultLines
         let count = hasRangers ? "\(faults.count)" : "unknown (no ranger responds)"
         lines.append(Self.cut("faults: \(count)", columns, faults.isEmpty ? nil : .red))
         lines += faults.flatMap { Self.folded($0, columns) }.map { Self.cut($0, columns, .red) }
-        lines += Reports.droppedProofs(statuses).map { Self.cut($0, columns) }
+        lines += Reports.droppedProofs(status.nodes).map { Self.cut($0, columns) }
         lines += consoleLines.suffix(max(0, rows - 1 - lines.count)).map { Self.cut($0, columns) }
         return Array(lines.prefix(max(1, rows - 1)))
     }
@@ -97,20 +99,17 @@ package struct WatchFrame {
         }
     }
 
-    private var guilty: [Address] { condition.conduct.validators.filter { $0.proven != nil }.map(\.score.validator) }
-
-    /// What the rangers have observed and cannot prove.
+    /// What the rangers have observed and cannot prove, and the findings that the text leaves out.
     var observations: [HealthFinding] {
-        NetworkChecks(statuses, condition, chainID: record.chainID).conduct.flatMap(\.findings).filter {
-            $0.code != .validatorConvicted
-        }
+        status.conductChecks.flatMap(\.findings).filter { $0.code != .validatorConvicted }
+            + status.diagnosis.undescribed
     }
 
     private var table: [String] {
         var table = Table("NODE", "STATE", "HEIGHT", "ROUND", "PEERS", "VALIDATED", "PROOFS", "HEAD")
-        for row in statuses.rows(in: condition) {
+        for row in status.rows {
             table.add(
-                row.map(\.node.name).listing, row[0].stateText(in: condition), row.cell(\.height),
+                row.map(\.node.name).listing, status.state(of: row[0]), row.cell(\.height),
                 row.cell(\.certificate?.round), row.cell(\.peers), row.cell(\.ranger?.validatedHeight),
                 row.cell(\.ranger?.faultCount), row[0].head.map { String($0.summary.hash.hex.prefix(10)) } ?? "-")
         }
@@ -142,8 +141,7 @@ package struct WatchFrame {
     ///
     /// Some of it comes from nodes that may lie: nothing in it may reach the terminal as a command.
     package static func cut(_ text: String, _ columns: Int, _ style: Style? = nil) -> String {
-        let plain = String(text.unicodeScalars.map { $0.isControl ? " " : Character($0) })
-        let short = plain.count > columns ? String(plain.prefix(max(0, columns - 1))) + "…" : plain
+        let short = text.printable(atMost: columns)
         return style.map { "\u{1B}[\($0.rawValue)m\(short)\u{1B}[0m" } ?? short
     }
 }

@@ -114,12 +114,10 @@ extension LabRun {
             advance()
             observe()
         }
-        let stops = indices.compactMap { index in world.machines[index].node?.standstill.map { (index, $0) } }
-        guard let (index, (lastGood, stop)) = stops.min(by: { $0.1.lastGood < $1.1.lastGood }) else {
-            return "no node has halted because of a fault"
-        }
+        guard let (stop, witness) = diagnosis.stop else { return "no node has halted because of a fault" }
         return rollBack(
-            to: lastGood, by: index, without: keepingValidators ? [] : stop.guilty, keepsTransactions: true, step)
+            to: stop.lastGoodHeight, by: index(of: witness.name), without: keepingValidators ? [] : stop.signers,
+            keepsTransactions: true, step)
     }
 
     /// Runs the network until every node has the first new block.

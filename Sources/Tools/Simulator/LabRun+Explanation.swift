@@ -12,9 +12,12 @@ import Ranger
 extension LabRun {
     /// - Parameter height: Nil for the height of the present halt or stall, or else that of the latest block.
     func explanation(of height: Height?) -> HeightExplanation {
-        if let height { return HeightExplanation(of: height, views(of: height)) }
-        let next: HeightExplanation = explanation(of: views(of: nil).currentHeight)
-        return next.isUneventful ? explanation(of: next.height - 1) : next
+        let diagnosis: Diagnosis = diagnosis
+        func explain(_ height: Height) -> HeightExplanation {
+            HeightExplanation(of: height, views(of: height, in: diagnosis), in: diagnosis)
+        }
+        let next: HeightExplanation = explain(height ?? diagnosis.currentHeight)
+        return height == nil && next.isUneventful ? explain(next.height - 1) : next
     }
 
     /// What `inject --status` reports.
@@ -29,34 +32,54 @@ extension LabRun {
         return InjectionSummary.all(in: records, views(of: nil))
     }
 
+    /// From what `Surveyor` reads from processes.
+    var diagnosis: Diagnosis {
+        var survey: Survey = .init(indices.map(surveyEntry))
+        (survey.chainID, survey.genesis) = (world.genesis.rules.chainID, world.genesis.hash)
+        (survey.blockPeriod, survey.now) = (scenario.blockTime, world.wallClock / 1_000)
+        let heights: [Height] = survey.heightsToCompare
+        for (place, index) in indices.enumerated() {
+            let head: Height = survey.nodes[place].status?.servedHeight ?? 0
+            survey.nodes[place].blocks = heights.filter { $0 < head }.map { ($0, world.hash(at: $0, of: index)) }
+        }
+        return Diagnosis(survey)
+    }
+
+    private func surveyEntry(_ index: Int) -> Survey.Node {
+        let machine: SimulatedMachine = world.machines[index]
+        var entry: Survey.Node = .init(
+            name: machine.name, address: machine.address, isRanger: world.isRanger(index),
+            process: !machine.isOn ? .stopped : world.paused.contains(index) ? .paused : .running)
+        guard entry.process == .running, let byzantine = machine.byzantine else { return entry }
+        let node: Node<SimulatedScheme> = byzantine.node
+        var status: WatchReport = byzantine.status(skew: .milliseconds(machine.clockError))
+        for other in indices {
+            guard let link = world.disturbance?[index, other] else { continue }
+            status.disturbances += ActiveDisturbance.onLink(
+                to: world.machines[other].address, isCut: link.isCut, delay: .milliseconds(link.delay + link.jitter),
+                lossPercent: link.lossPercent)
+        }
+        let signed: [Standstill] = machine.disk.faults.filter { _, fault in
+            fault.height <= node.tail.height && fault.recovery == node.eras.recovery(at: fault.height)
+        }.compactMap { Standstill($0, $1) }
+        if status.stopped == nil { status.ignoredFault = signed.first.map { StopReport($0, head: node.tail.height) } }
+        (entry.status, entry.records) = (status, node.records(at: node.tail.height + 1))
+        return entry
+    }
+
     /// What `NetworkInquiry` reads from processes.
-    func views(of height: Height?) -> [HeightView] {
-        indices.enumerated().map { place, index in
-            let machine: SimulatedMachine = world.machines[index]
-            var view: HeightView = HeightView(name: machine.name, address: machine.address)
-            guard let node = machine.node, !world.paused.contains(index) else {
-                view.absence = machine.isOn ? "paused" : "stopped"
-                return view
-            }
-            view.head = node.tail.height
-            view.peers = node.peers.filter { $0.hello != nil }.map(\.address)
-            view.halt = node.standstill.map { ($0.lastGood, $0.1.cause == .fork, $0.1.reason) }
-            view.blocksLackingBlobs = node.unavailableBlobs.map { ($0.height, $0.block) }
-            view.setInability(hasFailed: node.halted != nil, hasLostVotes: node.votingSilence != nil)
-            view.disturbances = machine.byzantine?.disturbances(skew: .milliseconds(machine.clockError)) ?? []
-            for other in indices {
-                guard let link = world.disturbance?[index, other] else { continue }
-                view.disturbances += ActiveDisturbance.onLink(
-                    to: world.machines[other].address, isCut: link.isCut,
-                    delay: .milliseconds(link.delay + link.jitter), lossPercent: link.lossPercent)
-            }
+    func views(of height: Height?, in known: Diagnosis? = nil) -> [HeightView] {
+        (known ?? diagnosis).views.enumerated().map { place, view in
+            var view: HeightView = view
+            let machine: SimulatedMachine = world.machines[indices[place]]
+            guard let node = machine.node, !world.paused.contains(indices[place]) else { return view }
             (view.conduct, view.notices) = (height == nil ? node.conduct : nil, progress[place].notices)
             view.proofs = machine.disk.faults.map { id, fault in
                 var proof: ProofSummary = .init(id, fault)
                 proof.isDiscarded = fault.recovery != node.eras.recovery(at: fault.height)
                 return proof
             }
-            guard let height else { return view }
+            guard let height, view.absence == nil else { return view }
             view.committee = node.committee(at: height).map { ($0.members.map(\.address), $0.quorum) }
             view.certificate = machine.chain.map(\.certificate).first { $0.height == height }
                 .map(HeightRecord.Certificate.init)

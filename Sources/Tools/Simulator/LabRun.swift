@@ -85,8 +85,10 @@ struct LabRun {
         var records: [InjectionRecord] = []
     }
 
-    /// - Parameter strictPools: The validators whose pools refuse a tip of 1 gwei.
-    init(_ scenario: Scenario, strictPools: [String] = []) throws(LabRefusal) {
+    /// - Parameters:
+    ///   - strictPools: The validators whose pools refuse a tip of 1 gwei.
+    ///   - doubles: The nodes that have a second machine with their key, which is off at first.
+    init(_ scenario: Scenario, strictPools: [String] = [], doubles: [String] = []) throws(LabRefusal) {
         if let problem = scenario.problem { throw .problem(problem) }
         for step in scenario.steps { try Self.check(step) }
         if let key = scenario.settings?.processKeys.first { throw .feature("the setting \(key)") }
@@ -99,6 +101,9 @@ struct LabRun {
         let addresses: [Address] = (0..<setting.council).map { SimulatedNetwork.nodeKey($0).address }
         setting.councilNames = addresses.map { own in "cn\(addresses.count { $0 <= own })" }
         setting.strictPools = strictPools.compactMap(setting.councilNames.firstIndex)
+        setting.accidents = doubles.compactMap((setting.councilNames + scenario.rangerNames).firstIndex).map {
+            Accident(.doubled(machine: $0), at: setting.safetyPhase * 2)
+        }
         var world =
             try Self.origin(of: scenario, names: setting.councilNames).map { World(setting, on: $0) } ?? World(setting)
         world.keepsProofs = true
@@ -158,7 +163,7 @@ struct LabRun {
         world.notices = []
         while time < Self.startPatience {
             advance()
-            if world.machines.allSatisfy({ ($0.node?.tail.height ?? 0) >= 1 }) {
+            if indices.allSatisfy({ (world.machines[$0].node?.tail.height ?? 0) >= 1 }) {
                 start = time
                 observe()
                 return true

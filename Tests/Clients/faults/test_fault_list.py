@@ -27,7 +27,7 @@ class Names(unittest.TestCase):
         built_in = [fault["name"] for fault in json.loads(run("inject", "--list", "--json").stdout)]
         self.assertCountEqual(table, built_in + FILES)
         self.assertEqual(table["wrong-gas-used"], ["S, P", "gasUsed", "the header overstates the gas used"])
-        self.assertEqual(table["wrong-parent"][:2], ["P", "-"])
+        self.assertEqual(table["wrong-parent"][:2], ["P", "fixedFields"])
 
     def test_the_lab_knows_every_name(self) -> None:
         # The lab reports the first name that it does not know, before it starts anything.

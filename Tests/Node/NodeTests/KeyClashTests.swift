@@ -48,16 +48,21 @@ import Testing
         #expect(counts == [0, 1])
     }
 
-    @Test mutating func `a key that listens at another place than before is noted`() {
-        let actions1 = meet(1, 0, listen: "b:2", at: .zero)
-        #expect(clashes(actions1).isEmpty)
-        _ = node.handle(.peerDown(1), at: .seconds(1))
-        let actions2 = meet(2, 0, listen: "b:2", at: .seconds(1))
-        #expect(clashes(actions2).isEmpty, "it came back")
-        _ = node.handle(.peerDown(2), at: .seconds(2))
-        let actions3 = meet(3, 0, listen: "c:3", at: .seconds(2))
-        #expect(clashes(actions3) == ["b:2 c:3"])
-        #expect(node.keyClashes.map(\.address) == [keys[0].address] && node.keyClashes[0].count == 1)
+    @Test mutating func `a key that has moved is no clash`() {
+        _ = meet(1, 0, listen: "b:2", at: .zero)
+        _ = node.handle(.peerDown(1), at: .seconds(5))
+        let actions = meet(2, 0, listen: "c:3", at: .seconds(5))
+        #expect(clashes(actions).isEmpty && node.keyClashes.isEmpty)
+    }
+
+    @Test mutating func `a clash ends 15 seconds after it was last seen`() {
+        _ = meet(1, 0, listen: "b:2", at: .zero)
+        for time in [5, 15] { _ = node.handle(.keyClash(keys[0], endpoint: "x:9"), at: .seconds(time)) }
+        let counts = [29, 30].map { time in
+            _ = node.handle(.timer(.maintenance), at: .seconds(time))
+            return node.keyClashes.count
+        }
+        #expect(counts == [1, 0])
     }
 
     @Test mutating func `a second connection of a key that is long connected is noted, one at the same time is not`() {
@@ -85,11 +90,9 @@ import Testing
         var book = KeyBook()
         for number in 0..<1_000 {
             let address = Address(lastBytesOf: keccak256([UInt8(number >> 8), UInt8(number & 255)]))
-            _ = book.moved(address, to: "a:1")
             _ = book.clash(of: address, "a:1", "b:2", at: .zero)
         }
-        #expect(book.clashes.count == KeyBook.clashesMax)
-        #expect(book.home(of: Address(lastBytesOf: keccak256([0, 0]))) == nil)
+        #expect(book.clashes(at: .zero).count == KeyBook.clashesMax)
     }
 
     @Test func `access lists are kept for so many blocks and entries`() throws {

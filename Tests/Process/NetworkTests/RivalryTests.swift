@@ -8,12 +8,13 @@ private func rivalry(ownKeyIsSmaller: Bool) -> Rivalry {
 }
 
 @Suite struct RivalryTests {
-    @Test func `of two that connect at once exactly the connection of the smaller key stays`() {
+    @Test func `of two that connect at once exactly one connection stays`() {
         for isLive in [true, false] {
             // The smaller key has begun a connection of its own, and one of the larger comes in.
             let own = Rivalry.Holder(isInbound: false, isLive: isLive, age: .seconds(1), silence: .seconds(0))
             #expect(!rivalry(ownKeyIsSmaller: true).inboundReplaces(own))
-            #expect(rivalry(ownKeyIsSmaller: false).inboundReplaces(own))
+            // Once the smaller key has accepted ours, what comes in may be from a second process.
+            #expect(rivalry(ownKeyIsSmaller: false).inboundReplaces(own) == !isLive)
         }
         // The smaller key accepted the larger one's before it heard the verdict on its own.
         let theirs = Rivalry.Holder(isInbound: true, isLive: true, age: .seconds(1), silence: .seconds(0))

@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import Incidents
 import JSON
 import Primitives
 import Ranger
@@ -11,8 +12,7 @@ struct `A node's documents` {
     @Test(arguments: [ChainClock.Rhythm.configured, .onDemand, .byHand, .every(500)], [Int64.min, -1, 0, .max])
     func `the status is read as it was written`(rhythm: ChainClock.Rhythm, offset: Int64) throws {
         var status: WatchReport = .init(
-            headHeight: 9, stopped: Standstill(cause: .fork, height: 7, block: .zero, rule: "fork"), haltedBecause: nil,
-            archivedVotes: 2, archivedHeights: 1, keyClashes: [])
+            headHeight: 9, stopped: Standstill(cause: .fork, height: 7, block: .zero, rule: "fork"))
         (status.clock.rhythm, status.clock.offset) = (rhythm, offset)
         let read: WatchReport = try .init(json: status.json)
         #expect(read.clock.rhythm == rhythm)

@@ -5,6 +5,7 @@ import EVM
 import EthRPC
 import EthereumChain
 import FaultProofs
+import Incidents
 import NodeAPI
 import Primitives
 import RPCServer
@@ -162,9 +163,7 @@ final class SampleNode: NodeService, TestnetService {
     func explanation(of id: Hash32) async -> FaultExplanation? { nil }
 
     func watchReport() async -> WatchReport {
-        WatchReport(
-            headHeight: 0, stopped: nil, haltedBecause: nil, archivedVotes: 0, archivedHeights: 0,
-            keyClashes: [])
+        WatchReport()
     }
 
     func rangerStatus() async -> RangerReport {

@@ -1,4 +1,5 @@
 import Configuration
+import Incidents
 import JSON
 import Primitives
 import Testing
@@ -15,7 +16,9 @@ struct `The progress of a node` {
         ),
     ])
     func `is what it has, not what was awaited`(head: String, stopped: String?, words: String) async throws {
-        let watch: WatchReport = .init(condition: NodeCondition(stopped: stopped.map { StopReport(reason: $0) }))
+        var report: WatchReport = .init()
+        report.condition.stopped = stopped.map { StopReport(reason: $0) }
+        let watch: WatchReport = report
         let ranger: RangerReport = .init(
             validatedHeight: 2, followedHeight: 5, faultCount: 0, rejectedReports: 0, penalisedPeers: 0)
         let server = try await StubServer.start { request in

@@ -4,9 +4,9 @@ import Primitives
 @testable import NodeAPI
 
 extension RPCBlock<Hash32> {
-    static func at(_ height: Height, time: UInt64 = 0) -> Self {
+    static func at(_ height: Height) -> Self {
         var block: Self = .init()
-        (block.summary.height, block.summary.timestamp) = (height, time)
+        block.summary.height = height
         return block
     }
 }

@@ -88,44 +88,6 @@ struct `Waiting for nodes` {
         #expect(running.isEmpty)
         #expect(try LocalNetwork(place).runningNodes.isEmpty)
     }
-
-    private func status(_ name: String, _ change: (inout NodeStatus) -> Void = { _ in }) throws -> NodeStatus {
-        let endpoint = Endpoint(host: "127.0.0.1", port: 1)
-        let node = NodeRecord(
-            name: name, role: name.hasPrefix("cn") ? .council : .ranger, address: Address.zero, rewardAddress: nil,
-            rpc: endpoint, webSocket: nil, listen: endpoint)
-        var status = NodeStatus(node: node, logPath: "log", state: .running)
-        (status.head, status.watch) = (.at(7), WatchReport())
-        change(&status)
-        return status
-    }
-
-    @Test
-    func `names who may not vote, and why that keeps everybody`() throws {
-        var statuses = try ["cn1", "cn2", "cn3", "cn4", "rn1"].map { try status($0) }
-        #expect(Plight(statuses, quorum: 3).lines == ["cn1, cn2, cn3, cn4, rn1: has block 7"])
-        statuses[1].watch?.silentThrough = 9
-        #expect(!Plight(statuses, quorum: 3).isSilent)
-        statuses[3].watch?.silentThrough = 9
-        let plight = Plight(statuses, quorum: 3)
-        #expect(plight.isSilent && plight.silent == ["cn2", "cn4"])
-        #expect(plight.lines[1].hasPrefix("cn2, cn4: not voting up to block 9"))
-        #expect(try #require(plight.lines.last).contains("Keep all nodes running"))
-    }
-
-    @Test
-    func `names who does not run, does not answer or has stopped`() throws {
-        let statuses = try [
-            status("cn1") { $0.state = .stopped }, status("cn2") { $0.trouble = "no" },
-            status("cn3") { $0.watch?.condition.haltedBecause = "the disk is full" },
-            status("cn4") { $0.rounds = .init(height: 8, round: 2, proposer: .zero, verdict: "2 of 3 prepares") },
-        ]
-        #expect(
-            Plight(statuses, quorum: 3).lines == [
-                "cn1: not running", "cn2: not responding yet", "cn3: halted: the disk is full",
-                "cn4: has block 7, round 2 of the next block: 2 of 3 prepares",
-            ])
-    }
 }
 
 /// Lines that a launcher reports, from any thread.

@@ -2,6 +2,7 @@ import Chain
 import Configuration
 import Crypto
 import FaultProofs
+import Incidents
 import JSON
 import Primitives
 import Ranger
@@ -23,39 +24,40 @@ struct `The live view` {
         }, accounts: [])
 
     private static func frame(
-        height: Height = 12, round: UInt64 = 0, verdict: String = "", flags: Int = 0
+        height: Height = 12, round: UInt64 = 0, verdict: String = "", flags: Int = 0, halt: StopReport? = nil
     ) -> WatchFrame {
+        let council = Array(addresses.prefix(2))
         let statuses = record.nodes.map { node in
-            var status = NodeStatus(node: node, logPath: "", state: .running)
-            (status.head, status.watch) = (.at(height), WatchReport())
-            status.watch?.peers = record.nodes.map(\.address).filter { $0 != node.address }
-            status.head?.beneficiary = record.nodes[0].rewardAddress
-            status.council = CouncilReport(committee: Array(addresses.prefix(2)), quorum: 2)
-            let seals: [Seal] = addresses.prefix(2).map {
-                Seal(validator: $0, signature: NodeSignature(r: .zero, s: .zero))
-            }
-            status.certificate = CommitCertificate(height: height, round: 1, block: .zero, seals: seals)
-            var attempts = HeightRecord(
-                HeightRecord.Key(era: 0, height: height + 1), committee: Array(addresses.prefix(2)), quorum: 2)
+            var watch = WatchReport(headHeight: height)
+            watch.peers = record.nodes.map(\.address).filter { $0 != node.address }
+            (watch.council, watch.committee, watch.quorum) = (council, council, 2)
+            watch.condition.stopped = node.name == "cn2" ? halt : nil
+            var attempts = HeightRecord(HeightRecord.Key(era: 0, height: height + 1), committee: council, quorum: 2)
             attempts.round = round
-            status.records = [attempts]
+            var entry = node.surveyEntry(.running)
+            (entry.status, entry.records) = (watch, [attempts])
+            var status = NodeStatus(node: node, surveyed: entry, head: .at(height))
+            status.head?.beneficiary = record.nodes[0].rewardAddress
+            let seals: [Seal] = council.map { Seal(validator: $0, signature: NodeSignature(r: .zero, s: .zero)) }
+            status.certificate = CommitCertificate(height: height, round: 1, block: .zero, seals: seals)
             status.rounds = HeightSummary(height: height + 1, round: round, proposer: addresses[1], verdict: verdict)
             if node.role == .ranger {
                 status.ranger = RangerReport(
                     validatedHeight: 11, followedHeight: 11, faultCount: flags, rejectedReports: 0, penalisedPeers: 0)
-                var score = ValidatorScore.blank
-                score.validator = addresses[0]
-                status.conduct = [ValidatorConduct(score, proven: flags > 0 ? FaultReport() : nil)]
             }
             return status
         }
+        var score = ValidatorScore.blank
+        score.validator = addresses[0]
+        let diagnosis = Diagnosis(Survey(statuses.map(\.surveyed)))
+        let conduct = CouncilConduct(
+            ["rn1": [ValidatorConduct(score, proven: flags > 0 ? FaultReport() : nil)]], in: diagnosis)
         let fault: FaultReport = .init(
             summary: "Validator \(addresses[0].short) proposed block 11, but it is wrong", kind: .execution,
             rule: "stateRoot", height: 11, guilty: [addresses[0]])
         return WatchFrame(
-            record: record, statuses: statuses,
-            condition: ChainCondition(
-                statuses, in: ChainSurroundings(blockPeriod: .seconds(1), isParted: false, now: 0)),
+            record: record, status: NetworkStatus(diagnosis: diagnosis, nodes: statuses, conduct: conduct),
+            text: diagnosis.text,
             incidents: Reports.incidents((0..<flags).map { _ in FaultLab.Flag(ranger: "rn1", fault: fault) }, of: []))
     }
 
@@ -118,9 +120,8 @@ struct `The live view` {
 
     @Test
     func `the guilty are red, and the honest that stopped are green, in 80 columns`() throws {
-        var frame = Self.frame(flags: 1)
-        frame.statuses[1].watch?.condition.stopped = StopReport(
-            lastGoodHeight: 10, reason: "sealed block 11 breaks stateRoot")
+        let frame = Self.frame(
+            flags: 1, halt: StopReport(lastGoodHeight: 10, reason: "sealed block 11 breaks stateRoot"))
         let rows = frame.lines(columns: 80, rows: 40)
         for (name, style) in [("cn1", "\u{1B}[1;31m"), ("cn2", "\u{1B}[32m"), ("rn1", "rn1")] {
             let row = try #require(rows.dropFirst(5).first { $0.contains(name) })

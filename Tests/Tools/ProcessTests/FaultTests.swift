@@ -2,6 +2,7 @@ import Chain
 import Configuration
 import Fixtures
 import Foundation
+import Incidents
 import JSON
 import Launcher
 import NodeAPI
@@ -79,16 +80,11 @@ extension Processes {
                 #expect(verdict["verdict"]?.string == "invalid")
             }
             // It says so in words, and so does an honest validator that was not asked.
-            let reader = StatusReader(network.network)
-            defer { reader.close() }
-            let statuses = await reader.read()
-            let condition = ChainCondition(statuses, in: ChainSurroundings(network.network))
-            #expect(
-                condition.text.contains("block \(height) was sealed, but its state root does not match"),
-                "\(condition.text)")
-            for status in statuses where status.node.role == .ranger {
-                #expect(status.stateText(in: condition) == "halted at \(height - 1)")
-                #expect(status.stopped?.fault != nil)
+            let diagnosis = await network.network.diagnosis()
+            #expect(diagnosis.stop?.report.height == height && diagnosis.stop?.report.rule == "stateRoot")
+            for node in diagnosis.survey.nodes where node.isRanger {
+                #expect(diagnosis.state(of: node) == "halted at \(height - 1)")
+                #expect(node.status?.stopped?.fault != nil)
             }
             let id = try #require(flags[0]["id"]?.string)
             let shown = try await NodeProgram.run("faults", "show", id, "--dir", network.folder.path)

@@ -5,6 +5,7 @@ import ChildChainAgents
 import Configuration
 import Crypto
 import Health
+import Incidents
 import JSON
 package import Launcher
 package import NodeAPI
@@ -101,7 +102,7 @@ package enum FamilySurvey {
     private static let lagMax: Height = 10
 
     private static func lag(of node: NodeRecord, in network: any NetworkView) async -> Height? {
-        let head = await answers(EthAPI.blockNumber(), of: network).max() ?? 0
+        let head = await network.diagnosis().head ?? 0
         let client = network.client(node)
         defer { client.close() }
         // The lag of a node that does not respond is unknown.

@@ -6,6 +6,7 @@ import Configuration
 package import Coordination
 import Crypto
 package import Health
+import Incidents
 import JSON
 import Logging
 import NodeAPI

@@ -5,6 +5,7 @@ import ChainClient
 import Commands
 import Compression
 import Configuration
+import Incidents
 import JSON
 import Launcher
 import NodeAPI
@@ -181,30 +182,28 @@ struct AnvilStateWriter: Sendable {
 
     /// The node with the latest state that no node knows to be invalid.
     private func source(in network: LocalNetwork) async throws -> NodeRecord {
-        let reader: StatusReader = StatusReader(network)
-        defer { reader.close() }
         let gate: WorkGate = .init(genesisPath: network.folder.genesisPath)
-        var (all, end): ([NodeStatus], ContinuousClock.Instant) = (await reader.read(), .now + Self.restartTimeout)
+        var (diagnosis, end): (Diagnosis, ContinuousClock.Instant) = (
+            await network.diagnosis(), .now + Self.restartTimeout
+        )
         // The nodes are other processes, and do not announce that they answer again.
-        while all.allSatisfy({ $0.height == nil }), .now < end, await Poll(every: .milliseconds(100)).next() {
+        while diagnosis.leader == nil, .now < end, await Poll(every: .milliseconds(100)).next() {
             // A load ends by itself if it makes no progress, unless its node is paused.
             if gate.isClosed, !network.record.nodes.contains(where: { network.process($0).state == .paused }) {
                 end = .now + Self.restartTimeout
             }
-            all = await reader.read()
+            diagnosis = await network.diagnosis()
         }
-        var nodes: [NodeStatus] = all.filter { $0.height != nil }
-        let stop: StopReport? = nodes.compactMap(\.stopped).min { $0.lastGoodHeight < $1.lastGoodHeight }
-        if let stop { nodes.removeAll { $0.stopped == nil || $0.height != stop.lastGoodHeight } }
-        // In a partition, the larger side has the later cheat codes.
-        guard let best = nodes.max(by: { ($0.height ?? 0, $0.peers ?? 0) < ($1.height ?? 0, $1.peers ?? 0) }) else {
-            throw TestnetError.operation("no node has a valid state", reason: stop?.reason ?? "none answers")
+        let stop: StopReport? = diagnosis.stop?.report
+        guard diagnosis.branches == nil, let best = diagnosis.validSource, let node = network.records(of: [best]).first
+        else {
+            throw TestnetError.operation("no node has a valid state", reason: network.pastable(diagnosis.text))
         }
         if let stop { warn("\(path) gets the state of block \(stop.lastGoodHeight): \(stop.reason)") }
-        for silent in all where silent.trouble != nil {
-            warn("\(silent.node.name) does not answer, so \(path) gets the state of \(best.node.name)")
+        for silent in diagnosis.survey.nodes where silent.failure != nil {
+            warn("\(silent.name) does not answer, so \(path) gets the state of \(node.name)")
         }
-        return best.node
+        return node
     }
 
     private func dump(of chain: ChainClient, _ progress: StateFileProgress?) async throws -> Bytes {

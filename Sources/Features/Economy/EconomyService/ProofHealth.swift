@@ -7,6 +7,7 @@ import EconomyContracts
 package import EthRPC
 import FaultProofs
 package import Health
+import Incidents
 import NodeAPI
 import Primitives
 import Validation

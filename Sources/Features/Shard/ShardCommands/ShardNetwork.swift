@@ -41,7 +41,7 @@ struct ShardNetwork: Sendable {
         // The health checks report a shard that cannot be opened.
         let asked: [(String, Task<[String], Never>)] = rules.numbers.map(NetworkFolder.name(ofShard:)).compactMap {
             name in
-            (try? root.descendant(name)).map { shard in (name, Task { await ChainCondition(of: shard).conductLines }) }
+            (try? root.descendant(name)).map { shard in (name, Task { await NetworkStatus(of: shard).conductLines }) }
         }
         var lines: [String] = []
         for (name, task) in asked { lines += await task.value.map { "\(name): \($0)" } }

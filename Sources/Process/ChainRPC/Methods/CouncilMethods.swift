@@ -1,6 +1,7 @@
 import Calls
 import Chain
 import EthRPC
+import Incidents
 import JSON
 import NativeCalls
 import NodeAPI

@@ -3,13 +3,14 @@ import Chain
 import EthRPC
 import EthereumChain
 import Health
+import Incidents
 import NodeAPI
 import Primitives
 import RPCServer
 
 func healthMethods(_ context: RPCContext) -> [RPCMethod] {
     [
-        .asking(CouncilAPI.health) { await context.verdict().health },
+        .asking(CouncilAPI.health) { await context.verdict() },
         .asking(CouncilAPI.conduct) { await context.verdict().conduct },
         .asking(CouncilAPI.nodeHealth) { HealthReport(await context.nodeChecks()) },
     ]
@@ -26,15 +27,19 @@ extension RPCContext {
             networkHealth == nil
             ? HealthCheck.conduct(of: own.validators, named: \.hex)
             : [HealthCheck(HealthCheck.nodes, inconclusive: reason)]
-        return (await HealthReport(nodeChecks() + ignoredFault() + others), own)
-    }
-
-    /// This is not among the node's checks, because the network's know whether a rollback has discarded the block.
-    private func ignoredFault() async -> [HealthCheck] {
-        guard let fault = await node.watchReport().ignoredFault else { return [] }
-        let subject: String = HealthFinding.subject(chain: profile.chainID)
-        let finding = HealthFinding(.chainFault, .critical, subject: subject, fault.reason, advice: fault.advice)
-        return [HealthCheck(HealthCheck.chain, [finding])]
+        var node: Survey.Node = .init(
+            name: "this node", address: identity?.address ?? .zero, isRanger: false, process: .running)
+        node.status = await self.node.watchReport()
+        var survey: Survey = .init([node])
+        (survey.chainID, survey.now) = (profile.chainID, (rhythm?.clock() ?? 0) / 1_000)
+        // One node's view shows a fault, but says nothing about the quorum.
+        let diagnosis: Diagnosis = .init(survey)
+        let faults: [HealthFinding] = diagnosis.checks.flatMap(\.findings).filter { $0.code == .chainFault }
+        let report: HealthReport = await HealthReport(nodeChecks() + [HealthCheck(HealthCheck.chain, faults)] + others)
+        var chain: ChainCondition = diagnosis.condition
+        chain.isLive = !report.findings.contains { $0.code == .chainStalled } && node.status?.stopped == nil
+        (chain.cause, chain.text) = (faults.isEmpty ? chain.isLive ? nil : .unknown : .fault, report.summary)
+        return NetworkVerdict(report, chain, own)
     }
 
     /// The node's own checks and those of its features.

@@ -4,6 +4,7 @@ import EconomyContracts
 package import EthRPC
 package import FaultProofs
 import Governance
+import Incidents
 import JSON
 import NIOCore
 import NodeAPI

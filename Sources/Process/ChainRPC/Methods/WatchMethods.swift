@@ -1,5 +1,6 @@
 import EthRPC
 import FaultProofs
+import Incidents
 import NodeAPI
 import RPCServer
 

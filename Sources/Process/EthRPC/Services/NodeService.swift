@@ -1,6 +1,7 @@
 public import Chain
 public import Crypto
 public import FaultProofs
+public import Incidents
 public import NodeAPI
 public import Primitives
 public import RPCServer

@@ -1,5 +1,6 @@
 package import Chain
 package import Health
+package import Incidents
 package import JSON
 package import Primitives
 package import Ranger
@@ -17,11 +18,11 @@ package enum CouncilAPI {
             + "do. Also lists its connected and banned peers.",
         result: "object", WatchReport.format)
 
-    package static let health: MethodDeclaration<Void, HealthReport> = .init(
+    package static let health: MethodDeclaration<Void, NetworkVerdict> = .init(
         NetworkMethod.council_health,
         "Returns the health of the network, as `firetower status` reports it: the status (healthy, unknown, "
-            + "degraded or failing), the findings, and the checks that were run.",
-        result: "object", HealthReport.format)
+            + "degraded or failing), the findings, the checks that were run, and the condition of the chain.",
+        result: "object", NetworkVerdict.format)
 
     package static let conduct: MethodDeclaration<Void, CouncilConduct> = .init(
         NetworkMethod.council_conduct,

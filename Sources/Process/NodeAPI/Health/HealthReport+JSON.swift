@@ -1,4 +1,5 @@
 package import Health
+package import Incidents
 package import JSON
 
 // The result of council_health, and the field "health" of `status --json`.
@@ -52,5 +53,40 @@ extension HealthFinding: JSONDocument {
         fields.required("subject", \.subject, .string)
         fields.required("message", \.message, .string)
         fields.nullable("advice", \.advice, .string)
+        fields.optional(
+            "remedy", \.remedy, .string, "The arguments of the `firetower` command that ends or explains it.")
+        fields.optional("state", \.outage, .choice, "For a node that is down.")
+    }
+}
+
+extension ChainCondition: JSONDocument {
+    package static let format: JSONFormat<Self> = .object("ChainCondition", blank: .init()) { fields in
+        fields.required("goesOn", \.isLive, .bool, "Whether blocks are produced, or would be on request.")
+        fields.nullable("cause", \.cause, .choice, "The most severe thing that is wrong.")
+        fields.nullable("height", \.height, .integer, "The highest block of the present era.")
+        fields.nullable("lastBlock", \.headTime, .integer, "Its timestamp.")
+        fields.nullable("headAge", \.headAge, .integer, "Seconds since it became the head.")
+        fields.nullable("eraId", \.eraID, .hash)
+        fields.nullable("rolledBackAt", \.rolledBackAt, .integer, "The Unix time of the latest rollback, in seconds.")
+        fields.nullable("fault", \.stop, StopReport.format, "The lowest invalid block or fork that a node knows.")
+        fields.required("canRemoveSigners", \.canRemoveSigners, .bool, "Whether a council is left without its signers.")
+        fields.required("text", \.text, .string)
+    }
+}
+
+/// What a node has found by asking all nodes.
+package struct NetworkVerdict: JSONDocument {
+    package var health: HealthReport
+    package var chain: ChainCondition
+    /// `council_conduct` returns it.
+    package var conduct: CouncilConduct
+
+    package init(_ health: HealthReport, _ chain: ChainCondition = .init(), _ conduct: CouncilConduct = .init()) {
+        (self.health, self.chain, self.conduct) = (health, chain, conduct)
+    }
+
+    package static let format: JSONFormat<Self> = .object("NetworkHealth", blank: .init(HealthReport([]))) { fields in
+        fields.inline(\.health, HealthReport.format)
+        fields.required("chain", \.chain, ChainCondition.format)
     }
 }

@@ -1,3 +1,4 @@
+import Health
 package import Incidents
 package import JSON
 import Primitives
@@ -17,6 +18,9 @@ extension HeightExplanation: JSONDocument {
         }
         fields.derived("disturbances", .array(.string), "The partitions, delays, skews and faults in effect now.") {
             $0.diagnosis?.disturbances ?? []
+        }
+        fields.derived("findings", .array(HealthFinding.format), "Those of the network now, as in its health report.") {
+            $0.findings
         }
         fields.derived("text", .array(.string)) { $0.lines }
     }

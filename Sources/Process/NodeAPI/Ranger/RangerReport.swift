@@ -1,3 +1,4 @@
+package import Incidents
 package import JSON
 public import Primitives
 package import Ranger
@@ -54,7 +55,9 @@ extension RangerReport: JSONDocument {
         validatedHeight: 0, followedHeight: 0, faultCount: 0, rejectedReports: 0, penalisedPeers: 0)
 
     package static let format: JSONFormat<Self> = .object("RangerStatus", blank: blank) { fields in
-        fields.required("validatedHeight", \.validatedHeight, .quantity, "All blocks up to this one are valid.")
+        fields.required(
+            "validatedHeight", \.validatedHeight, .quantity,
+            "All blocks up to this one are valid and final, as far as this node knows.")
         fields.required("followedHeight", \.followedHeight, .quantity, "The highest sealed header.")
         fields.required("faults", \.faultCount, .quantity, "All proofs so far, and the position of the next one.")
         fields.defaulted(

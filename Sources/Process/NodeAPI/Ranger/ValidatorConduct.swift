@@ -1,5 +1,5 @@
 package import Health
-import Incidents
+package import Incidents
 package import JSON
 package import Primitives
 package import Ranger
@@ -68,11 +68,16 @@ package struct CouncilConduct: JSONDocument {
 
     package init() {}
 
-    package init(_ reports: [(node: Address, status: WatchReport, validators: [ValidatorConduct])]) {
-        let accounts: [NodeConduct] = reports.map { $0.status.conduct(of: $0.node, scores: $0.validators.map(\.score)) }
-        let (merged, era): (MergedConduct, UInt64?) = (MergedConduct(accounts), accounts.map(\.era).max())
+    /// - Parameter accounts: By node name, the result of `ranger_conduct`.
+    package init(_ accounts: [String: [ValidatorConduct]], in diagnosis: Diagnosis) {
+        let merged: MergedConduct = .init(
+            diagnosis.current.compactMap { node in
+                accounts[node.name].flatMap {
+                    node.status?.conduct(of: node.status?.address ?? node.address, scores: $0.map(\.score))
+                }
+            })
         // A proof holds whoever reports it, unless a rollback has undone the fault.
-        let all: [ValidatorConduct] = zip(reports, accounts).filter { $1.era == era }.flatMap(\.0.validators)
+        let all: [ValidatorConduct] = diagnosis.current.flatMap { accounts[$0.name] ?? [] }
         witnesses = merged.witnesses
         validators = merged.scores.map { score in
             var validator: ValidatorConduct = .init(score, proven: nil)
@@ -88,9 +93,6 @@ package struct CouncilConduct: JSONDocument {
         fields.required("validators", \.validators, .array(ValidatorConduct.format))
     }
 }
-
-/// What a node has found by asking all nodes.
-package typealias NetworkVerdict = (health: HealthReport, conduct: CouncilConduct)
 
 extension HealthFinding.Code {
     package static let validatorConvicted: Self = .init("validator.convicted")

@@ -3,7 +3,7 @@
 import { code, el } from "./dom.js";
 import { redraw } from "./events.js";
 import { hex, messageOf, now, number } from "./format.js";
-import { haltReport, network, poll, respondingNodes } from "./network.js";
+import { network, poll, respondingNodes } from "./network.js";
 import { callAt, connection, disconnect } from "./rpc.js";
 
 /**
@@ -110,7 +110,7 @@ export const signingObstacle = (accountsNeeded = 1) =>
 
 /** Validators that have sealed an invalid block still confirm transactions. */
 function requireSoundChain() {
-  if (haltReport()) throw new Error("The chain has a proven fault, so no transaction is final until it is recovered.");
+  if (network.fault) throw new Error("The chain has a proven fault, so no transaction is final until it is recovered.");
 }
 
 /** @typedef {{from: string, to?: string, value?: bigint, data?: string, gas?: string}} Transaction */

@@ -5,7 +5,7 @@ import { register } from "./extensions.js";
 import { externalFindings, faults, isInvalidBlock } from "./faults.js";
 import { grouped, hex, klay, list, listWithVerb, now, number, sentence, short, unique } from "./format.js";
 import { nodeName, partyName, withNames } from "./names.js";
-import { haltReport, network, respondingNodes } from "./network.js";
+import { isInPresentEra, network, respondingNodes } from "./network.js";
 import { limitRepetitions, repetitionKey } from "./repetitions.js";
 import { callAt } from "./rpc.js";
 
@@ -153,18 +153,18 @@ export function faultComparison(fault, isShort = false) {
  * @param {boolean} keepsValidators @returns {import("./actions.js").Action}
  */
 export function recoverAction(keepsValidators) {
-  const halt = haltReport();
+  const halt = network.fault;
   /** @type {string[]} */
   const signers = halt?.signers ?? [];
-  const isAnyLeft = [...network.council.keys()].some((address) => !signers.includes(address));
   return {
     id: keepsValidators ? "recover --keep-validators" : "recover",
     label: keepsValidators ? "Recover and keep them" : "Recover without them",
     command: `firetower recover${keepsValidators ? " --keep-validators" : ""}`,
-    obstacle: !halt ? "No node has halted." : !keepsValidators && !isAnyLeft && "No validator would be left.",
+    obstacle: !halt ? "No node has halted." : !keepsValidators && !halt.canRemoveSigners && "No validator would be left.",
     async run() {
-      const node = respondingNodes().find(({ status }) => status?.stopped) ?? respondingNodes()[0];
-      const height = number(halt.lastGoodHeight);
+      const nodes = respondingNodes().filter(isInPresentEra);
+      const node = nodes.find(({ status }) => status?.stopped) ?? nodes[0];
+      const height = number(halt?.lastGoodHeight);
       const order = { block: hex(height), without: keepsValidators ? [] : signers, keepTransactions: true };
       await callAt(node.url, ["testnet_goOn", order], recoveryTimeout);
       return `The chain was rolled back and resumes from block ${grouped(height)}.`;
@@ -189,14 +189,14 @@ function consequences(fault, halted) {
     };
   }
   if (halted.length || isSealed(fault)) {
-    const halt = haltReport();
+    const halt = network.fault;
     const lastGood = grouped(halt ? number(halt.lastGoodHeight) : number(fault.height) - 1);
     return {
       state: "active",
       severity: "critical",
       detail: `Honest nodes have halted at block ${lastGood}. Do not rely on any later block.`,
-      advice: `Roll the chain back to block ${lastGood}.${halt ? "" : " First start an honest node."}`,
-      actions: halt && [recoverAction(false), recoverAction(true)].filter((action) => !action.obstacle),
+      advice: `Roll the chain back to block ${lastGood}.`,
+      actions: [recoverAction(false), recoverAction(true)].filter((action) => !action.obstacle),
     };
   }
   const harmless = fault.kind === "BLOB" ? "A wrong blob does not make its block invalid." : "It did not affect consensus.";
@@ -211,6 +211,7 @@ export function faultIncident(group) {
   const [fault] = group;
   const guilty = unique(group.flatMap((one) => one.guilty)).map(nodeName);
   const halted = respondingNodes()
+    .filter(isInPresentEra)
     .filter(({ status }) => status?.stopped?.height === fault.height && !fault.recovery && !fault.undone)
     .map(({ name }) => name);
   const witnesses = network.nodes

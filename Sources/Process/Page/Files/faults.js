@@ -2,7 +2,7 @@
 
 import { afterEachPoll, on, redraw } from "./events.js";
 import { bytesOfHex, hex, now, number } from "./format.js";
-import { briefly, network, respondingNodes } from "./network.js";
+import { briefly, isInPresentEra, network, respondingNodes } from "./network.js";
 import { limitRepetitions, repetitionKey } from "./repetitions.js";
 import { call, callAt, tryCall } from "./rpc.js";
 
@@ -173,7 +173,7 @@ function parseRecovery(record) {
 
 async function findRecoveries() {
   const time = network.rolledBackAt;
-  const node = respondingNodes().find(({ status }) => number(status?.clock.wentBackAt) === time);
+  const node = respondingNodes().find(isInPresentEra);
   if (!time || !node) return;
   for (const fault of [...faults.values()].filter((one) => !one.recovery && one.checkedRollback !== time)) {
     const record = await callAt(node.url, ["council_decision", fault.height]);

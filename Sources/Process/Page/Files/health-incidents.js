@@ -211,7 +211,7 @@ const observedConduct = (health) =>
   });
 
 /** @param {import("./health.js").Finding} finding @returns {Problem} */
-function otherProblem({ code, severity, subject, message, advice }) {
+function otherProblem({ code, severity, subject, message, advice, remedy }) {
   const shared = { id: `${code} ${subject}`, kind: code, severity, isMinor: true };
   if (code === "chain.down") {
     return {
@@ -237,6 +237,7 @@ function otherProblem({ code, severity, subject, message, advice }) {
     title: `${subject}: ${withNames(message)}`,
     ending: `${subject}: the problem ${code} has ended`,
     advice: advice ?? "Run `firetower status` for details.",
+    actions: (remedy ? [commandAction(`Run ${remedy}`, ...remedy.split(" "))] : []).filter((action) => !action.obstacle),
     href: "#/faults",
   };
 }
@@ -258,7 +259,7 @@ function problems(health) {
   const isStallExplained = isAtFault || explained.some(({ severity }) => severity === "critical");
   const others = health.findings.filter(
     ({ code, severity }) =>
-      severity !== "notice" &&
+      (severity !== "notice" || /^node\.(?!syncing)/.test(code)) &&
       code !== "blob.unavailable" &&
       !/^(validator|ranger)\.(down|cutOff|banned)$/.test(code) &&
       !(code === "chain.stalled" && isStallExplained),

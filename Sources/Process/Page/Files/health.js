@@ -3,10 +3,14 @@
 import { afterEachPoll, on } from "./events.js";
 import { externalFindings } from "./faults.js";
 import { messageOf, now } from "./format.js";
-import { network, respondingNodes } from "./network.js";
+import { network, noteChain, respondingNodes } from "./network.js";
 import { call, callAt, connection, surveyTimeout } from "./rpc.js";
 
-/** @typedef {{code: string, severity: string, subject: string, message: string, advice?: string | null}} Finding */
+/**
+ * `remedy` has the arguments of a command, and `state` is set for a node that is down.
+ * @typedef {{code: string, severity: string, subject: string, message: string, advice?: string | null, remedy?: string,
+ *   state?: string}} Finding
+ */
 /**
  * @typedef {object} Health
  * @property {"healthy" | "unknown" | "degraded" | "failing" | "auditing"} status
@@ -40,16 +44,17 @@ let asked = { time: 0, nodes: "" };
 const nodeFingerprint = () =>
   JSON.stringify(
     network.nodes.map(({ process, isReached, status }) => {
-      const { peers, banned, stopped, halted } = status ?? {};
-      return [process, isReached, peers?.length, banned, stopped, halted];
+      const { peers, banned, stopped, halted, eraId, ignoredFault } = status ?? {};
+      return [process, isReached, peers?.length, banned, stopped, halted, eraId, ignoredFault];
     }),
   );
 
 /** @returns {Promise<Health>} */
 async function readReport() {
-  const { status, findings, checks, validatorGroups = [] } = await (connection.isRelaying
+  const { status, findings, checks, chain, validatorGroups = [] } = await (connection.isRelaying
     ? callAt(connection.url, ["council_health"], surveyTimeout)
     : call("council_health"));
+  noteChain(chain);
   const open = checks.find((/** @type {any} */ check) => check.inconclusive);
   const inconclusive = open ? `could not check ${open.name}: ${open.inconclusive}` : "";
   return { status, findings, inconclusive, groups: validatorGroups };
@@ -86,9 +91,11 @@ export function currentHealth() {
  * @param {import("./network.js").NetworkNode} node
  */
 export function outage({ name, process, isReached }) {
+  const findings = reported.findings.filter(({ subject }) => subject === name);
+  if (findings.some(({ code }) => code === "node.elsewhere")) return null;
+  // The report can be from just before the node was stopped or paused.
   if (process === "stopped" || process === "paused") return process;
-  const finding = reported.findings.find(({ code, subject }) => subject === name && code.endsWith(".down"));
-  // The report can be from just before the node was started or resumed.
-  if (finding) return finding.message.match(/stopped|paused/)?.[0] ?? "not responding";
+  const state = findings.find((finding) => finding.state)?.state;
+  if (state) return state;
   return isReached === false && !connection.isOpen ? "not responding" : null;
 }

@@ -22,7 +22,7 @@ import { el, hint, link, render } from "./dom.js";
 import { on, redraw } from "./events.js";
 import { extensions } from "./extensions.js";
 import { grouped, number, plural } from "./format.js";
-import { haltReport, network, start } from "./network.js";
+import { network, start } from "./network.js";
 import { connection } from "./rpc.js";
 import { assess, mainIncident } from "./timeline.js";
 
@@ -62,7 +62,7 @@ function drawBadge({ health: { status, findings, inconclusive }, entries }) {
   // The chain tolerates some incidents, so they leave its status healthy.
   const incidents = status === "healthy" ? entries.filter(({ state }) => state === "active") : [];
   const problems = findings.filter(({ severity }) => severity !== "notice");
-  const halt = haltReport();
+  const halt = network.fault;
   const height = halt ? number(halt.lastGoodHeight) : network.latest.height;
   const symbol = { healthy: "✓", unknown: "?", degraded: "!", failing: "✕", auditing: "▸" }[status];
   return el(
@@ -74,6 +74,7 @@ function drawBadge({ health: { status, findings, inconclusive }, entries }) {
       "data-status": status,
       "data-height": height,
       "data-findings": problems.map(({ code, subject }) => `${code} ${subject}`).join(),
+      "data-notices": findings.filter((one) => !problems.includes(one)).map(({ code, subject }) => `${code} ${subject}`).join(),
       title: problems.map(({ subject, message }) => `${subject}: ${message}`).join("\n") || inconclusive,
     },
     el("strong", {}, incidents.length ? `▸ ${plural(incidents.length, "active incident")}` : `${symbol} ${status}`),

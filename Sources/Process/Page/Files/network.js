@@ -81,8 +81,15 @@ export const network = {
   quorum: 0,
   /** The latest block of the connected node. */
   height: 0,
-  /** The latest block of any node, and when it was first seen. */
+  /** The latest block of the present era, and when it was first seen. */
   latest: { height: 0, seenAt: 0 },
+  /** The present era, as the health report names it. Empty until there is one. */
+  eraId: "",
+  /**
+   * The invalid block or fork in that report.
+   * @type {{lastGoodHeight: string, height: string, signers: string[], canRemoveSigners: boolean} | null}
+   */
+  fault: null,
   /** When the chain was last rolled back, in seconds since 1970; 0 if never. */
   rolledBackAt: 0,
   /** How many seconds cheat codes have moved the chain's clock ahead. */
@@ -107,18 +114,11 @@ export const respondingNodes = () => /** @type {any[]} */ (network.nodes.filter(
  */
 export const wallTime = (timestamp) => Math.min(now(), number(timestamp) - network.clockAhead);
 
-/** Why honest nodes have halted, as council_status reports it. Of several faults, the lowest one counts. */
-export const haltReport = () =>
-  respondingNodes()
-    .map((node) => node.status?.stopped)
-    .filter(Boolean)
-    .sort((one, other) => number(one.lastGoodHeight) - number(other.lastGoodHeight))[0];
-
 /**
  * Whether honest nodes reject this block or one before it.
  * @param {number} height
  */
-export const isRejected = (height) => height > number(haltReport()?.lastGoodHeight ?? Infinity);
+export const isRejected = (height) => height > number(network.fault?.lastGoodHeight ?? Infinity);
 
 /** @param {Partial<NetworkNode>} record @returns {NetworkNode} */
 const newNode = (record) => ({
@@ -232,20 +232,29 @@ function noteHeight(height, seenAt) {
   if (height > network.latest.height || !network.latest.seenAt) network.latest = { height, seenAt };
 }
 
+/** Whether the node's blocks count. @param {NetworkNode} node */
+export const isInPresentEra = (node) => (network.eraId ? node.status?.eraId === network.eraId : node.url === connection.url);
+
+/** Takes the era, the head and the fault from a health report. @param {any} chain Its field of that name. */
+export function noteChain(chain) {
+  // The router of shards passes on the root's report, which has other heights.
+  if (!chain?.eraId || network.isProxy) return;
+  network.fault = chain.fault && { ...chain.fault, canRemoveSigners: chain.canRemoveSigners };
+  if (chain.eraId !== network.eraId) {
+    Object.assign(network, { eraId: chain.eraId, rolledBackAt: chain.rolledBackAt ?? 0 });
+    if (network.rolledBackAt) noteRollback();
+  }
+  noteHeight(chain.height, now() - chain.headAge);
+}
+
 /** @param {NetworkNode} node @param {any} status @param {any} header */
 function noteStatus(node, status, header) {
   const isFirst = !node.status;
   Object.assign(node, { status, height: number(status?.headHeight ?? header?.number) });
-  const rolledBackAt = number(status?.clock.wentBackAt);
-  if (rolledBackAt > network.rolledBackAt) {
-    network.rolledBackAt = rolledBackAt;
-    noteRollback();
-  }
-  // A node that has yet to follow a rollback is not ahead of those that have.
-  if (rolledBackAt < network.rolledBackAt) return;
+  if (!isInPresentEra(node)) return;
   const offset = number(status?.clock.aheadMilliseconds) - number(status?.clock.behindMilliseconds);
   if (node.height >= network.latest.height) network.clockAhead = offset / 1000;
-  noteHeight(node.height, isFirst ? Math.max(wallTime(header?.timestamp), rolledBackAt) : now());
+  noteHeight(node.height, isFirst ? Math.max(wallTime(header?.timestamp), number(status?.clock.wentBackAt)) : now());
 }
 
 /** @param {NetworkNode} node */
@@ -302,8 +311,7 @@ export function start() {
     announced = network.height;
     if (number(header.gasUsed) >= heavyGas) heavyUntil = now() + heavySeconds;
     const own = network.nodes.find((node) => node.url === connection.url);
-    const isCurrent = own?.status && number(own.status.clock.wentBackAt) === network.rolledBackAt;
-    if (isCurrent) noteHeight(network.height, now());
+    if (own?.status && isInPresentEra(own)) noteHeight(network.height, now());
     redraw();
   });
   on("faults", poll);

@@ -3,7 +3,7 @@
 import { el, svg } from "./dom.js";
 import { ago, grouped, number, plural } from "./format.js";
 import { observations, outage } from "./health.js";
-import { haltReport, network } from "./network.js";
+import { isInPresentEra, network } from "./network.js";
 import { faultKinds } from "./timeline.js";
 import { latestSeal } from "./votes.js";
 
@@ -31,6 +31,7 @@ const states = {
 const captions = {
   banned: "banned",
   cutOff: "cut off",
+  missedRollback: "missed a rollback",
   lagging: "lagging",
   notVoting: "not voting",
   halted: "local error",
@@ -59,7 +60,7 @@ function areLinked(one, other) {
 const isStalled = ({ findings }) => findings.some(({ code }) => code === "chain.stalled" || code === "chain.down");
 
 /** @param {NetworkNode} node @param {import("./health.js").Health} health */
-const isProposer = (node, health) => latestSeal.proposer === node.address && !isStalled(health) && !haltReport();
+const isProposer = (node, health) => latestSeal.proposer === node.address && !isStalled(health) && !network.fault;
 
 /**
  * The one state of a node that all views show.
@@ -72,7 +73,7 @@ export function nodeState(node, { health, entries }) {
   );
   if (isAccused) return { state: "faulty", caption: outage(node) ? `faulty, ${outage(node)}` : "faulty" };
   if (outage(node)) return { state: "down", caption: outage(node) ?? "" };
-  if (node.status?.stopped) {
+  if (node.status?.stopped && isInPresentEra(node)) {
     return { state: "halted", caption: `halted at ${number(node.status.stopped.lastGoodHeight)}` };
   }
   const codes = health.findings.filter(({ subject }) => subject === node.name).map(({ code }) => code);
@@ -82,6 +83,7 @@ export function nodeState(node, { health, entries }) {
     return { state: "observer", caption: "not in council" };
   }
   if (codes.includes("validator.convicted")) return { state: "convicted", caption: "convicted" };
+  if (codes.includes("node.elsewhere")) return { state: "running", caption: "runs elsewhere" };
   const observed = Object.keys(observations).find((code) => codes.includes(code));
   if (observed) return { state: "observed", caption: observations[observed] };
   if (isRanger(node)) {
@@ -228,7 +230,7 @@ function drawNode({ node, x, y, radius, isRanger: isBox }, situation, { selected
 
 /** @param {Situation} situation */
 function drawHub({ health }) {
-  const halt = haltReport();
+  const halt = network.fault;
   const height = halt ? number(halt.lastGoodHeight) : network.latest.height;
   const discarded = network.latest.height - height;
   const note = discarded > 0 ? `${plural(discarded, "block")} rejected` : ago(network.latest.seenAt);
@@ -271,7 +273,7 @@ function drawLegend(situation, involved) {
     el(
       "ul",
       { class: "legend" },
-      !isStalled(situation.health) && !haltReport() && item("proposer", "proposed the latest block"),
+      !isStalled(situation.health) && !network.fault && item("proposer", "proposed the latest block"),
       network.nodes.some(isOnlyInvolved) && item("involved", "named in the incident"),
       explained.map(([name, { symbol, legend }]) => item(name, legend, symbol)),
       situation.health.groups.length > 1 && item("proposer", "group of validators that reach each other", "1"),

@@ -1,5 +1,6 @@
 import ChainClient
 import Configuration
+import Incidents
 import JSON
 import Launcher
 import NodeAPI

@@ -1,6 +1,7 @@
 import Chain
 import EthRPC
 import Follower
+import Incidents
 import NodeAPI
 import Primitives
 
@@ -61,7 +62,7 @@ struct FollowedNode: OnlookingService {
         Array(board.told.dropFirst(start).prefix(limit))
     }
 
-    func watchReport() async -> WatchReport { .alone(at: board.written, stoppedBecause: board.hindrance) }
+    func watchReport() async -> WatchReport { WatchReport(headHeight: board.written, haltedBecause: board.hindrance) }
 
     func rangerStatus() async -> RangerReport {
         let (checked, head) = board.progress

@@ -5,6 +5,7 @@ import EVM
 import EthRPC
 import EthereumChain
 import FaultProofs
+import Incidents
 import NodeAPI
 import Primitives
 
@@ -118,7 +119,7 @@ actor ImportedNode: OnlookingService {
             height: height, outcome: .unknown, explanation: "this chain was imported, and no ranger verifies it")
     }
 
-    func watchReport() async -> WatchReport { .alone(at: chain.headHeight) }
+    func watchReport() async -> WatchReport { WatchReport(headHeight: chain.headHeight) }
 
     func rangerStatus() async -> RangerReport {
         RangerReport(

@@ -16,12 +16,3 @@ extension OnlookingService {
     func fault(_ id: Hash32) async -> FaultRecord? { nil }
     func explanation(of id: Hash32) async -> FaultExplanation? { nil }
 }
-
-extension WatchReport {
-    /// That of a node whose chain ends at `height`, and who watches nobody.
-    static func alone(at height: Height, stoppedBecause reason: String? = nil) -> WatchReport {
-        WatchReport(
-            headHeight: height, stopped: nil, haltedBecause: reason, archivedVotes: 0, archivedHeights: 0,
-            keyClashes: [])
-    }
-}

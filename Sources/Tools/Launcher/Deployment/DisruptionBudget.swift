@@ -3,6 +3,7 @@ internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import Coordination
+internal import Incidents
 internal import JSON
 internal import Primitives
 
@@ -47,12 +48,8 @@ extension NetworkView {
             let deployment: Deployment = .init(local.folder)
             guard let command = try deployment.applyCommand() else { return }
             // A node that is one block behind may not have the last vote yet.
-            let nodes: [NodeRecord] = reachableNodes
-            let heads: [(node: NodeRecord, at: Position)] = zip(nodes, await positions(of: nodes)).compactMap {
-                node, position in position.map { (node, $0) }
-            }
-            let leader: NodeRecord? = heads.max { ($0.at.era, $0.at.height) < ($1.at.era, $1.at.height) }?.node
-            let council: Council = try await chainClient(preferring: leader).council(sealing: .pending)
+            let best: NodeRecord? = leader(in: await diagnosis())
+            let council: Council = try await chainClient(preferring: best).council(sealing: .pending)
             if try deployment.follow(council, of: local) { report("to update the disruption budget: \(command)") }
         } catch {
             Console.complain("warning: the disruption budget was not updated: \(error.readableDescription)\n")

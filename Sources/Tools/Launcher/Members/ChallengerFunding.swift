@@ -4,6 +4,7 @@ internal import ChainClient
 internal import Configuration
 internal import CourtAgents
 internal import Crypto
+internal import Incidents
 package import Primitives
 
 extension NetworkView {
@@ -37,7 +38,7 @@ extension NetworkView {
     package func hasLostFunding(_ address: Address) async throws(TestnetError) -> Bool {
         let genesis = try await loadGenesis()
         guard genesis.rules.parent == nil, !genesis.accounts.contains(where: { $0.address == address }),
-            case let condition = await ChainCondition(of: self), condition.goesOn, condition.cause != .fault
+            case let diagnosis = await diagnosis(), diagnosis.isLive, diagnosis.fault == nil
         else { return false }
         let chain = chainClient()
         return try await onChain { () throws(ChainError) in
@@ -61,9 +62,9 @@ extension NetworkView {
 
     /// Funding waits for a block that honest nodes accept.
     private func requireNewBlocks() async throws(TestnetError) {
-        let condition = await ChainCondition(of: self)
-        guard condition.goesOn, condition.cause != .fault else {
-            throw .operation("cannot fund its account now", reason: condition.text)
+        let diagnosis: Diagnosis = await diagnosis()
+        guard diagnosis.isLive, diagnosis.fault == nil else {
+            throw .operation("cannot fund its account now", reason: pastable(diagnosis.text))
         }
     }
 }

@@ -1,6 +1,7 @@
 package import Chain
 internal import Configuration
 package import Governance
+internal import Incidents
 package import Primitives
 
 extension NetworkView {
@@ -45,12 +46,14 @@ extension NetworkView {
     func voice(
         except node: NodeRecord? = nil, else purpose: String
     ) async throws(TestnetError) -> NodeRecord {
-        let reader = StatusReader(self)
-        let statuses = await reader.read().filter { $0.node != node && $0.height != nil }
-        reader.close()
-        let head = statuses.compactMap(\.height).max() ?? 0
-        let current = statuses.filter { ($0.height ?? 0) + Self.lagMax >= head }.map(\.node)
-        guard let voice = current.first(where: { $0.role == .council }) ?? current.first else {
+        let diagnosis: Diagnosis = await diagnosis()
+        let current: [NodeRecord] = records(
+            of: diagnosis.current.filter { ($0.status?.servedHeight ?? 0) + Self.lagMax >= diagnosis.head ?? 0 }
+        )
+        .filter { $0 != node }
+        // The excepted node may be the only one with the latest blocks.
+        let other: NodeRecord? = records(of: diagnosis.current).first { $0 != node }
+        guard let voice = current.first(where: { $0.role == .council }) ?? current.first ?? other else {
             if reachableNodes.isEmpty, mayRun(record.nodes) { throw unavailable() }
             throw .operation(
                 "cannot \(purpose)",

@@ -32,8 +32,7 @@ extension LocalNetwork {
             let chain: LocalNetwork = try chain(at: listed.path)
             roster.chains[index].links = LinkState(try chain.linkFaults())
             for node in listed.record.nodes {
-                roster.chains[index].presence[node.name] = (listed.path == location.child ? self : chain)
-                    .launcherPresence(of: node)
+                roster.chains[index].presence[node.name] = chain.launcherPresence(of: node)
             }
             for name in listed.services.map(\.name) {
                 roster.chains[index].presence[name] = NodeProcess(name, in: chain.folder).presence
@@ -76,10 +75,7 @@ extension LocalNetwork {
 
     /// This network as it runs: under the launcher, or under a supervisor, whose nodes have to be asked.
     package func observed() async throws(TestnetError) -> any NetworkView {
-        guard await isSupervised() else {
-            await refresh()
-            return self
-        }
+        guard await isSupervised() else { return self }
         let direct: RemoteNetwork = try unobserved()
         try await direct.refresh()
         try direct.requireOwnRelease()

@@ -21,7 +21,9 @@ extension LocalNetwork: NetworkView {
 
     func launcherPresence(of node: NodeRecord) -> NodePresence {
         let presence: NodePresence = process(node).presence
-        return presence == .stopped && handStarted.contains(node) ? .running : presence
+        // A node that was started with `run`, as under a debugger, has no process id file but holds its database. A lock that
+        // cannot be read shows no process, and the commands that change files check it again.
+        return presence == .stopped && (try? folder.hasLockedData(node.name)) == true ? .running : presence
     }
 
     package func address(of node: NodeRecord) -> RPCAddress {
@@ -29,7 +31,7 @@ extension LocalNetwork: NetworkView {
     }
 
     /// Process ids and files are read at each use.
-    package func refresh() async { if record.hosts == nil { await handStarted.refresh(in: self) } }
+    package func refresh() {}
 
     package var hasParent: Bool { parentNode != nil }
 

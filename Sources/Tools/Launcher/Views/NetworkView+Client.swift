@@ -1,6 +1,7 @@
 package import ChainAccess
 package import ChainClient
 internal import Configuration
+internal import Incidents
 internal import Synchronization
 
 extension NetworkView {
@@ -58,11 +59,8 @@ extension NetworkView {
     /// Why the chain makes no block, judged by all nodes as `status` does. Nil if it is live.
     private func stallDiagnosis() async -> String? {
         // Another command may have added or removed a node in the meantime.
-        let network = (try? chain(at: location.child)) ?? self
-        let reader = StatusReader(network)
-        defer { reader.close() }
-        let condition = ChainCondition(await reader.read(), in: ChainSurroundings(network).withoutPaths)
-        return condition.goesOn ? nil : "\(condition.text) See `firetower status`"
+        let diagnosis: Diagnosis = await ((try? chain(at: location.child)) ?? self).diagnosis()
+        return diagnosis.isLive ? nil : "\(diagnosis.text) See `firetower status`"
     }
 }
 

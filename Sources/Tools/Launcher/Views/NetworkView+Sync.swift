@@ -1,6 +1,9 @@
 import ChainClient
 import Coordination
 import Health
+import Incidents
+import JSON
+import NodeAPI
 import Primitives
 import Waiting
 
@@ -12,12 +15,15 @@ extension NetworkView {
 
     /// A line for each, with its progress and the time left.
     package func syncProgress() async -> [String] {
-        let nodes: [NodeRecord] = reachableNodes
-        let reports: [PositionReport] = await positionReports(of: nodes, timeout: Self.syncQueryTimeout)
-        guard let head = reports.compactMap(\.position).max(by: { ($0.era, $0.height) < ($1.era, $1.height) })?.height
-        else { return [] }
-        return zip(nodes, reports).compactMap { node, report in
-            guard let height = report.position?.height, let time = report.timeToSync(to: head) else { return nil }
+        let position: RPCRequest<PositionReport> = CoordinationAPI.position(nil)
+        var surveyor: Surveyor = surveyor()
+        surveyor.timeout = Self.syncQueryTimeout
+        let (survey, responses): (Survey, [Surveyor.Response?]) = await surveyor.ask(.status) { _ in [position.raw] }
+        guard let head = Diagnosis(survey).head else { return [] }
+        return zip(survey.nodes, responses).compactMap { node, response in
+            guard let report = response?.value(of: position), let height = report.position?.height,
+                let time = report.timeToSync(to: head)
+            else { return nil }
             return "\(node.name) is \(SyncProgress(at: height, of: head, timeLeft: time).text)"
         }
     }

@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import Coordination
+internal import Incidents
 internal import JSON
 internal import NodeAPI
 internal import Primitives
@@ -21,8 +22,9 @@ enum PresenceProbe: Sendable {
     static func completing(_ roster: NetworkRoster, hasDirectory: Bool, address: (NodeRecord) -> RPCAddress) async
         -> NetworkRoster
     {
-        let asked: [[Task<PresenceProbe, Never>]] = roster.chains.map { chain in
-            chain.record.nodes.map { node in Task { [address = address(node)] in await ask(node, at: address) } }
+        let asked: [Task<[PresenceProbe], Never>] = roster.chains.map { chain in
+            let nodes: [NodeRecord] = chain.record.nodes
+            return Task { [addresses = nodes.map(address)] in await ask(nodes, at: addresses) }
         }
         let services: [[Task<PresenceProbe, Never>]] = roster.chains.map { chain in
             chain.services.map { service in Task { await ask(service) } }
@@ -30,9 +32,8 @@ enum PresenceProbe: Sendable {
         var roster: NetworkRoster = roster
         roster.release = Release.version
         let supervisor: Supervisor.Kind = roster.supervisor.kind
-        for (index, tasks) in asked.enumerated() {
-            var probes: [PresenceProbe] = []
-            for task in tasks { probes.append(await task.value) }
+        for (index, task) in asked.enumerated() {
+            let probes: [PresenceProbe] = await task.value
             let isChainSilent: Bool = !probes.contains(where: \.hasResponded)
             func presence(_ probe: PresenceProbe, of address: Address) -> NodePresence {
                 switch (probe, supervisor) {
@@ -61,7 +62,7 @@ enum PresenceProbe: Sendable {
     }
 
     /// A node that another one is connected to is not stopped: it may serve JSON-RPC only on its own loopback.
-    func presence(of node: Address, among all: [PresenceProbe]) -> NodePresence {
+    private func presence(of node: Address, among all: [PresenceProbe]) -> NodePresence {
         switch self {
         case .responded: .running
         case .silent: .unreachable
@@ -79,20 +80,18 @@ enum PresenceProbe: Sendable {
     private var peers: [Address] { if case .responded(let peers, _, _) = self { peers } else { [] } }
     private var links: LinkState? { if case .responded(_, let links, _) = self { links } else { nil } }
 
-    static func ask(_ node: NodeRecord, at address: RPCAddress) async -> PresenceProbe {
-        let position: RPCRequest<PositionReport> = CoordinationAPI.position(nil)
-        let links: RPCRequest<LinkState> = RosterAPI.links()
-        do throws(RPCClientError) {
-            let results: BatchResults = try await RPCClient(address, timeout: timeout).mixedBatch([
-                position.raw, links.raw,
-            ])
-            let facts: NodeFacts? = try results.valueUnlessRefused(of: position)?.node
+    private static func ask(_ nodes: [NodeRecord], at addresses: [RPCAddress]) async -> [PresenceProbe] {
+        let (position, links) = (CoordinationAPI.position(nil), RosterAPI.links())
+        var surveyor: Surveyor = .init(Survey(nodes.map { $0.surveyEntry(.unknown) }), at: addresses)
+        surveyor.timeout = timeout
+        return zip(nodes, await surveyor.ask(.status) { _ in [position.raw, links.raw] }.responses).map {
+            node, response in
+            if case .failure(let error) = response { return PresenceProbe(error) }
+            let facts: NodeFacts? = response?.value(of: position)?.node
             guard facts?.address ?? node.address == node.address else { return .absent }
             return .responded(
-                peers: facts?.peers ?? [], links: try results.valueUnlessRefused(of: links),
+                peers: facts?.peers ?? [], links: response?.value(of: links),
                 release: facts.map(\.release) ?? Release.version)
-        } catch {
-            return PresenceProbe(error)
         }
     }
 

@@ -87,6 +87,19 @@ extension ConductSimulation {
             var blamed: [String] = explanation.rounds.flatMap(\.silent)
             if height > lab.head, let diagnosis = explanation.diagnosis {
                 blamed += diagnosis.unavailable.map(\.node) + (diagnosis.blockedRound?.missingRoundChanges ?? [])
+                for name in explanation.committee
+                where !lab.running.contains(lab.index(of: name)) && !blamed.contains(name) {
+                    fail(
+                        "the explanation does not name the absent \(name): \(explanation.lines.joined(separator: " "))")
+                }
+            }
+            if let round = explanation.rounds.first, round.isRecorded, round.hasFailed, round.blocks.isEmpty,
+                round.votes.isEmpty,
+                !blamed.contains(round.proposer)
+            {
+                fail(
+                    "the explanation does not name \(round.proposer), which made no proposal: \(explanation.lines.joined(separator: " "))"
+                )
             }
             for name in blamed where !mayBeMissed(name, at: height) {
                 fail("the explanation blames \(name): \(explanation.lines.joined(separator: " "))")

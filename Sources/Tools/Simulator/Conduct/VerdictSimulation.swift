@@ -202,6 +202,11 @@ private struct VerdictSimulation {
         if isProven, judgment.verdict != .proven {
             fail("a node has its proof, but the verdict is \(judgment.verdict)")
         }
+        if !plan.fault.isProvable, own.contains(where: { $0.status == .applied }),
+            ![.observed, .unavailable].contains(judgment.verdict)
+        {
+            fail("it has occurred, but the verdict is \(judgment.verdict)")
+        }
         if [.armed, .occurred, .provenOtherwise].contains(judgment.verdict) { fail("it is still \(judgment.verdict)") }
     }
 

@@ -3,6 +3,7 @@ import Crypto
 import EthRPC
 import FaultCatalog
 import FaultProofs
+import Incidents
 import NodeAPI
 import Primitives
 import RPCServer
@@ -143,9 +144,9 @@ final class TestNode: NodeService, TestnetService {
 
     func watchReport() async -> WatchReport {
         get {
-            var report = WatchReport(
-                headHeight: 3, stopped: $0.stopped, haltedBecause: nil, archivedVotes: 12, archivedHeights: 3,
-                keyClashes: $0.keyClashes)
+            var report = WatchReport(headHeight: 3, stopped: $0.stopped)
+            (report.condition.archivedVotes, report.condition.archivedHeights) = (12, 3)
+            report.condition.keyClashes = $0.keyClashes
             report.clock.offset = $0.clockOffset
             return report
         }

@@ -5,6 +5,7 @@ import Configuration
 import EVM
 import EthRPC
 import EthereumChain
+import Incidents
 import JSON
 import Logging
 import NodeAPI

@@ -1,20 +1,20 @@
 internal import Configuration
 internal import Crypto
 package import Health
-internal import NodeAPI
+package import Incidents
 internal import Primitives
 
-extension NetworkChecks {
+extension HealthCheck {
     /// Whether the nodes that respond run with the current `rpcToken`. Empty if no token is known to be set.
     ///
     /// The directory has the current token. Without it, the nodes can only be compared with each other.
-    package static func token(_ statuses: [NodeStatus], in network: any NetworkView) -> [HealthCheck] {
+    package static func token(_ survey: Survey, in network: any NetworkView) -> [HealthCheck] {
         let current: Bytes? = network.local?.folder.top.rpcToken.map {
             TokenKey(token: $0, genesis: network.record.genesisHash).fingerprint
         }
-        let inUse: Set<Bytes> = Set(statuses.compactMap { $0.watch?.tokenFingerprint }).subtracting([[]])
+        let inUse: Set<Bytes> = Set(survey.nodes.compactMap { $0.status?.tokenFingerprint }).subtracting([[]])
         guard current != nil || !inUse.isEmpty else { return [] }
-        var findings: [HealthFinding] = statuses.compactMap { finding(of: $0, expecting: current) }
+        var findings: [HealthFinding] = survey.nodes.compactMap { finding(of: $0, expecting: current) }
         if current == nil, inUse.count > 1 {
             findings.append(
                 HealthFinding(
@@ -35,9 +35,9 @@ extension NetworkChecks {
         return [HealthCheck("token", findings)]
     }
 
-    private static func finding(of status: NodeStatus, expecting current: Bytes?) -> HealthFinding? {
-        guard let fingerprint = status.watch?.tokenFingerprint else { return nil }
-        let (name, advice): (String, String) = (status.node.name, "Restart it with the token in its configuration.")
+    private static func finding(of node: Survey.Node, expecting current: Bytes?) -> HealthFinding? {
+        guard let fingerprint = node.status?.tokenFingerprint else { return nil }
+        let (name, advice): (String, String) = (node.name, "Restart it with the token in its configuration.")
         if fingerprint.isEmpty {
             return HealthFinding(
                 .tokenMissing, .notice, subject: name, "the node runs without the network's rpcToken", advice: advice)

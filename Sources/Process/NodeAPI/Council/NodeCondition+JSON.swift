@@ -1,21 +1,17 @@
+package import Incidents
 package import JSON
-package import Primitives
-package import Ranger
+import Primitives
+import Ranger
 
-/// The fields that `council_status` and `ranger_status` have in common.
-package struct NodeCondition: JSONDocument {
-    package var haltedBecause: String?
-    package var stopped: StopReport?
-    package var archivedVotes: Int = 0
-    package var archivedHeights: Int = 0
-    package var keyClashes: [KeyClash] = []
-
+extension NodeCondition: JSONDocument {
     package static let format: JSONFormat<Self> = .object("NodeCondition", blank: .init()) { fields in
         fields.nullable("halted", \.haltedBecause, .string, "The local error that has halted this node.")
         fields.nullable("stopped", \.stopped, StopReport.format, "The fault in the chain that has stopped this node.")
         fields.required("archivedVotes", \.archivedVotes, .quantity)
         fields.required("archivedHeights", \.archivedHeights, .quantity)
-        fields.required("keyClashes", \.keyClashes, .array(keyClash), "Node keys that two processes have used.")
+        fields.required(
+            "keyClashes", \.keyClashes, .array(keyClash),
+            "Node keys that two processes have used within the last 15 seconds.")
     }
 
     private static let keyClash: JSONFormat<KeyClash> = .object(
@@ -28,18 +24,7 @@ package struct NodeCondition: JSONDocument {
     }
 }
 
-/// A `Standstill` in the words of the node that has stopped.
-package struct StopReport: JSONDocument, Hashable {
-    package var lastGoodHeight: Height = 0
-    package var height: Height = 0
-    package var cause: Standstill.Cause = .invalidBlock
-    package var rule: String = ""
-    package var block: Hash32 = .zero
-    package var fault: Hash32?
-    package var signers: [Address] = []
-    package var reason: String = ""
-    package var advice: String = ""
-
+extension StopReport: JSONDocument {
     package static let format: JSONFormat<Self> = .object("ChainStop", blank: .init()) { fields in
         fields.required("lastGoodHeight", \.lastGoodHeight, .quantity)
         fields.required("height", \.height, .quantity)
@@ -50,14 +35,5 @@ package struct StopReport: JSONDocument, Hashable {
         fields.required("signers", \.signers, .array(.address))
         fields.required("reason", \.reason, .string)
         fields.required("advice", \.advice, .string)
-    }
-}
-
-extension StopReport {
-    package init(_ stop: Standstill, head: Height) {
-        self.init(
-            lastGoodHeight: stop.lastGood(head: head), height: stop.height, cause: stop.cause, rule: stop.rule,
-            block: stop.block, fault: stop.fault == .zero ? nil : stop.fault, signers: stop.guilty, reason: stop.reason,
-            advice: stop.advice)
     }
 }
