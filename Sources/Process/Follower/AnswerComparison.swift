@@ -43,10 +43,12 @@ struct AnswerComparison {
         case different(Difference)
         /// The node does not tell, for this reason.
         case untold(String)
+        /// The receipts agree, but the node has not returned all of the state.
+        case stateUntold(String)
     }
 
     /// The first difference: of a transaction, else of an account, else of a slot.
-    func outcome() async throws(RemoteFailure) -> Outcome {
+    func outcome(includingState: Bool = true) async throws(RemoteFailure) -> Outcome {
         var untold: String?
         do throws(RemoteFailure) {
             if let found = try await receiptDifference() { return .different(found) }
@@ -55,10 +57,10 @@ struct AnswerComparison {
             untold = error.reason
         }
         do throws(RemoteFailure) {
-            if let found = try await stateDifference() { return .different(found) }
+            if includingState, let found = try await stateDifference() { return .different(found) }
         } catch {
             guard error.kind == .absent else { throw error }
-            untold = error.reason
+            if untold == nil { return .stateUntold(error.reason) }
         }
         return untold.map { .untold($0) } ?? .same
     }

@@ -4,7 +4,8 @@ public import Primitives
 
 /// How a chain is followed.
 public struct FollowOptions: Sendable {
-    /// Of which blocks the node's answers are compared with what they led to here.
+    /// For which blocks the nodes' state is compared with the results here. Nodes prune it, unlike receipts, which are
+    /// compared for every block unless this is `none`.
     public enum Comparison: String, CaseIterable, Sendable {
         case none
         /// Those that arrive while nothing else is to be done.
@@ -69,6 +70,8 @@ public struct FollowEnd: Sendable {
     public let trusted: [String]
     /// What nodes did not tell, in sentences: then nothing was compared with it.
     public let untold: [String]
+    /// Whether a node's receipts of some block are among that.
+    public let lacksReceipts: Bool
     /// Nodes of which not one block could be compared, with the reason.
     public let silent: [String]
     public let findings: [Discrepancy]

@@ -6,6 +6,7 @@ import Primitives
 struct ExecutedBlock {
     let block: EthereumBlock
     let result: BlockConsequences
+    let comparesState: Bool
 }
 
 // What nodes answer about blocks that are right themselves.
@@ -21,25 +22,35 @@ extension Follower {
             let name = source.node.name
             guard !resting.contains(name) else {
                 untold[name, default: (0, "")].count += blocks.count
+                if blocks.contains(where: { !$0.block.transactions.isEmpty }) { noteMissingReceipts(of: source) }
                 continue
             }
             for (block, answer) in zip(blocks, await answers(of: source, about: blocks)) {
-                take(answer, of: source, about: block.block)
+                take(answer, of: source, about: block.block, hasReceipts: !block.block.transactions.isEmpty)
             }
         }
     }
 
-    func take(_ answer: Answer, of source: BlockSource, about block: EthereumBlock) {
+    /// An audit without an end asks the other nodes about blocks that they may not have yet, and ends by an interruption.
+    func noteMissingReceipts(of source: BlockSource) {
+        if options.last != nil || (source === self.source && !Task.isCancelled) { lacksReceipts = true }
+    }
+
+    func take(_ answer: Answer, of source: BlockSource, about block: EthereumBlock, hasReceipts: Bool) {
         let name = source.node.name
         switch answer {
         case .success(.same): break
         case .success(.different(let difference)):
             report(Discrepancy(difference, answeredBy: name, about: block))
-        case .success(.untold(let reason)): untold[name] = ((untold[name]?.count ?? 0) + 1, reason)
+        case .success(.stateUntold(let reason)): untold[name] = ((untold[name]?.count ?? 0) + 1, reason)
+        case .success(.untold(let reason)):
+            untold[name] = ((untold[name]?.count ?? 0) + 1, reason)
+            if hasReceipts { noteMissingReceipts(of: source) }
         case .failure(let failure) where failure.kind == .malformed:
             report(Discrepancy(failure, by: name, at: block.header.number))
         case .failure(let failure):
             untold[name] = ((untold[name]?.count ?? 0) + 1, failure.reason)
+            if hasReceipts { noteMissingReceipts(of: source) }
             resting.insert(name)
             say(failure, of: source)
         }
@@ -81,7 +92,8 @@ extension Follower {
             if !isOrigin, try await node.hash(at: block.block.header.number) != block.block.hash {
                 return .success(.untold("it has a different block"))
             }
-            let outcome = try await AnswerComparison(node: node, block: block.block, result: block.result).outcome()
+            let outcome = try await AnswerComparison(node: node, block: block.block, result: block.result).outcome(
+                includingState: block.comparesState)
             // The questions name the block by its number, and the node may have replaced it between two retries.
             if !isOrigin, case .different = outcome,
                 try await node.hash(at: block.block.header.number) != block.block.hash

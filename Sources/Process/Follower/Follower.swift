@@ -41,6 +41,8 @@ public actor Follower {
     var unasked: [ExecutedBlock] = []
     /// By node, of how many blocks it did not tell what they led to, and the last reason.
     var untold: [String: (count: Int, reason: String)] = [:]
+    /// Whether a node has not returned the receipts of a block with transactions.
+    var lacksReceipts: Bool = false
     /// Nodes that are not asked again before the next look at the head.
     var resting: Set<String> = []
 
@@ -150,7 +152,8 @@ public actor Follower {
         return FollowEnd(
             height: audit.next - 1, isComplete: isComplete, executed: store.height, firstState: audit.firstState,
             accounts: try store.accountCount(), tally: audit.tally, trusted: audit.trusted,
-            untold: untoldAnswers, silent: silentNodes, findings: findings, unverified: audit.unverified, doubt: doubt)
+            untold: untoldAnswers, lacksReceipts: lacksReceipts, silent: silentNodes, findings: findings,
+            unverified: audit.unverified, doubt: doubt)
     }
 
     private var doubtsAboutNext: [Doubt] {
@@ -253,8 +256,9 @@ public actor Follower {
             case .unreadable(let failure): throw .disk(failure)
             }
         }
-        guard let result, options.compares == .all || (options.compares == .newest && isNewest) else { return }
-        unasked.append(ExecutedBlock(block: block.block, result: result))
+        let comparesState: Bool = options.compares == .all || isNewest
+        guard let result, options.compares != .none, comparesState || !block.block.transactions.isEmpty else { return }
+        unasked.append(ExecutedBlock(block: block.block, result: result, comparesState: comparesState))
     }
 
     // MARK: What does not agree

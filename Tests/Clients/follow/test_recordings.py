@@ -119,6 +119,23 @@ class RecordingTests(unittest.TestCase):
         self.assertEqual(2, self.follow("goquorum-private", "--compare", "all").returncode)
         self.assertEqual(2, self.status("--check").returncode)
 
+    def follow_with_receipts(self, edit, *options):
+        """The recording has all of its transactions in block 5 of 6."""
+        def change(answers):
+            for call, answer in answers.items():
+                if "eth_getTransactionReceipt" in call:
+                    answer["result"] = edit(answer["result"])
+
+        return self.follow("goquorum-precompile-twice", *options, answers=change).returncode
+
+    def test_a_wrong_receipt_before_the_newest_block_is_a_finding(self):
+        self.assertEqual(1, self.follow_with_receipts(lambda receipt: receipt | {"status": hex(1 - int(receipt["status"], 16))}))
+
+    def test_missing_receipts_leave_the_audit_incomplete_also_when_it_is_resumed(self):
+        self.assertEqual(2, self.follow_with_receipts(lambda _: None))
+        self.assertEqual(2, self.follow_with_receipts(lambda receipt: receipt))
+        self.assertEqual(0, self.follow_with_receipts(lambda _: None, "--compare", "none"))
+
     def test_a_finding_from_a_wrong_genesis_is_kept_once_and_withdrawn_with_the_right_one(self):
         def add_reward(config):
             config["transitions"] = [{"block": 5, "blockReward": "7"}]

@@ -5,22 +5,31 @@ import Storage
 
 // The other nodes' blocks are judged by the same rules as those of the node that supplies the chain.
 extension Follower {
-    /// Checks the other nodes' headers of the last batch, and the content that `options.compares` selects.
+    /// Checks the other nodes' headers of the last batch, and their transactions and receipts unless `options.compares` is `none`.
     func compareKaiaNodes(_ audit: KaiaAudit) async throws(Setback) {
         defer { (audit.uncompared, unasked) = ([], []) }
         for other in sources where other !== source && !audit.uncompared.isEmpty {
             let answers: [Result<KaiaBlock, RemoteFailure>] = await kaiaAnswers(
                 of: other, about: audit.uncompared.map(\.header.number))
+            if audit.uncompared.dropFirst(answers.count).contains(where: { comparesReceipts(of: $0.header) }) {
+                noteMissingReceipts(of: other)
+            }
             var previous: KaiaHeader?
             for ((ours, watch), answer) in zip(audit.uncompared, answers) {
                 var outcome: Answer = answer.map { _ in .same }
                 if case .success(let block) = answer {
                     outcome = .success(try await compare(block, after: previous, with: ours, watch, audit, other))
                 }
-                take(outcome, of: other, about: PreparedBlock(KaiaBlock(ours)).block)
+                take(
+                    outcome, of: other, about: PreparedBlock(KaiaBlock(ours)).block,
+                    hasReceipts: comparesReceipts(of: ours))
                 previous = try? answer.get().header
             }
         }
+    }
+
+    private func comparesReceipts(of header: KaiaHeader) -> Bool {
+        options.compares != .none && !header.value(.gasUsed).isZero
     }
 
     private func kaiaAnswers(of other: BlockSource, about heights: [Height]) async -> [Result<KaiaBlock, RemoteFailure>]
@@ -30,9 +39,8 @@ extension Follower {
             untold[node.name, default: (0, "")].count += heights.count
             return []
         }
-        let newest: Height? = options.compares == .newest ? unasked.last?.block.header.number ?? options.last : nil
-        let bare: [Height] = options.compares == .all ? [] : heights.filter { $0 != newest }
-        var answers: [Result<KaiaBlock, RemoteFailure>] = bare.isEmpty ? [] : await node.kaiaHeaderAnswers(bare)
+        var answers: [Result<KaiaBlock, RemoteFailure>] =
+            options.compares == .none ? await node.kaiaHeaderAnswers(heights) : []
         while answers.count < heights.count {
             let (next, left) = (heights[answers.count], heights.count - answers.count)
             do throws(RemoteFailure) {

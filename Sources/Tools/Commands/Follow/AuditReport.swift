@@ -15,6 +15,8 @@ struct AuditReport {
     let findings: [String]
     /// How many of them are of earlier runs.
     let earlierCount: Int
+    /// Whether this run or an earlier one in the same directory has passed blocks without a node's receipts.
+    let lacksReceipts: Bool
 
     private var start: UInt64 { subject.network.start }
     private var isExecuted: Bool { subject.network.isExecuted }
@@ -22,6 +24,7 @@ struct AuditReport {
     /// Whether everything that was asked for was checked.
     private var isWhole: Bool {
         guard end.doubt == nil, end.unverified == nil, start == 0 || last ?? .max > start else { return false }
+        guard !lacksReceipts else { return false }
         let lacksState: Bool = isExecuted && end.firstState == nil
         return last == nil || (end.isComplete && !lacksState && end.silent.isEmpty && !isMissingAnswers)
     }
@@ -55,8 +58,8 @@ struct AuditReport {
             lines += [""] + validators
         }
         let skipped: [String] =
-            isExecuted || compares == .all
-            ? [] : ["other nodes' copies of most transactions and receipts; see --compare"]
+            compares == .none
+            ? [isExecuted ? "the nodes' receipts and accounts" : "other nodes' transactions and receipts"] : []
         lines += Self.list(subject.unchecked + skipped, "not checked:")
         lines += Self.list(subject.trusted + end.trusted + end.untold, "taken on trust:")
         lines += Self.list(subject.caveats, "caveats:")
@@ -76,6 +79,11 @@ struct AuditReport {
             if earlierCount > 0 {
                 lines.append("\(earlierCount.grouped) from earlier runs; use another --dir to start over")
             }
+        }
+        if lacksReceipts {
+            lines.append(
+                "the receipts of some blocks were not compared: audit a node that serves them in a new --dir, or pass "
+                    + "--compare none")
         }
         if let blocks = end.unverified { lines.append(blocks.description) }
         if let doubt = end.doubt { return lines + [doubt.description] }

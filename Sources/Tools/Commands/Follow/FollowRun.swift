@@ -178,10 +178,14 @@ actor FollowRun {
     /// Also leaves for `status` what was not verified.
     func report(_ end: FollowEnd, _ options: FollowOptions) throws -> AuditReport {
         let sentences = try board.told.map { try Discrepancy(line: $0, of: findings.path).text }
+        // A later run resumes after these blocks.
+        let lacksReceipts: Bool = try end.lacksReceipts || FollowedFolder(folder).record().lacksReceipts
         let report = AuditReport(
             subject: subject, end: end, last: options.last, compares: options.compares, findings: sentences,
-            earlierCount: earlierCount)
-        try FollowedFolder(folder).update { ($0.url, $0.unverified) = (nil, report.unverified) }
+            earlierCount: earlierCount, lacksReceipts: lacksReceipts && options.compares != .none)
+        try FollowedFolder(folder).update {
+            ($0.url, $0.unverified, $0.lacksReceipts) = (nil, report.unverified, lacksReceipts)
+        }
         try FollowedFolder(folder).markEnded()
         return report
     }

@@ -39,11 +39,14 @@ struct FollowedFolder {
         var unverified: String?
         /// The trusted block after which an audit of Klaytn or Kaia has started.
         var start: Height?
+        /// Whether an audit has passed blocks without a node's receipts.
+        var lacksReceipts: Bool = false
 
         static let format: JSONFormat<Self> = .object("FollowRecord", blank: .init()) { fields in
             fields.nullable("rpcUrl", \.url, .string)
             fields.nullable("unverified", \.unverified, .string)
             fields.optional("from", \.start, .integer)
+            fields.sparse("lacksReceipts", \.lacksReceipts, .bool)
         }
     }
 
