@@ -36,10 +36,20 @@ public func assess(_ scenario: Scenario, _ observations: Observations, observers
     for act in observations.acts where !reasons.isEmpty && observations.outcome(of: act)?.isHarmless == true {
         reasons.append("the edited block \(act.height ?? 0) is valid, so there was nothing to detect")
     }
+    let unmet: [(reason: String, isChecked: Bool)] = comparison.unmetFileExpectations
+    reasons += unmet.map(\.reason)
+    // From a step that has failed, the expectations say nothing about the network.
+    let failedStep: Int = observations.acts.first { $0.refusal != nil || !$0.isConfirmed }?.step ?? .max
+    let isRefuted: Bool =
+        !(wrongAccusations + comparison.unexpectedForks + observations.troubles).isEmpty
+        || unmet.contains(where: \.isChecked)
+        || findings.contains { $0.step < failedStep && $0.isFailed && $0.isChecked }
+        || observations.acts.contains { $0.step < failedStep && !observations.unmatchedRules(of: $0).isEmpty }
     return Assessment(
         scenario: scenario, reasons: reasons, wrongAccusations: wrongAccusations, unreadProofs: comparison.unreadProofs,
         findings: findings, proofs: comparison.proofs(of: findings),
-        convicted: observations.guilty(in: observations.verifiedFlags))
+        convicted: observations.guilty(in: observations.verifiedFlags),
+        isRefuted: isRefuted)
 }
 
 /// What came of the expectations of one step so far: a runner goes on to the next step once none is open.
@@ -52,7 +62,8 @@ public func findings(
 /// Whether a runner may assess a run whose last step was decided at `end`: nodes have reported all that the assessment
 /// needs, or their time for that is over.
 public func isReadyToAssess(_ scenario: Scenario, _ observations: Observations, endedAt end: Duration) -> Bool {
-    let isRead = Comparison(scenario, observations).silentOracles.isEmpty
+    let comparison: Comparison = .init(scenario, observations)
+    let isRead = comparison.silentOracles.isEmpty && comparison.unmetFileExpectations.isEmpty
     return (isRead || observations.now > end + Comparison.readingGrace)
         && (observations.acts.allSatisfy(\.isConfirmed) || observations.now > end + Comparison.confirmationGrace)
 }

@@ -15,6 +15,8 @@ public struct Assessment: Sendable, Hashable {
     public let proofs: [ShownProof]
     /// By name, the validators that any verified proof of the run convicts, whether or not it was expected.
     public let convicted: [String]
+    /// Whether it is red for what the network did, rather than for a step or a check that could not be performed.
+    public let isRefuted: Bool
 
     /// Set by the runner of a red scenario: what happened at the height in question.
     public var explanation: [String] = []
@@ -74,6 +76,8 @@ public struct Finding: Sendable, Hashable {
     public let detections: [Detection]
     /// Faults that met it.
     public let flags: [Hash32]
+    /// False if it is not met only because no node could tell.
+    var isChecked: Bool = true
 
     public enum Outcome: Sendable, Hashable {
         case met
@@ -95,6 +99,8 @@ public struct Finding: Sendable, Hashable {
         case .failed(let reason): "failed: \(expectation): \(reason)"
         }
     }
+
+    var isFailed: Bool { outcome != .met && !isOpen }
 
     public var isOpen: Bool {
         if case .open = outcome { true } else { false }

@@ -16,7 +16,10 @@ extension Comparison {
         guard rangers.allSatisfy({ isRead(.flags, at: $0, since: effect + span) }) else {
             return Answer(.open("not observed for the full \(span.lab)"))
         }
-        return Answer(.met)
+        guard let gap = missingWitness(for: act, until: effect + span) else { return Answer(.met) }
+        var answer: Answer = late(gap, from: effect, within: span + Self.readingGrace)
+        answer.isChecked = false
+        return answer
     }
 
     /// Tests whether a flag belongs to a fault that met a `flagged` expectation of an earlier step.

@@ -1,0 +1,52 @@
+import Incidents
+import Primitives
+
+// "Nothing was found" counts only if an honest node has validated the blocks in question.
+extension Comparison {
+    /// Why no honest node vouches for the blocks that were sealed up to `end`. Nil if one does.
+    ///
+    /// An honest node shows only blocks that it has validated.
+    func missingWitness(for act: Observations.Act, until end: Duration) -> String? {
+        let view: StepView = view(of: act)
+        let sealed: [Height] = seen.nodes.flatMap { view.blocks(of: $0.name) }.filter { $0.at <= end }.map(\.height)
+        guard let lowest = sealed.min(), var highest = sealed.max() else { return nil }
+        // Honest nodes halt below a proven block, while its signers continue.
+        for flag in seen.flags
+        where flag.isSealed && flag.rollbacks == seen.era(atStep: act.step) && isOfPresentEra(flag) {
+            highest = min(highest, max(flag.height, 1) - 1)
+        }
+        guard highest >= lowest else { return nil }
+        let isValidated: Bool = names(in: .everyHonestNode).contains {
+            view.blocks(of: $0).contains { $0.height >= highest }
+        }
+        return isValidated ? nil : "no honest node has validated block \(highest)"
+    }
+
+    /// Nodes report their old proofs again after a rollback.
+    private func isOfPresentEra(_ flag: Observations.Flag) -> Bool {
+        !seen.flags.contains { $0.id == flag.id && $0.rollbacks < flag.rollbacks }
+    }
+
+    /// The steps whose fault file has an `expect.rule` that is not met so far.
+    var unmetFileExpectations: [(reason: String, isChecked: Bool)] {
+        seen.acts.compactMap { act in
+            guard let rule = scenario.steps[act.step].edits?["expect.rule"], act.isConfirmed,
+                let judgment = seen.judgment(of: act)
+            else { return nil }
+            let found: [String] = judgment.proofs.map(\.proof.rule).distinct
+            guard rule == "none" ? found.isEmpty : found.contains(rule) else {
+                return (
+                    "the fault file expects \(rule), but \(found.isEmpty ? "nothing" : found.joined(separator: ", ")) is proven",
+                    true
+                )
+            }
+            guard rule == "none" else { return nil }
+            let isPassed: Bool = names(in: .everyHonestNode).contains { name in
+                view(of: act).blocks(of: name).contains { $0.height >= act.height ?? 0 }
+            }
+            return isPassed
+                ? nil
+                : ("the fault file expects none, but no honest node has validated block \(act.height ?? 0)", false)
+        }
+    }
+}
