@@ -59,15 +59,16 @@ class Case(unittest.TestCase):
 
 
 class Quorum(Case):
-    def test_a_removal_that_breaks_the_quorum(self):
-        for way_out, size in (("start", 3), ("recover", 2)):
+    def test_a_removal_that_would_break_the_quorum_is_refused(self):
+        for way_out, size in (("start", 3), ("remove", 2)):
             with self.subTest(way_out), Network(validators=5, rangers=0, blockTime="250ms") as self.network:
                 self.rpc = self.network.clients[0]
                 self.network.run("stop", "cn5")
-                self.assertNotIn("cn5", self.said("remove", "cn4"))
-                warning = self.said("remove", "cn3")
-                self.assertFalse(self.is_live())
-                self.follow(warning, way_out)
+                self.network.run("remove", "cn4")
+                refusal = self.said("remove", "cn3", code=1)
+                self.assertEqual((self.council_size(), (self.network.folder / "cn3/key").exists()), (4, True))
+                self.follow(refusal, way_out)
+                self.network.run("remove", "cn3")
                 self.assert_moves()
                 self.assertEqual(self.council_size(), size)
 

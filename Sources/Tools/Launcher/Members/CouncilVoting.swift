@@ -97,28 +97,29 @@ package struct CouncilVoting: Sendable {
         guard members.count > 1 else {
             throw .operation("cannot remove \(name)", reason: "it is the last validator in the council")
         }
-        let warning: String? = try await quorumWarning(without: member, on: ballot.chain)
+        if let reason = try await stall(without: member, on: ballot.chain) {
+            throw .operation("cannot remove \(name)", reason: reason)
+        }
         try await ballot.decide(.remove(member))
         report("\(name) left the council, which now has \((members.count - 1).counted("validator"))")
-        if let warning { Console.complain("warning: \(warning)\n") }
     }
 
-    /// Nil if enough of the other validators are running. One that is no node of this network is taken to run.
-    private func quorumWarning(without member: Address, on chain: ChainClient) async throws(TestnetError) -> String? {
+    /// Why the chain would stall. Nil if enough of the other validators are running.
+    ///
+    /// One that is no node of this network is taken to run.
+    private func stall(without member: Address, on chain: ChainClient) async throws(TestnetError) -> String? {
         let council: Council = try await onChain { () throws(ChainError) in try await chain.council(sealing: .pending) }
         guard let rest = try? Council(council.members.filter { $0.address != member }) else { return nil }
         let absent: [NodeRecord] = network.record.nodes.filter {
             rest.member($0.address) != nil && network.presence(of: $0) != .running
         }
         guard rest.members.count - absent.count < rest.whole.quorum else { return nil }
-        var remedies: [String] = absent.filter { network.local?.isLost($0) != true }.map(network.remedy).distinct
-        if !network.hasParent {
-            let names: String = absent.map(\.name).joined(separator: ",")
-            remedies.append("continue with the others by \(network.command("recover --without \(names)"))")
-        }
+        let remedies: [String] =
+            absent.filter { network.local?.isLost($0) != true }.map(network.remedy).distinct
+            + ["run \(network.command("remove \(absent.map(\.name).joined(separator: " "))"))"]
         return
-            "the chain stalls, because a block now needs \(rest.whole.quorum) of \(rest.members.count.counted("vote")), and "
-            + "\(absent.map(network.describePresence).enumeration). To resume it, \(remedies.joined(separator: ", or "))"
+            "the chain would stall, because a block would need \(rest.whole.quorum) of \(rest.members.count.counted("vote")), and "
+            + "\(absent.map(network.describePresence).enumeration). First \(remedies.joined(separator: ", or "))"
     }
 
     /// A validator without the chain would raise the quorum, and could not vote.
