@@ -183,3 +183,9 @@ export class FiretowerError extends Error {
   code?: number;
   data?: unknown;
 }
+
+/** A command exited with 2: it could not check, or its action may still take effect. Do not repeat it blindly. */
+export class UnknownOutcomeError extends FiretowerError {
+  /** What to look up. It is known if the command has sent something, and was run with `--json`. */
+  id?: string;
+}

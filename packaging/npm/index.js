@@ -16,6 +16,9 @@ const DEFAULT_TIMEOUT = 60_000;
 // A longer delay makes setTimeout fire at once.
 const TIMEOUT_MAX = 2 ** 31 - 1;
 
+// The exit code of a check that could not be made, or of an action that may still take effect.
+const UNKNOWN = 2;
+
 const SECRET_OPTION = /^(-f|--fork-url|--rpc-url|--fork-header)$/;
 
 // The shell becomes the program. It leaves a subshell that sends SIGTERM to their process group when the standard input
@@ -31,6 +34,13 @@ class FiretowerError extends Error {
   constructor(message, details) {
     super(message.trimEnd());
     Object.assign(this, { name: "FiretowerError" }, details);
+  }
+}
+
+class UnknownOutcomeError extends FiretowerError {
+  /** @param {string} message @param {object} [details] */
+  constructor(message, details) {
+    super(message, { ...details, name: "UnknownOutcomeError" });
   }
 }
 
@@ -59,7 +69,10 @@ function failure(words, { code, signal, stdout, stderr }) {
   const command = words
     .map((word, index) => (SECRET_OPTION.test(words[index - 1]) ? "…" : word))
     .map((word) => (SECRET_OPTION.test(word.split("=")[0]) ? word.replace(/=.*/s, "=…") : word));
-  return new FiretowerError(`firetower ${command.join(" ")} ${end}:\n${stdout}${stderr}`, { exitCode: code, stdout, stderr });
+  const message = `firetower ${command.join(" ")} ${end}:\n${stdout}${stderr}`;
+  if (code !== UNKNOWN) return new FiretowerError(message, { exitCode: code, stdout, stderr });
+  const document = words.includes("--json") && stdout.startsWith("{") ? JSON.parse(stdout) : {};
+  return new UnknownOutcomeError(message, { exitCode: code, stdout, stderr, id: document.outcome === "unknown" ? document.id : undefined });
 }
 
 /**
@@ -238,4 +251,4 @@ function connect(anvil, anvilWords) {
   };
 }
 
-module.exports = { start, programPath, anvilPath, FiretowerError };
+module.exports = { start, programPath, anvilPath, FiretowerError, UnknownOutcomeError };

@@ -73,6 +73,14 @@ public struct NodeRejection: Error, Hashable, Sendable, CustomStringConvertible 
         kind = Kind(code: code, message: message)
     }
 
+    /// Whether the node has refused the request without acting on it. Other errors include a wait for a block that ran out.
+    package var precedesAnyEffect: Bool {
+        [.unknownMethod, .stopped, .syncing].contains(kind) || Self.refusalCodes.contains(code)
+    }
+
+    /// Invalid parameters, and a missing token.
+    private static let refusalCodes: [Int64] = [-32602, 4100]
+
     public var description: String { "\(node) rejected \(method): \(message) (code \(code))" }
 }
 

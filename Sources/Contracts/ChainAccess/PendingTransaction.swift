@@ -13,7 +13,7 @@ public struct PendingTransaction: Sendable {
     /// The version with the highest fees.
     public private(set) var transaction: Transaction
     /// The hashes of all versions: a block may include any one of them.
-    private(set) var hashes: [Hash32]
+    package private(set) var hashes: [Hash32]
     /// The era of the chain whose state it was made for.
     let era: UInt64
     /// The chain's height when it was first seen in the pool, or last offered to other nodes.

@@ -134,14 +134,22 @@ extension ChainClient: ChainView {
 
     public func submit(_ transaction: Transaction) async throws(ChainError) {
         let call = EthAPI.sendRawTransaction(transaction.envelope).raw
-        try await withFailover { (node, wasUnanswered) throws(ChainError) in
-            do throws(ChainError) {
-                _ = try await node.results(of: [call])
-            } catch {
-                // The node that did not respond may have passed it on. Sending it with another nonce would pay twice.
-                guard wasUnanswered, case .rejected(let rejection) = error else { throw error }
-                if rejection.kind != .alreadyKnown { throw .unavailable(reason: rejection.description) }
+        let hash: String = transaction.hash.hex
+        let isNew: Bool = Submissions.record(
+            hash, advice: "Look for the receipt of transaction \(hash) on chain \(chainID).")
+        do throws(ChainError) {
+            try await withFailover { (node, wasUnanswered) throws(ChainError) in
+                do throws(ChainError) {
+                    _ = try await node.results(of: [call])
+                } catch {
+                    // The node that did not respond may have passed it on. Sending it with another nonce would pay twice.
+                    guard wasUnanswered, case .rejected(let rejection) = error else { throw error }
+                    if rejection.kind != .alreadyKnown { throw .unavailable(reason: rejection.description) }
+                }
             }
+        } catch {
+            if isNew, error.rejection != nil { Submissions.retract(hash) }
+            throw error
         }
     }
 }

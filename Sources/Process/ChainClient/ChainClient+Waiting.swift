@@ -95,10 +95,15 @@ extension ChainClient {
     ) async throws(ChainError) -> [(id: PendingTransaction.ID, result: TransactionResult)] {
         var results: [(id: PendingTransaction.ID, result: TransactionResult)] = []
         var (notice, end) = (WaitNotice(self, senders: [sender.account]), ContinuousClock.now + timeout)
+        defer { for entry in sender.pending { Submissions.keep(entry.transaction.hash.hex) } }
         while true {
             var silence: ChainError?
             do throws(ChainError) {
+                let before: [PendingTransaction] = sender.pending
                 let new = try await sender.update(on: self)
+                for (id, result) in new where result.isWithoutEffect {
+                    for hash in before.first(where: { $0.id == id })?.hashes ?? [] { Submissions.retract(hash.hex) }
+                }
                 results += new
                 if !new.isEmpty { (notice, end) = (WaitNotice(self, senders: [sender.account]), .now + timeout) }
             } catch {
@@ -155,5 +160,12 @@ extension ChainClient {
                     "\(account) has pending transactions on chain \(chainID)", reason: "no block has included them")
             }
         }
+    }
+}
+
+extension TransactionResult {
+    /// Another node may still have a transaction that this one has dropped, or lost in a rollback.
+    fileprivate var isWithoutEffect: Bool {
+        if case .included(let receipt) = self { !receipt.succeeded } else { self == .replaced }
     }
 }

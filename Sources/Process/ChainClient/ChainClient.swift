@@ -122,7 +122,16 @@ public final class ChainClient: Sendable {
     /// The same, followed by the results of reads from that very node. Another node may not show the effect yet.
     public func requestOnce(_ call: RawRequest, thenRead reads: [RawRequest]) async throws(ChainError) -> [JSONValue] {
         let node = await nodes.furthestAhead()
-        return try await node.results(of: [call]) + node.results(of: reads)
+        let isNew: Bool = Submissions.record(
+            call.method, advice: "See in `firetower status` whether \(call.method) takes effect.")
+        let result: JSONValue
+        do throws(ChainError) { result = try await node.result(of: call) } catch {
+            if isNew, case .rejected(let rejection) = error, rejection.precedesAnyEffect {
+                Submissions.retract(call.method)
+            }
+            throw error
+        }
+        return try await [result] + node.results(of: reads)
     }
 
     /// Changes to another node if that is ahead, so that the next reads show what other clients have already seen.

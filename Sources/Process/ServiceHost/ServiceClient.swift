@@ -26,9 +26,15 @@ package struct ServiceClient: Sendable {
     @discardableResult
     package func request(_ path: String, _ body: JSONValue? = nil) async throws(ChainError) -> JSONValue {
         let answer: JSONValue
+        let named: String? = body?["id"].flatMap { try? RequestID.format.read($0) }.map { "\($0)" }
+        let submission: String = named ?? "\(folder.name)\(path)"
         do {
             guard let endpoint = try folder.endpoints()?.api else {
                 throw ChainError.unavailable(reason: "it has never run")
+            }
+            if body != nil {
+                let advice: String? = named.map(RequestID.advice(for:))
+                Submissions.record(submission, advice: advice ?? "See `firetower \(folder.kind.name) status`.")
             }
             let token: Secret<String>? = body == nil ? nil : RPCToken.stored(inNetwork: folder.network)
             answer = try await RPCClient(endpoint, token: token, timeout: timeout).request(path: path, body: body).body
@@ -36,6 +42,7 @@ package struct ServiceClient: Sendable {
             throw .unavailable(reason: "the \(folder.kind.noun) \(folder.name): \(error)")
         }
         if let refusal = try? ServiceRefusal(json: answer) {
+            if body != nil { Submissions.retract(submission) }
             throw .failed("\(folder.name) refuses", reason: refusal.message)
         }
         if path == ServiceAPI.anyStatus.description.path, (try? ServiceIdentity(json: answer))?.name != folder.name {

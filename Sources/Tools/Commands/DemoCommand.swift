@@ -3,7 +3,7 @@ import Configuration
 import Launcher
 import Platform
 
-struct DemoCommand: AsyncParsableCommand {
+struct DemoCommand: CheckCommand {
     static let configuration = CommandConfiguration(
         commandName: "demo", abstract: "Run a guided demo on a temporary network and explain each step.",
         discussion: Demo.all.map { "\($0.name): \($0.summary)\n\n" }.joined() + """
@@ -21,8 +21,11 @@ struct DemoCommand: AsyncParsableCommand {
     var basePort = 0
     @OptionGroup var program: ExecutableOptions
 
-    func run() async throws {
-        guard let story else { return list() }
+    func verdict() async throws -> Verdict {
+        guard let story else {
+            list()
+            return .yes
+        }
         let folder = NetworkFolder(
             "\(FileManager.default.temporaryDirectory.path)/firetower-demo-\(UUID().uuidString.prefix(8))")
         let (executable, port, keep) = (try program.path(), basePort, keep)
@@ -37,13 +40,17 @@ struct DemoCommand: AsyncParsableCommand {
                 }
             } catch {
                 if Task.isCancelled { say("The demo was interrupted.") }
-                // 128 plus the number of SIGINT.
-                outcome = .failure(Task.isCancelled ? ExitCode(130) : error)
+                outcome = .failure(Task.isCancelled ? Verdict.interrupted : error)
+                if !Task.isCancelled, case TestnetError.falseClaim = error {
+                    Console.complain("Error: \(error)\n")
+                    outcome = .failure(Verdict.no)
+                }
             }
             // Ctrl-C does not cancel a separate task, so the cleanup always completes.
             let cleanup = await Task { try await Self.end(folder, keep: keep) }.result
             return cleanup.flatMap { outcome }
         }.get()
+        return .yes
     }
 
     private func list() {

@@ -7,7 +7,7 @@ import JSON
 import Launcher
 import Primitives
 
-struct FundCommand: ResultCommand {
+struct FundCommand: ActionCommand, ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "fund", abstract: "Send KLAY to an account (the faucet).",
         discussion: """
@@ -43,17 +43,27 @@ struct FundCommand: ResultCommand {
             for key in ["balance", "\(entry.name)Balance"] { fields[key] = .string(balance.description) }
             if entry.chains.contains(network.record.chainID) { return .object(fields) }
         }
+        try network.requireReachableNodes()
+        try await labelSubmissions(for: address, on: network.chainClient())
         let balance = try await interruptible { () throws(TestnetError) in try await network.fund(address, with: peb) }
         say("\(address) has \(balance.formattedKLAY)\(entry == nil ? "" : " on the root chain")")
         fields["balance"] = .string(balance.description)
         return .object(fields)
     }
 
+    private func labelSubmissions(for address: Address, on chain: ChainClient) async throws(ChainError) {
+        let expected: UInt256 = try await chain.balance(of: address) &+ amount.peb
+        Submissions.label(
+            "\(address.checksummed):\(expected)",
+            advice: "If it takes effect, \(address) will have \(expected.formattedKLAY) on chain \(chain.chainID).")
+    }
+
     private func pay(_ address: Address, through entry: EntryPoint, of network: any NetworkView) async throws -> UInt256
     {
         let chain: ChainClient = entry.client
         do {
-            try await refill(chain, of: network, toPay: address)
+            try await labelSubmissions(for: address, on: chain)
+            try await Submissions.preparing { try await refill(chain, of: network, toPay: address) }
             try await Faucet(network, on: chain).pay([(address, amount.peb)])
         } catch {
             guard !Task.isCancelled else { throw error }

@@ -50,9 +50,7 @@ final class HostedCommands: Sendable {
 
     private static func exitCode(of type: Command, _ arguments: [String]) async -> Int32 {
         do {
-            var command: any AsyncParsableCommand = try type.parse(arguments)
-            try await command.run()
-            return 0
+            return try await RootCommand.exitCode(running: type.parse(arguments), arguments)
         } catch {
             if !(error is ExitCode) { Console.complain("Error: \(type.message(for: error))\n") }
             return type.exitCode(for: error).rawValue

@@ -14,7 +14,7 @@ import Primitives
 import RPCServer
 
 /// `node import --trust-seals CHAIN --genesis FILE`: serves an Ethereum chain that others have sealed.
-struct ImportCommand: AsyncParsableCommand {
+struct ImportCommand: CheckCommand {
     static let configuration = CommandConfiguration(
         commandName: "import", abstract: "Replay an Ethereum chain from a file and serve it over read-only JSON-RPC.",
         discussion: """
@@ -22,7 +22,7 @@ struct ImportCommand: AsyncParsableCommand {
             and can be gzipped. They can be given in any order and can overlap. Every block is executed, starting at \
             the genesis or at the state given with --state, and must produce the roots in its header. Seals are not \
             verified, so --trust-seals is required. Hard forks from Homestead to Osaka are supported. The whole chain \
-            is kept in memory.
+            is kept in memory. Exits with 1 if a block is invalid, and with 2 if the files could not be checked.
             """)
 
     @Flag(help: "Trust seals, proof of work and the beacon chain's decisions without verifying them.")
@@ -63,7 +63,7 @@ struct ImportCommand: AsyncParsableCommand {
         }
     }
 
-    func run() async throws {
+    func verdict() async throws -> Verdict {
         LoggingSystem.bootstrap { StreamLogHandler(label: $0, stream: ErrorStream()) }
         let log = Logger(label: "import")
         let signals = StopSignals()
@@ -83,12 +83,13 @@ struct ImportCommand: AsyncParsableCommand {
             server = try await RPCServer.start(configuration, chain: imported, node: ImportedNode(imported))
         } catch {
             log.critical("cannot import: \(error.readableDescription)")
-            throw ExitCode.failure
+            return (error as? ImportProblem)?.refutesChain == true ? .no : .unknown
         }
         log.info("serving JSON-RPC on port \(server.port)")
         let signal = await signals.first()
         log.info("stopping: \(signal)")
         await server.stop()
+        return .yes
     }
 
     private func replay(_ log: Logger) throws(ImportProblem) -> ImportedChain {
@@ -101,5 +102,14 @@ struct ImportCommand: AsyncParsableCommand {
         let time = (clock.now - start).formattedTime
         log.info("replayed blocks \(imported.firstState + 1) to \(imported.headHeight) in \(time)")
         return imported
+    }
+}
+
+extension ImportProblem {
+    fileprivate var refutesChain: Bool {
+        switch self {
+        case .invalidBlock, .noParent, .otherBlock: true
+        default: false
+        }
     }
 }

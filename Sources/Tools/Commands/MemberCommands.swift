@@ -6,7 +6,7 @@ import JSON
 import Launcher
 import Primitives
 
-struct AddCommand: ResultCommand {
+struct AddCommand: ActionCommand, ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "add", abstract: "Add validators or rangers to a running network.",
         discussion: """
@@ -104,7 +104,7 @@ struct AddCommand: ResultCommand {
     }
 }
 
-struct RemoveCommand: ResultCommand {
+struct RemoveCommand: ActionCommand, ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove",
         abstract: "Remove nodes from a running network. Validators are voted out first.",

@@ -9,7 +9,7 @@ import NodeAPI
 import Primitives
 import Validation
 
-struct MineCommand: ResultCommand {
+struct MineCommand: ActionCommand, ResultCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "mine", abstract: "Mine blocks now, one second of chain time apart.",
         discussion: """
@@ -44,6 +44,9 @@ struct MineCommand: ResultCommand {
         let chain: ChainClient = network.chainClient()
         try await ChainClient.requireSoundChain(at: chain.addresses)
         let batch: UInt64 = try await batchSize(on: chain, under: rules)
+        let goal: Height = try await chain.height() + blocks
+        Submissions.label(
+            "\(goal)", advice: "See in \(network.command("status")) whether the chain reaches block \(goal).")
         let height: Height = try await interruptible { [blocks] in
             try await chain.reportingStalls {
                 for mined in stride(from: 0, to: blocks, by: Int(batch)) {

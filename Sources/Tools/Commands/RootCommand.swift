@@ -1,6 +1,7 @@
 package import ArgumentParser
 import ChainClient
 import EmbeddedFiles
+import JSON
 import Launcher
 import NodeHost
 import Primitives
@@ -72,7 +73,10 @@ package struct RootCommand: AsyncParsableCommand {
                 let words: [String] =
                     arguments == ["help", "all"] ? ["--help"] : try CommandPath.resolve(arguments, from: Self.self)
                 try ValueHint.checkWait(in: words)
-                try await run(try await asyncParseAsRoot(words))
+                let command: any ParsableCommand = try await asyncParseAsRoot(words)
+                if command is any ActionCommand { Submissions.begin() }
+                let code: Int32 = try await exitCode(running: command, words)
+                if code != 0 { throw ExitCode(code) }
             }
             if Console.hasLostOutput { throw ExitCode.failure }
         } catch let unknown as UnknownCommand {
@@ -108,12 +112,18 @@ package struct RootCommand: AsyncParsableCommand {
                 return false
             }
         } catch {
-            throw reported(error)
+            throw ExitCode(exitCode(of: try verdict(after: error, isCheck: false)))
         }
         return true
     }
 
-    private static func run(_ command: sending any ParsableCommand) async throws {
+    /// Runs a command, and reports its failure.
+    ///
+    /// - Throws: What the argument parser reports itself: a usage error, or a request for help.
+    static func exitCode(running command: sending any ParsableCommand, _ words: [String]) async throws -> Int32 {
+        let isCheck: Bool = (command as? any CheckCommand)?.isCheck == true
+        let isAction: Bool = command is any ActionCommand
+        var verdict: Verdict = .yes
         do {
             if let lenient = command as? any AnyReleaseCommand {
                 try await lenient.runOnAnyRelease()
@@ -124,16 +134,44 @@ package struct RootCommand: AsyncParsableCommand {
                 try synchronous.run()
             }
         } catch {
-            throw reported(error)
+            verdict = try Self.verdict(after: error, isCheck: isCheck)
+        }
+        if verdict.kind == .unknown {
+            reportUnknown(verdict.document, asJSON: words.prefix { $0 != "--" }.contains("--json"))
+        }
+        // Exit code 1 would say that the check has failed, or that the action is safe to repeat.
+        if verdict.kind == .yes, Console.hasLostOutput, isCheck || isAction { verdict = .unknown }
+        return exitCode(of: verdict)
+    }
+
+    private static func exitCode(of verdict: Verdict) -> Int32 {
+        switch verdict.kind {
+        case .yes: 0
+        case .no: 1
+        case .unknown: 2
+        // 128 plus the number of SIGINT.
+        case .interrupted: 130
+        case .passedOn(let code): code
         }
     }
 
-    /// Reports a command's failure here, because the argument parser prints unknown errors as Swift values.
-    private static func reported(_ error: any Error) -> any Error {
-        guard !(error is ExitCode), exitCode(for: error) == .failure else { return error }
+    /// Prints the error here, because the argument parser prints unknown errors as Swift values.
+    private static func verdict(after error: any Error, isCheck: Bool) throws -> Verdict {
+        if let verdict = error as? Verdict { return verdict }
+        guard !(error is ExitCode), exitCode(for: error) == .failure else { throw error }
         let text: String = ArgumentSecrets(CommandLine.arguments).redacting("Error: \(error.readableDescription)\n")
         Console.complain(shortened(text))
-        return ExitCode.failure
+        return isCheck || Submissions.outstanding != nil ? .unknown : .no
+    }
+
+    private static func reportUnknown(_ document: JSONValue?, asJSON: Bool) {
+        var fields: [String: JSONValue] = ["outcome": "unknown"]
+        if let entry = Submissions.outstanding {
+            Console.complain("The outcome is unknown. \(entry.advice)\n")
+            fields["id"] = .string(entry.id)
+        }
+        guard asJSON, document != nil || fields["id"] != nil else { return }
+        sayJSON((document ?? [:]).setting(fields))
     }
 
     private static let errorBytesMax: Int = 16_000

@@ -53,7 +53,7 @@ struct RunCommand: AsyncParsableCommand {
             return log.info("stopped while starting: \(signal)")
         } catch {
             log.critical("cannot start: \(error.readableDescription)")
-            throw ExitCode.failure
+            throw Verdict.no
         }
         let signal = await end.value
         log.info("stopping: \(signal)")

@@ -70,7 +70,7 @@ extension ServiceFleet {
                     "no development account has KLAY for a \(Self.kind.noun)", reason: network.wayToMoney)
             }
             // Half leaves enough for the next service.
-            _ = try await view.fund(account, with: richest / 2)
+            _ = try await Submissions.preparing { try await view.fund(account, with: richest / 2) }
         }
     }
 }

@@ -11,7 +11,7 @@ import Simulator
 import Synchronization
 
 /// `node simulate --seed N`: runs of the whole network, each drawn from a number.
-struct SimulateCommand: ResultCommand {
+struct SimulateCommand: CheckCommand, FormattedCommand {
     static let configuration = CommandConfiguration(
         commandName: "simulate", abstract: "Run a deterministic simulation of a network and print the result.",
         discussion: """
@@ -146,7 +146,7 @@ struct SimulateCommand: ResultCommand {
         guard blocks == nil || honest else { throw ValidationError("--blocks requires --honest") }
     }
 
-    func result() async throws -> JSONValue {
+    func verdict() async throws -> Verdict {
         if let file = scenario { return try runLab(file) }
         let fault: FaultDefinition? =
             edits.isGiven
@@ -181,8 +181,8 @@ struct SimulateCommand: ResultCommand {
         let failed: [JSONValue] = tally.failed.map {
             ["seed": .string("\($0.seed)"), "violation": .string("\($0.violation)")]
         }
-        return try verdict(
-            failed.isEmpty && (!reachAll || tally.isCovered),
+        return Verdict(
+            isTrue: failed.isEmpty && (!reachAll || tally.isCovered),
             ["seeds": .integer(tally.seeds), "blocks": .integer(tally.blocks), "failed": .array(failed)])
     }
 
@@ -230,7 +230,7 @@ struct SimulateCommand: ResultCommand {
         say("  run its fault on real processes with: \(Invocation.testnet("inject --file \(path) --seed \(seed)"))")
     }
 
-    private func runLab(_ file: String) throws -> JSONValue {
+    private func runLab(_ file: String) throws -> Verdict {
         var scenario = try Scenario(at: file, vocabulary: Feature.scenarioVocabulary)
         if let chosenSeed { scenario.seed = chosenSeed }
         let (assessment, events) = try Simulation.run(scenario, keepsTrace: trace)
@@ -240,8 +240,8 @@ struct SimulateCommand: ResultCommand {
         if !assessment.convicted.isEmpty { say("convicted: \(assessment.convicted.joined(separator: ", "))") }
         (assessment.reasons + assessment.explanation).forEach { say($0) }
         say("\(assessment.scenario.name): \(assessment.isGreen ? "green" : "red")")
-        return try verdict(
-            assessment.isGreen,
+        return Verdict(
+            assessment.isGreen ? .yes : assessment.isRefuted ? .no : .unknown,
             [
                 "scenario": .string(scenario.name), "reasons": .texts(assessment.reasons),
                 "convicted": .texts(assessment.convicted), "explanation": .texts(assessment.explanation),

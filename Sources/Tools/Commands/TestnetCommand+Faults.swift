@@ -111,7 +111,7 @@ struct FaultSaveCommand: ResultCommand {
     }
 }
 
-struct LoadCommand: ResultCommand {
+struct LoadCommand: CheckCommand, FormattedCommand {
     static let configuration = CommandConfiguration(
         commandName: "load", abstract: "Send transactions at a given rate and measure throughput and latency.")
 
@@ -183,7 +183,7 @@ struct LoadCommand: ResultCommand {
         return LoadOptions.Call(contract, input)
     }
 
-    func result() async throws -> JSONValue {
+    func verdict() async throws -> Verdict {
         var load = LoadOptions(
             transfersPerSecond: tps > 0 ? tps : nil, duration: duration.duration,
             kind: LoadOptions.Kind(rawValue: kind) ?? .transfer, senders: senders)
@@ -191,7 +191,7 @@ struct LoadCommand: ResultCommand {
         load.strangers = recipients.map { 0..<$0 }
         let summary: LoadSummary = try await send(load)
         for line in summary.lines { say(line) }
-        return try verdict(summary.hasSucceeded, summary.fields)
+        return Verdict(isTrue: summary.hasSucceeded, summary.fields)
     }
 
     private func send(_ load: LoadOptions) async throws -> LoadSummary {

@@ -8,14 +8,14 @@ import Platform
 import Primitives
 import Scenarios
 
-struct RunScenarioCommand: AsyncParsableCommand {
+struct RunScenarioCommand: CheckCommand {
     static let configuration = CommandConfiguration(
         commandName: "run-scenario",
         abstract: "Run one lab scenario and check its expectations.",
         discussion: """
             Starts a new network with its own directory and ports, runs the steps of the scenario, and observes every \
-            node. Exits with 0 if all expectations are met, with 130 if interrupted, and with 1 otherwise, including \
-            when a fault could not be injected. Stops every process that it started, even on Ctrl-C.
+            node. Exits with 0 if all expectations are met, with 1 if one is not, and with 2 if the scenario could \
+            not be run, as when a fault could not be injected. Stops every process that it started, even on Ctrl-C.
 
             With --rpc-url, it uses that network, and counts heights from the start of the run. Afterwards it heals \
             the links, cancels pending faults, and recovers the chain if the scenario has halted it.
@@ -35,7 +35,7 @@ struct RunScenarioCommand: AsyncParsableCommand {
     var url: String?
     @OptionGroup var program: ExecutableOptions
 
-    func run() async throws {
+    func verdict() async throws -> Verdict {
         if json { Console.reserveOutput() }
         let scenario = try Scenario(at: file, vocabulary: Feature.scenarioVocabulary)
         if !json { say("\(scenario.name): \(scenario.summary)".escapingControls()) }
@@ -48,12 +48,11 @@ struct RunScenarioCommand: AsyncParsableCommand {
         } else {
             for line in report.lines { say(line) }
         }
-        try report.requireEnd()
-        guard report.isGreen else { throw ExitCode.failure }
+        return report.verdict
     }
 }
 
-struct LabCommand: AsyncParsableCommand {
+struct LabCommand: CheckCommand {
     static let configuration = CommandConfiguration(
         commandName: "lab",
         abstract: "Inject faults, each into a new network, and report which nodes detect it.",
@@ -63,7 +62,7 @@ struct LabCommand: AsyncParsableCommand {
 
             FIRST and ALL are the times from the fault to its first \
             and last detection, accurate to 10 ms. VERIFY is the time to verify the slowest proof. Exits with 0 if \
-            every scenario passes (green), and with 1 otherwise.
+            every scenario passes (green), with 1 if one fails, and with 2 if one could not be run.
             """)
 
     private static let usualFolder = "configs/scenarios"
@@ -88,7 +87,7 @@ struct LabCommand: AsyncParsableCommand {
     var keep = false
     @OptionGroup var program: ExecutableOptions
 
-    func run() async throws {
+    func verdict() async throws -> Verdict {
         if json { Console.reserveOutput() }
         let folder = scenarios ?? (FileManager.default.fileExists(atPath: Self.usualFolder) ? Self.usualFolder : nil)
         let all =
@@ -105,8 +104,7 @@ struct LabCommand: AsyncParsableCommand {
             say("")
             for line in report.summary { say(line) }
         }
-        try report.requireEnd()
-        guard report.isGreen else { throw ExitCode.failure }
+        return report.verdict
     }
 
     private func choose(from all: [Scenario]) throws -> [Scenario] {
@@ -142,9 +140,10 @@ extension LabSession {
 }
 
 extension LabReport {
-    /// An interrupted run is no verdict: it ends as interrupted commands do.
-    fileprivate func requireEnd() throws(ExitCode) {
-        // 128 and the number of SIGINT.
-        if isInterrupted { throw ExitCode(130) }
+    /// One scenario that has failed decides it, whatever became of the others.
+    fileprivate var verdict: Verdict {
+        if isInterrupted { return .interrupted }
+        if rows.contains(where: { $0.assessment?.isRefuted == true }) { return .no }
+        return isGreen ? .yes : .unknown
     }
 }

@@ -7,7 +7,7 @@ import JSON
 import Launcher
 import Primitives
 
-struct VoteCommand: ResultCommand {
+struct VoteCommand: ActionCommand, ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "vote", abstract: "Change a chain parameter or the service partners by a council vote.",
         discussion: ChainParameter.allCases.map { "\($0.name): \($0.meaning)." }.joined(separator: "\n\n")

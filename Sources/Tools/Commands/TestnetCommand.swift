@@ -136,8 +136,7 @@ package func interruptible<Value: Sendable, Failure: Error>(
     }
     if case .failure(let error as TestnetError) = result, case .interrupted = error {
         say(error.description)
-        // 128 and the number of SIGINT.
-        throw ExitCode(130)
+        throw Verdict.interrupted
     }
     return try result.get()
 }

@@ -77,5 +77,5 @@ public final class DemoNarrator: Sendable {
 
 /// Fails a demo if the chain contradicts what it has narrated.
 package func check(_ holds: Bool, _ claim: @autoclosure () -> String) throws(TestnetError) {
-    guard holds else { throw .operation("the demo failed", reason: "expected that \(claim())") }
+    guard holds else { throw .falseClaim(claim()) }
 }

@@ -42,6 +42,8 @@ public enum TestnetError: Error, Sendable, CustomStringConvertible {
     case unanswered(node: String, RPCClientError)
     case wrongAnswer(node: String, method: String, expected: String, found: String)
     case operation(String, reason: String)
+    /// A demo has checked this claim, and found it false.
+    case falseClaim(String)
     /// Reading the chain or sending a transaction failed.
     case chain(ChainError)
 
@@ -97,6 +99,7 @@ public enum TestnetError: Error, Sendable, CustomStringConvertible {
         case .wrongAnswer(let node, let method, let expected, let found):
             "\(node): \(method): expected \(expected), found \(found)"
         case .operation(let what, let reason): "\(what): \(reason)"
+        case .falseClaim(let claim): "the demo failed: expected that \(claim)"
         case .chain(let error): error.description
         }
     }

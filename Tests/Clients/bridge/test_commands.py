@@ -5,7 +5,7 @@ import signal
 from eth_account import Account
 
 from bridge.odd_token import ODD_TOKEN
-from support.bridge_case import COLLECTIBLE, NOT_ARRIVED, NOT_SENT, PROXY, TOKEN, UNIT, USAGE, Networks
+from support.bridge_case import COLLECTIBLE, IN_FLIGHT, NOT_SENT, PROXY, REFUNDED, TOKEN, UNIT, USAGE, Networks
 from support.client import poll_command
 from support.paths import CONTRACTS
 from support.vyper_contracts import compiled
@@ -75,7 +75,7 @@ class Transfers(Networks):
         self.refused("pass --id", "send", art.address, 1, "--to", "child")
         self.refused("no token with that id", "send", art.address, "--id", 8, "--to", "child")
         self.refused(f"its owner is {self.owner}", "send", art.address, "--id", 7, "--to", "child", "--account", 1)
-        refund = self.bridge("send", art.address, "--id", 7, "--to", "child", "--recipient", PROXY, code=NOT_ARRIVED)
+        refund = self.bridge("send", art.address, "--id", 7, "--to", "child", "--recipient", PROXY, code=REFUNDED)
         self.assertEqual((refund["state"], art.functions.ownerOf(7).call()), ("refunded", self.owner))
         wrapped = self.bridge("send", art.address, "--id", 7, "--to", "child")["destinationToken"]
         self.assertEqual(self.listing(art)["lockedIds"], ["7"])
@@ -87,7 +87,7 @@ class Transfers(Networks):
         sent = self.bridge("send", odd.address, 100, "--to", "child")
         self.assertEqual((sent["amount"], self.balance(self.child, sent["destinationToken"])), ("90", 90))
         self.transact(self.parent, odd.functions.shut(True))
-        _, errors = self.firetower("bridge", "send", sent["destinationToken"], 40, "--to", "parent", code=NOT_ARRIVED)
+        _, errors = self.firetower("bridge", "send", sent["destinationToken"], 40, "--to", "parent", code=REFUNDED)
         self.assertRegex(errors, "closed on Sundays.*refunded 40 ")
         self.assertEqual(self.balance(self.child, sent["destinationToken"]), 90)
 
@@ -98,7 +98,7 @@ class Transfers(Networks):
             "    assert sender == tx.origin or tx.origin == bridge\n    self._move(msg.sender, sender, receiver, id)\n", 1)
         art = self.deploy(self.parent, source, "Art", "ART")
         self.transact(self.parent, art.functions.mint(self.owner, 1, ""))
-        sent = self.bridge("send", art.address, "--id", 1, "--to", "child", "--recipient", PROXY, code=NOT_ARRIVED)
+        sent = self.bridge("send", art.address, "--id", 1, "--to", "child", "--recipient", PROXY, code=REFUNDED)
         self.assertEqual([sent["state"], *(one["state"] for one in self.bridge("status")["transfers"])], 2 * ["refundFailed"])
         abi = compiled((CONTRACTS / "TokenBridge.vy").read_text(encoding="utf-8"))["abi"]
         self.transact(self.parent, self.parent.eth.contract(self.address, abi=abi).functions.giveBack(sent["message"]))
@@ -150,7 +150,7 @@ class Transfers(Networks):
         sending = self.start("bridge", "send", wrapped, 3, "--to", "parent")
         self.assertIn("Sent 3 GOLD", sending.stdout.readline())
         self.firetower("kill", "rn1", "--child", "game")
-        late = self.bridge("send", token.address, 1, "--to", "child", "--timeout", "1s", code=NOT_ARRIVED)
+        late = self.bridge("send", token.address, 1, "--to", "child", "--timeout", "1s", code=IN_FLIGHT)
         self.assertEqual(late["state"], "inFlight")
         self.assertIn("start rn1", late["problem"])
         status = self.bridge("status")
@@ -159,7 +159,7 @@ class Transfers(Networks):
         interrupted = self.start("bridge", "send", wrapped, 2, "--to", "parent")
         interrupted.stdout.readline()
         interrupted.send_signal(signal.SIGINT)
-        self.assertIn("do not send it again", self.finish(interrupted, NOT_ARRIVED)[1])
+        self.assertIn("do not send it again", self.finish(interrupted, IN_FLIGHT)[1])
         self.firetower("start", "rn1", "--child", "game")
         self.finish(sending)
         self.settled()
@@ -168,7 +168,7 @@ class Transfers(Networks):
     def test_a_transfer_survives_down_and_up(self):
         token = self.token()
         wrapped = self.bridge("send", token.address, 10, "--to", "child")["destinationToken"]
-        self.bridge("send", wrapped, 4, "--to", "parent", "--timeout", "0", code=NOT_ARRIVED)
+        self.bridge("send", wrapped, 4, "--to", "parent", "--timeout", "0", code=IN_FLIGHT)
         self.firetower("down")
         self.assertIn("parent chain is not running", self.firetower("bridge", "status", code=NOT_SENT)[1])
         self.firetower("up")
@@ -205,7 +205,7 @@ class Deployment(Networks):
 
         child.wait("account 1 has KLAY", lambda: child.eth.get_balance(self.friend))
         self.firetower("stop", "rn1", "--child", "game")
-        self.assertIn("start rn1", self.firetower("bridge", "deploy", "--account", 1, "--timeout", "1s", code=NOT_SENT)[1])
+        self.assertIn("start rn1", self.firetower("bridge", "deploy", "--account", 1, "--timeout", "1s", code=IN_FLIGHT)[1])
         self.refused("not open yet", *order)
         self.firetower("start", "rn1", "--child", "game")
         nonces = [node.eth.get_transaction_count(self.owner) for node in (self.parent, child)]

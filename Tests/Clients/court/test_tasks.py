@@ -221,7 +221,7 @@ def solve_with_one_command(place):
         task = json.loads(alone.run(*post, "--solve", "--json", says="solver: collected the reward of 1 KLAY for task 3"))
         expect(task["output"] == "0x686907" and alone.node.eth.get_balance(court.address) == 0, f"a deposit remains: {task}")
         alone.run(*post, "--solve", "--deposit", "9,000", code=2, says="cannot start a solver and a challenger")
-        alone.run(*post, "--solve", "--max-steps", 1, code=1, says="the solver skipped the task")
+        alone.run(*post, "--solve", "--max-steps", 1, code=2, says="the solver skipped the task")
         command = [str(word) for word in (place.program, *post, "--solve", "--dir", alone.folder)]
         alone.stop_clock()
         with tempfile.NamedTemporaryFile() as log, subprocess.Popen(command, stdout=log, stderr=log) as process:

@@ -100,7 +100,7 @@ class WithBridge(unittest.TestCase):
     def command(self, *words, code=0):
         return self.network.json("dogecoin", *words, code=code)
 
-    def error(self, *words, code=2):
+    def error(self, *words, code=1):
         process = self.network.start("dogecoin", *words)
         errors = process.communicate()[1]
         self.assertEqual(process.returncode, code, errors)
@@ -112,7 +112,7 @@ class WithBridge(unittest.TestCase):
             "--challenge-period", CHALLENGE_PERIOD, *options)
 
     def submit(self, headers, states, *options):
-        code = int(set(states.split()) != {"accepted"})
+        code = 1 if set(states.split()) - {"accepted", "pending"} else 2 if "pending" in states else 0
         results = self.command("submit", self.file(lines(*headers)), *options, code=code)["headers"]
         self.assertEqual([result["state"] for result in results], states.split(), results)
         return results
@@ -178,12 +178,12 @@ class Payments(WithBridge):
         sent = self.sent()
         self.assertEqual((self.deploy("--payee", SCRIPT.hex()), self.sent()), (first | {"created": False}, sent))
         self.rpc("evm_revert", snapshot)
-        self.assertIn("dogecoin deploy", self.error("status", code=1))
+        self.assertIn("dogecoin deploy", self.error("status"))
         self.assertEqual(self.deploy("--account", 3), first)
         other = self.deploy("--confirmations", 9)["address"]
-        self.assertIn(other, self.error("status", code=1))
+        self.assertIn(other, self.error("status"))
         self.assertEqual(self.command("status", "--bridge", other)["confirmations"], 9)
-        self.assertIn("another contract", self.error("status", "--bridge", first["token"], code=1))
+        self.assertIn("another contract", self.error("status", "--bridge", first["token"]))
 
     def test_a_rise_in_fees_does_not_stop_the_bridge(self):
         self.deploy("--deposit", 2)
@@ -244,7 +244,7 @@ class Council(WithBridge):
         results = self.submit(headers, "accepted accepted rejected", "--with-cheater", "--timeout", "150s")
         self.assertEqual([(result["task"], result["refutedClaim"]) for result in results], [(1, True), (2, True), (3, True)])
         self.network.run("down")
-        self.assertIn(" up", self.error("submit", "input"))
+        self.assertIn(" up", self.error("submit", "input", code=2))
         self.network.run("up")
         self.network.wait()
         self.assertEqual(self.network.faults(), [])

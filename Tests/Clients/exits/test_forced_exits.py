@@ -6,7 +6,7 @@ from eth_abi import encode
 from eth_utils import keccak
 from web3.exceptions import ContractLogicError
 
-from support.bridge_case import COLLECTIBLE, NOT_ARRIVED, PROXY, UNIT, Networks
+from support.bridge_case import COLLECTIBLE, IN_FLIGHT, PROXY, UNIT, Networks
 from support.constants import KLAY, MAILBOX, NOBODY
 from support.paths import CONTRACTS
 from support.vyper_contracts import compiled
@@ -127,17 +127,17 @@ class FrozenParent(Tree):
         # between shop and till, and the refund of a withdrawal that the root rejects.
         late = ("--timeout", "0")
         self.transact(self.shop, self.registry(self.shop).setRangers(self.till.eth.chain_id, [heir]))
-        self.send(TILL, wrapped, "--id", 2, "--recipient", PROXY, *late, code=NOT_ARRIVED)
+        self.send(TILL, wrapped, "--id", 2, "--recipient", PROXY, *late, code=IN_FLIGHT)
         self.till.wait("it is rejected", lambda: self.bridge("status", "--child", TILL)["transfers"][0]["state"] == "refunding")
-        self.send(TILL, self.on_till, 7, *late, to="parent", code=NOT_ARRIVED)
+        self.send(TILL, self.on_till, 7, *late, to="parent", code=IN_FLIGHT)
         self.checkpoint(self.shop, self.till, "latest")
         self.firetower("stop", "rn1", "--child", TILL)
         self.transact(self.shop, self.registry(self.shop).setRangers(self.till.eth.chain_id, []))
-        self.send(TILL, self.on_shop, 9, *late, code=NOT_ARRIVED)
+        self.send(TILL, self.on_shop, 9, *late, code=IN_FLIGHT)
         last = self.registry(self.shop).latest(self.till.eth.chain_id)
         self.shop.wait("it is final", lambda: self.registry(self.shop).finalized(self.till.eth.chain_id).call() == last.call())
         self.transact(self.parent, self.registry(self.parent).setRangers(self.shop.eth.chain_id, [heir]))
-        self.send(SHOP, wrapped, "--id", 3, "--recipient", self.gold.address, *late, to="parent", code=NOT_ARRIVED)
+        self.send(SHOP, wrapped, "--id", 3, "--recipient", self.gold.address, *late, to="parent", code=IN_FLIGHT)
         self.freeze(self.parent, self.shop, SHOP)
         self.transact(self.parent, self.registry(self.parent).setRangers(self.shop.eth.chain_id, []))
 

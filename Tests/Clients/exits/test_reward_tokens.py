@@ -9,7 +9,7 @@ import sys
 from eth_account import Account
 from web3 import Web3
 
-from support.bridge_case import NOT_ARRIVED, SMALL, USAGE, Networks
+from support.bridge_case import IN_FLIGHT, REFUNDED, SMALL, USAGE, Networks
 from support.dashboard import Dashboard
 from support.paths import CONTRACTS, STORES
 from support.vyper_contracts import compiled
@@ -107,7 +107,7 @@ class Limits(RewardNetworks):
         balance = Web3.solidity_keccak(["uint256", "uint256"], [1, int(self.owner, 16)]).to_0x_hex()
         for slot in ("0x0", balance):
             validator.ask("anvil_setStorageAt", token, slot, forged)
-        sent = self.bridge("send", "SHOP", 100_000, "--child", "cheat", "--to", "parent", code=NOT_ARRIVED)
+        sent = self.bridge("send", "SHOP", 100_000, "--child", "cheat", "--to", "parent", code=REFUNDED)
         self.assertEqual(sent["state"], "refunded")
         self.assertIn("has not minted that much", sent["reason"])
         self.assertEqual(self.functions(self.parent, token).totalSupply().call(), 0)
@@ -157,7 +157,7 @@ class Exits(RewardNetworks):
 
         # Without a relayer, this deposit is still in transit at the last good checkpoint.
         self.firetower("stop", "rn1", "--child", "shop")
-        self.bridge("send", token, "0.5", "--child", "shop", "--to", "child", "--timeout", "100ms", code=NOT_ARRIVED)
+        self.bridge("send", token, "0.5", "--child", "shop", "--to", "child", "--timeout", "100ms", code=IN_FLIGHT)
         self.assertEqual(len(self.bridge("status", "--child", "shop")["rewardToken"]["transfers"]), 1)
         self.firetower("inject", "wrong-reward", "--child", "shop", "--level", "sealed")
         self.firetower("start", "rn1", "--child", "shop")

@@ -60,9 +60,8 @@ class InventedEras(unittest.TestCase):
         network = self.enterContext(Network(validators=1, rangers=0))
         (network.directory / "proof").write_text(invented_fault(network.clients[0], 1), "utf-8")
         words = ("verify-fault", "proof", "--genesis", network.folder / "genesis.json")
-        for options, code in [((), 0), (("--require-trusted-council",), 1)]:
-            verdict = network.json(*words, *options, code=code)
-            self.assertEqual((verdict["councilSource"], verdict["guiltyInTrustedCouncil"]), ("recoveryRecord", False))
+        verdict = network.json(*words, code=2)
+        self.assertEqual((verdict["councilSource"], verdict["guiltyInTrustedCouncil"]), ("recoveryRecord", False))
 
     def test_a_thousand_proofs_change_nothing_before_or_after_a_recovery(self):
         network = self.enterContext(Network(validators=1, rangers=1))

@@ -58,12 +58,12 @@ class AuditCase(unittest.TestCase):
         return self.run_program("verify-fault", self.findings[index]["bundle"], "--genesis", self.genesis, "--json")
 
     def expect_proof(self, proves_council=True, index=0):
-        verdict, finding = json.loads(self.verify(index).stdout), self.findings[index]
+        done, finding = self.verify(index), self.findings[index]
+        verdict = json.loads(done.stdout)
         self.assertEqual(
-            (True, finding["rule"], finding["guilty"], proves_council),
+            (proves_council, finding["rule"], finding["guilty"], proves_council),
             (verdict["success"], verdict["rule"], [signer.lower() for signer in verdict["signers"]], verdict["councilProven"]))
-        strict = self.run_program("verify-fault", finding["bundle"], "--genesis", self.genesis, "--require-trusted-council")
-        self.assertEqual(0 if proves_council else 1, strict.returncode)
+        self.assertEqual(0 if proves_council else 2, done.returncode)
 
 
 class GeneratedTests(AuditCase):

@@ -399,9 +399,9 @@ class Mainnet(WithCache):
     def verify(self, network, proof):
         file = self.folder / "proof"
         file.unlink(missing_ok=True)
-        run("faults", "save", proof["id"], file, "--bundle", "--dir", network)
+        saved = json.loads(run("faults", "save", proof["id"], file, "--bundle", "--json", "--dir", network).stdout)
         with mock.patch.dict(os.environ, FIRETOWER_CACHE=os.devnull):
-            return json.loads(run("verify-fault", file, "--json").stdout)
+            return json.loads(run("verify-fault", file, "--genesis-hash", saved["genesisHash"], "--json").stdout)
 
     def test_a_forged_usdc_balance_is_proven_without_origin_or_cache(self):
         origin, url = self.start_origin()

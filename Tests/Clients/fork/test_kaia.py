@@ -216,8 +216,9 @@ class KaiaOrigin(WithCache):
         self.assertTrue(send(nodes["rn1"], transfer(2, NEW)))
         edits = [f"--set=transactions.0.{edit}" for edit in ("insert=transfer", f"from={OLD.to_hex()}")]
         report = json.loads(run("inject", "custom", *edits, "--wait", "60s", "--require", "every-ranger", "--json", "--dir", network).stdout)
-        run("faults", "save", report["proofs"][0]["id"], self.folder / "proof", "--bundle", "--dir", network)
+        saving = run("faults", "save", report["proofs"][0]["id"], self.folder / "proof", "--bundle", "--json", "--dir", network)
         self.proxy.is_down = True
         with mock.patch.dict(os.environ, FIRETOWER_CACHE=os.devnull):
-            verdict = json.loads(run("verify-fault", self.folder / "proof", "--json").stdout)
+            verdict = json.loads(
+                run("verify-fault", self.folder / "proof", "--genesis-hash", json.loads(saving.stdout)["genesisHash"], "--json").stdout)
         self.assertEqual(verdict["rule"], "senderKey")

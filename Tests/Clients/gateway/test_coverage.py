@@ -1,4 +1,4 @@
-"""Tests that the gateway's faults fit real clients: batches, every method with a fault's data, and `chaos --strict`."""
+"""Tests that the gateway's faults fit real clients: batches, every method with a fault's data, and the faults that `chaos` requires."""
 
 import contextlib
 import re
@@ -172,12 +172,12 @@ class Coverage(unittest.TestCase):
             self.assertIn("replaced 4 blocks", self.rpc("gateway_reorg", 4, "keep"))
 
 
-class Strict(unittest.TestCase):
+class RequiredFaults(unittest.TestCase):
     def chaos(self, profile, body, up=""):
         path = temporary_folder(self.addCleanup) / "faults"
         path.write_text(profile, encoding="utf-8")
         done = subprocess.run(
-            [program_path(), "chaos", "--up", f"--validators 1 --rangers 0 {up}", "--strict", "--profile", path, "--",
+            [program_path(), "chaos", "--up", f"--validators 1 --rangers 0 {up}", "--profile", path, "--",
              "sh", "-c", 'curl -sf --noproxy "*" -d "$0" $RPC_URL', body],
             capture_output=True, text=True, timeout=10 * DEADLINE, check=False)
         return done.returncode, done.stderr.splitlines()
@@ -188,12 +188,12 @@ class Strict(unittest.TestCase):
         code, lines = self.chaos(profile, f"[{call},{call}]")
         self.assertEqual((code, len(lines)), (0, 1), lines)
         code, lines = self.chaos(profile, f"[{call},{call},{call}]")
-        self.assertEqual((code, len(lines)), (1, 2), lines)
+        self.assertEqual((code, len(lines)), (125, 2), lines)
         self.assertIn("never struck: batch-limit", lines[1])
 
     def test_a_run_without_any_fault_fails(self):
         code, lines = self.chaos("lag\nbad-gateway after=600s", '{"jsonrpc":"2.0","id":1,"method":"eth_chainId"}')
-        self.assertEqual((code, sum("never struck" in line for line in lines)), (1, 2), lines)
+        self.assertEqual((code, sum("never struck" in line for line in lines)), (125, 2), lines)
 
     def test_a_fee_spike_is_refused_before_london(self):
         code, lines = self.chaos("fee-spike", "", up="--hardfork berlin")

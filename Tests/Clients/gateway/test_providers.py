@@ -178,11 +178,9 @@ class Verdicts(unittest.TestCase):
             [program_path(), "chaos", "--up", "--validators 1 --rangers 0", "--seed", "1", *options, "--", "sh", "-c", script],
             capture_output=True, text=True, timeout=10 * DEADLINE, check=False)
 
-    def test_strict_fails_a_run_that_has_tested_nothing(self):
-        for script, fault, code in (("true", "latency delay=0", 1), (self.ASK, "null-receipt", 1), (self.ASK, "latency delay=0", 0)):
-            self.assertEqual(self.chaos(script, "--fault", fault, "--strict").returncode, code)
-        done = self.chaos(self.ASK, "--fault", "null-receipt")
-        self.assertEqual((done.returncode, "WARNING" in done.stderr), (0, True))
+    def test_a_run_that_has_tested_nothing_fails(self):
+        for script, fault, code in (("true", "latency delay=0", 125), (self.ASK, "null-receipt", 125), (self.ASK, "latency delay=0", 0)):
+            self.assertEqual(self.chaos(script, "--fault", fault).returncode, code)
 
     def test_shrinking_names_no_cause_for_a_failure_that_does_not_repeat(self):
         folder = temporary_folder(self.addCleanup)

@@ -106,8 +106,9 @@ class Comparison:
         file = self.network.directory / "compared.proof"
         file.write_bytes(proof)
         done = program.run("verify-fault", file, "--genesis", self.network.folder / "genesis.json", "--json", check=False)
-        assert done.returncode in (0, 1), f"exit code {done.returncode} for 0x{proof.hex()}: {done.stderr}"
-        return (INVALID, done.stderr) if done.returncode else (fault_of(json.loads(done.stdout)), "")
+        # A valid proof gives 2 if nothing vouches for its council.
+        assert done.returncode in (0, 1, 2) and done.stdout, f"exit code {done.returncode} for 0x{proof.hex()}: {done.stderr}"
+        return (INVALID, done.stderr) if done.returncode == 1 else (fault_of(json.loads(done.stdout)), "")
 
     def verdict(self, proof):
         """The sample's, which must be the program's unless it is UNVERIFIED."""

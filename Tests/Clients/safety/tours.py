@@ -108,13 +108,13 @@ FEATURES = f"""
     challenger  # until
     dogecoin deploy --checkpoint {{samples}}/checkpoint.hex --payee neofi1wcdMutakbqrUob1ydpXAfQU8K4H1
     dogecoin verify {{samples}}/checkpoint.hex
-    dogecoin submit {{samples}}/headers.hex --no-solve --timeout 100ms  # exits 1
+    dogecoin submit {{samples}}/headers.hex --no-solve --timeout 100ms  # exits 2
     dogecoin mint {{samples}}/block.hex  # exits 1
     dogecoin refund
     dogecoin status
     task dispute  # until
     drill
-    contributions --epoch 1000  # exits 1
+    contributions --epoch 1000  # exits 2
     register --parent {{url}} --genesis {{new_genesis}} --key {{key}}
     relay --parent {{url}} --child-url {{child_url}} --key {{key}}  # until
     snapshot save one
@@ -187,8 +187,8 @@ OTHERS = """
     simulate --honest
     run-scenario {scenario} --rpc-url {url}
     follow {url} --genesis .testnet/genesis.json --until 1 --listen none
-    import --trust-seals {chain} --genesis .testnet/genesis.json --listen 127.0.0.1:0  # exits 1
-    chaos --up '--validators 1 --rangers 0 {manifest}' --fork-url {provider} --fork-header {header} -- true
+    import --trust-seals {chain} --genesis .testnet/genesis.json --listen 127.0.0.1:0  # exits 2
+    chaos --up '--validators 1 --rangers 0 {manifest}' --fork-url {provider} --fork-header {header} -- true  # exits 125
     anvil --port 0 --validators 1 --rangers 1 --mnemonic {mnemonic} --fork-url {provider} --fork-header {header}  # until Listening on
 """
 

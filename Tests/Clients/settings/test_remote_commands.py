@@ -69,12 +69,12 @@ class OneChain(unittest.TestCase):
                 {"do": "create-child", "child": "a"},
                 {"do": "nothing", "expect": [alive]},
             ):
-                self.assertFalse(remote.json(*scenario(network, DELAY, step), code=1)["green"])
+                self.assertFalse(remote.json(*scenario(network, DELAY, step), code=2)["green"])
             for keys in ({"validators": 5}, {"chainId": 7}, {"economy": True}, {"recoverByItself": True}):
-                self.assertFalse(remote.json(*scenario(network, DELAY, **keys), code=1)["green"])
+                self.assertFalse(remote.json(*scenario(network, DELAY, **keys), code=2)["green"])
             for disturb, undo in (("delay cn1 1ms", "heal"), ("inject double-commit --height +99", "inject --cancel")):
                 remote.run(*disturb.split())
-                remote.json(*scenario(network, DELAY), code=1)
+                remote.json(*scenario(network, DELAY), code=2)
                 remote.run(*undo.split())
             with patch.dict(os.environ, FIRETOWER_RPC_URL=network.url):
                 network.run(*scenario(network, {"do": "nothing", "expect": [QUIET]}, validators=1))

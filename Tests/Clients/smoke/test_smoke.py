@@ -72,7 +72,7 @@ class MinedOnRequest(unittest.TestCase):
     def test_the_dogecoin_bridge_posts_a_task_for_each_header(self):
         self.network.run("example", "dogecoin")
         self.network.run("dogecoin", "deploy", "--checkpoint", "dogecoin/checkpoint.hex", "--payee", "0x51")
-        self.network.json("dogecoin", "submit", "dogecoin/headers.hex", "--timeout", 0, code=1)
+        self.network.json("dogecoin", "submit", "dogecoin/headers.hex", "--timeout", 0, code=2)
         self.assertEqual(len(self.network.json("dogecoin", "status")["pendingTasks"]), 3)
 
     def test_a_channel_payment_crosses_a_hub(self):

@@ -50,7 +50,7 @@ class Output(unittest.TestCase):
             done = subprocess.run(
                 self.network.command(["fund", STRANGER, "1", "--json"]), cwd=self.network.directory, stdout=full,
                 stderr=subprocess.DEVNULL, check=False)
-        self.assertEqual((done.returncode, int(self.network.clients[0]("eth_getBalance", STRANGER), 16)), (1, KLAY))
+        self.assertEqual((done.returncode, int(self.network.clients[0]("eth_getBalance", STRANGER), 16)), (2, KLAY))
 
 
 class Impersonation(unittest.TestCase):

@@ -19,7 +19,7 @@ SMALL = ("--validators", "1", "--rangers", "1", "--base-port", "0", "--block-tim
 UNIT = 10**6
 # The CREATE2 proxy: a contract on the child chain that does not accept ERC-721 tokens.
 PROXY = "0x4e59b44847b379578588920cA78FbF26c0B4956C"
-NOT_ARRIVED, NOT_SENT, USAGE = 1, 2, 64
+NOT_SENT, REFUNDED, IN_FLIGHT, USAGE = 1, 1, 2, 64
 
 
 class Networks(unittest.TestCase):

@@ -24,13 +24,13 @@ struct ChannelAPITests {
     }
 
     @Test func `the server reads what a client sends`() throws {
-        let call: RouteCall<ChannelReport?> = ChannelAPI.deposit("bob", 5)
+        let call: RouteCall<ChannelReport?> = ChannelAPI.deposit("bob", (5, 7))
         let path: [Substring] = call.path.split(separator: "/")
-        #expect(call.path == "/v1/channels/bob/deposit" && call.body == ["amount": "5"])
+        #expect(call.path == "/v1/channels/bob/deposit" && call.body == ["amount": "5", "id": 7])
         #expect(ChannelServer.handlers.compactMap { $0.route.match("POST", path) } == ["bob"])
         #expect(ChannelAPI.deposit.description.match("GET", path) == nil)
-        let (partner, amount) = try ChannelAPI.deposit.input(parameter: "bob", body: call.body?.json() ?? [])
-        #expect(partner == "bob" && amount == 5)
+        let (partner, (amount, id)) = try ChannelAPI.deposit.input(parameter: "bob", body: call.body?.json() ?? [])
+        #expect(partner == "bob" && amount == 5 && id == 7)
     }
 
     @Test(arguments: ["", "{", #"{"amount": null}"#, #"{"amount": "5", "ammount": "5"}"#])
@@ -54,6 +54,6 @@ struct ChannelAPITests {
             try ChannelAPI.openAPI.valuesByPath().filter { $0.key.hasSuffix("$ref") }.values)
         #expect(references.sorted() == names.map { "#/components/schemas/\($0)" })
         #expect(ChannelAPI.openAPI["components"]?["schemas"]?.object?.members.map(\.name) == names)
-        #expect(ChannelAPI.openAPI["paths"]?.object?.members.count == 12)
+        #expect(ChannelAPI.openAPI["paths"]?.object?.members.count == 13)
     }
 }

@@ -76,7 +76,7 @@ extension Processes {
             async throws
         {
             let run = try await run(steps: [step])
-            #expect(run.status == 1 && run.output.isEmpty, "\(run.testDescription)")
+            #expect(run.status == 2 && run.output.isEmpty, "\(run.testDescription)")
             #expect(run.errors.contains(": line 2, ") && run.errors.contains(key), "\(run.testDescription)")
         }
     }

@@ -81,7 +81,7 @@ extension Processes {
             let job = try NodeProgram.Job(["run-scenario", file.path, "--json"])
             let run = try await job.end(within: .seconds(150))
             let reasons = try #require(run.json()["reasons"]?.array).compactMap(\.string)
-            #expect(run.status == 1 && reasons.count == 1, "\(reasons)")
+            #expect(run.status == 2 && reasons.count == 1, "\(reasons)")
             #expect(try run.json()["findings"]?.array?.map { $0["met"] } == [true, true, true])
             #expect(reasons.first?.contains("cannot pay 9,000 KLAY") == true, "\(run.testDescription)")
         }
@@ -99,7 +99,7 @@ extension Processes {
             ).write(to: file)
             let run = try await NodeProgram.run("run-scenario", file.path, "--json")
             let answer = try run.json()
-            #expect(run.status == 1 && answer["green"] == .bool(false))
+            #expect(run.status == 2 && answer["green"] == .bool(false))
             let reasons = try #require(answer["reasons"]?.array).compactMap(\.string)
             #expect(reasons.contains { $0.hasPrefix("the step failed: fork (F)") }, "\(reasons)")
         }
@@ -111,7 +111,7 @@ extension Processes {
             try Data(#"{"name": "wrong", "summary": "", "fault": "kill", "level": "D", "steps": 5}"#.utf8).write(
                 to: file)
             let run = try await NodeProgram.run("run-scenario", file.path)
-            #expect(run.status == 1 && run.text.contains("steps: expected an array, found 5"), "\(run.testDescription)")
+            #expect(run.status == 2 && run.text.contains("steps: expected an array, found 5"), "\(run.testDescription)")
         }
 
         @Test

@@ -55,18 +55,15 @@ extension Processes {
                 "guilty:   \(guilty.checksummed)", "expected: ", "found:    ", "checked:  ", " ms",
                 "genesis:  \(genesis.hash)",
             ] { #expect(run.output.contains(words), "no \(words) in \(run.testDescription)") }
-            #expect(!run.output.contains("***"))
         }
 
         @Test
-        func `holds by itself as a bundle, and says loudly whose word the genesis is`() async throws {
+        func `holds as a bundle only with the hash of its genesis`() async throws {
             try put(FaultBundle(proof: proof, genesis: genesis).rlp, "bundle")
             let alone = try await verifyFault("bundle")
-            #expect(alone.status == 0, "\(alone.testDescription)")
-            #expect(alone.output.contains("*** THE GENESIS COMES FROM THE FILE ITSELF"))
-            #expect(alone.output.contains(genesis.hash.hex))
+            #expect(alone.status == 2 && alone.output.isEmpty, "\(alone.testDescription)")
             let named = try await verifyFault("bundle", "--genesis-hash", genesis.hash.hex)
-            #expect(named.status == 0 && !named.output.contains("***"), "\(named.testDescription)")
+            #expect(named.status == 0, "\(named.testDescription)")
             let other = try await verifyFault("bundle", "--genesis-hash", Hash32.zero.hex)
             #expect(other.status == 1 && other.output.contains("refused: "), "\(other.testDescription)")
             #expect(other.output.contains(genesis.hash.hex))
@@ -84,7 +81,7 @@ extension Processes {
             for arguments in [["proof"], ["missing"], ["proof", "--genesis", "missing.json"]] {
                 let job = try NodeProgram.Job(["verify-fault"] + arguments, in: folder.path, environment: [:])
                 let run = try await job.end(within: NodeProgram.runDeadline)
-                #expect(run.status == 2 && run.output.hasPrefix("unreadable: "), "\(run.testDescription)")
+                #expect(run.status == 2 && run.output.isEmpty, "\(run.testDescription)")
             }
             let both = try await verifyFault("proof", "--genesis", "genesis.json", "--genesis-hash", genesis.hash.hex)
             #expect(both.status != 0 && both.errors.contains("not both"), "\(both.testDescription)")

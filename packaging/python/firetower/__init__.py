@@ -18,10 +18,30 @@ from collections.abc import Iterator
 from typing import Any
 
 _ORIGIN_OPTIONS = ("-f", "--fork-url", "--rpc-url", "--fork-header")
+_UNKNOWN = 2
 
 
 class FiretowerError(Exception):
-    """A `firetower` command or a JSON-RPC call failed. The message includes its output."""
+    """A `firetower` command or a JSON-RPC call failed. The message includes its output.
+
+    `exit_code` is that of a command, and otherwise None. After 1, a check is false, or an action is safe to repeat.
+    """
+
+    def __init__(self, message: str, exit_code: int | None = None):
+        super().__init__(message)
+        self.exit_code = exit_code
+
+
+class UnknownOutcomeError(FiretowerError):
+    """A command exited with 2: it could not check, or its action may still take effect. Do not repeat it blindly.
+
+    `id` is what to look up. It is known if the command has sent something, and was run with `--json`.
+    """
+
+    def __init__(self, message: str, output: str = ""):
+        super().__init__(message, _UNKNOWN)
+        document = json.loads(output) if output.startswith("{") else {}
+        self.id: str | None = document.get("id") if document.get("outcome") == "unknown" else None
 
 
 # In seconds. It is longer than a node waits for a block.
@@ -70,8 +90,10 @@ class Network:
             [program(), *command, "--dir", str(self.folder)], stdin=subprocess.DEVNULL,
             capture_output=True, encoding="utf-8", check=False)
         if done.returncode != 0:
-            raise FiretowerError(
-                f"firetower {shlex.join(_without_secrets(command))} exited with code {done.returncode}:\n{done.stdout}{done.stderr}")
+            message = f"firetower {shlex.join(_without_secrets(command))} exited with code {done.returncode}:\n{done.stdout}{done.stderr}"
+            if done.returncode == _UNKNOWN:
+                raise UnknownOutcomeError(message, done.stdout if "--json" in command else "")
+            raise FiretowerError(message, done.returncode)
         return done.stdout
 
     def rpc(self, method: str, *parameters: Any, node: str | None = None) -> Any:

@@ -82,7 +82,7 @@ def running_chaos(*options: str) -> Iterator[Chaos]:
     finally:
         errors = keeper.communicate()[1]
     if keeper.returncode != 0 or not all(facts):
-        raise FiretowerError(f"firetower chaos exited with code {keeper.returncode}:\n{errors}")
+        raise FiretowerError(f"firetower chaos exited with code {keeper.returncode}:\n{errors}", keeper.returncode)
 
 
 @pytest.fixture

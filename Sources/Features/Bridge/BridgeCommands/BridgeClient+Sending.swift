@@ -48,7 +48,7 @@ extension BridgeClient {
             try await source.requireGasMoney(sender)
             // The bridge burns its own wrapped tokens without an approval.
             if try await source.counterpart(of: token.address, in: BridgeABI.originals, of: address) == nil {
-                try await approve(valueOrID, of: token, on: source, report: report)
+                try await Submissions.preparing { try await approve(valueOrID, of: token, on: source, report: report) }
             }
             return try await request(valueOrID, of: token, for: order)
         }
@@ -58,6 +58,7 @@ extension BridgeClient {
             if let folder = source.network.local?.folder {
                 try await folder.exclusively("bridge-\(sender.hex)-\(token.address.hex)", approveAndSend)
             } else { try await approveAndSend() }
+        Submissions.label("\(transfer.number)", advice: "Look for message \(transfer.number) in \(command("status")).")
         report(
             "Sent \(token.formatted(transfer.valueOrID)) from \(source.name) as message \(transfer.number), in transaction "
                 + "\(transfer.transaction.hex).")

@@ -150,6 +150,8 @@ struct BridgeClient: Sendable {
                 throw try await side.explained(error, payer: sender)
             }
         }
+        // The handshake is in flight, also if an earlier command has deployed the contracts.
+        Submissions.record(address.hex, advice: "See in \(command("status")) whether the bridge opens.")
         guard
             try await child.chain.waitForBlocks(
                 atMost: timeout, until: { () async throws(ChainError) in try await stage() == .open })

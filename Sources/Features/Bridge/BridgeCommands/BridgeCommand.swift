@@ -79,34 +79,33 @@ struct BridgeSenderOptions: ParsableArguments {
     }
 }
 
-struct BridgeDeployCommand: AsyncParsableCommand {
+struct BridgeDeployCommand: ActionCommand {
     static let configuration = CommandConfiguration(
         commandName: "deploy", abstract: "Deploy the bridge on both chains, and wait until it is open.",
         discussion: """
             Deploys only what is missing, so it is safe to run again, also after an interruption. Exits with 0 once the \
-            bridge is open, and with 2 otherwise.
+            bridge is open, with 1 if nothing was sent, and with 2 if it may still open.
             """)
 
     @OptionGroup var sender: BridgeSenderOptions
     @OptionGroup var options: BridgeOptions
 
     func run() async throws {
-        let (bridge, created) = try await answering {
-            let (parent, child) = try await options.networks()
-            let bridge = try BridgeClient(parent: parent, child: child, key: sender.signer(on: parent))
-            return (bridge, try await bridge.deploy(timeout: sender.timeout.duration, report: options.report))
-        }
+        let (parent, child) = try await options.networks()
+        let bridge = try BridgeClient(parent: parent, child: child, key: sender.signer(on: parent))
+        let created: [BridgeSide.Role] = try await bridge.deploy(
+            timeout: sender.timeout.duration, report: options.report)
         guard !options.json else { return sayJSON(BridgeOutput(bridge).json(created: created)) }
         for line in BridgeOutput(bridge).lines(created: created) { say(line) }
     }
 }
 
-struct BridgeSendCommand: AsyncParsableCommand {
+struct BridgeSendCommand: ActionCommand, VerdictCommand {
     static let configuration = CommandConfiguration(
         commandName: "send", abstract: "Send tokens to the other chain, and wait until they arrive.",
         discussion: """
             Approves the bridge first if necessary. Exits with 0 once the tokens have arrived, with 1 if they were \
-            refunded or are still in flight, and with 2 if the transfer could not be made.
+            not sent or were refunded, and with 2 if they are still in flight.
 
             Example: bridge send 0x5FbDB2315678afecb367f032d93F642f64180aa3 2.5 --to child
             """)
@@ -140,23 +139,31 @@ struct BridgeSendCommand: AsyncParsableCommand {
         }
     }
 
-    func run() async throws {
-        let (bridge, (transfer, problem)) = try await answering {
-            let (parent, child) = try await options.networks()
-            let key: AccountKey = try signer(parent: parent, child: child)
-            let (address, bridge) = try await BridgeClient(parent: parent, child: child, key: key).route(ofToken: token)
-            let receiver: Address = try recipient?.address(in: parent.chain(at: nil)) ?? key.address
-            let (order, timeout, options) = (try order(of: address, for: receiver), sender.timeout.duration, options)
-            let result = try await interruptible {
-                try await bridge.send(order, timeout: timeout, report: options.report)
-            }
-            return (bridge, result)
+    func verdict() async throws -> Verdict {
+        let (parent, child) = try await options.networks()
+        let key: AccountKey = try signer(parent: parent, child: child)
+        let (address, bridge) = try await BridgeClient(parent: parent, child: child, key: key).route(ofToken: token)
+        let receiver: Address = try recipient?.address(in: parent.chain(at: nil)) ?? key.address
+        let (order, timeout, options) = (try order(of: address, for: receiver), sender.timeout.duration, options)
+        let (transfer, problem) = try await interruptible {
+            try await bridge.send(order, timeout: timeout, report: options.report)
         }
         let output = BridgeOutput(bridge)
-        if options.json { sayJSON(output.json(of: transfer, problem: problem)) }
-        if case .delivered = transfer.state { return options.report(output.result(of: transfer, problem: problem)) }
-        Console.complain("Error: \(output.result(of: transfer, problem: problem))\n")
-        throw ExitCode.failure
+        let (document, text) = (
+            output.json(of: transfer, problem: problem), output.result(of: transfer, problem: problem)
+        )
+        if case .delivered = transfer.state {
+            try await bridge.requireSoundChains()
+            if options.json { sayJSON(document) } else { say(text) }
+            return .yes
+        }
+        Console.complain("Error: \(text)\n")
+        guard !transfer.state.isPending else {
+            // The `id` of an unknown outcome is the message's number.
+            return Verdict(.unknown, document: document["id"].map { document.setting(["tokenId": $0]) } ?? document)
+        }
+        if options.json { sayJSON(document) }
+        return .no
     }
 
     private func order(of token: Address, for recipient: Address) throws -> TransferOrder {
@@ -206,11 +213,9 @@ struct BridgeStatusCommand: AsyncParsableCommand {
     @OptionGroup var options: BridgeOptions
 
     func run() async throws {
-        let (bridge, status, rewards) = try await answering {
-            let (parent, child) = try await options.networks()
-            let bridge = try BridgeClient(parent: parent, child: child)
-            return (bridge, try await bridge.status(), try await RewardStatus(of: bridge))
-        }
+        let (parent, child) = try await options.networks()
+        let bridge = try BridgeClient(parent: parent, child: child)
+        let (status, rewards) = (try await bridge.status(), try await RewardStatus(of: bridge))
         let json: JSONValue = BridgeOutput(bridge).json(of: status)
         guard !options.json else {
             return sayJSON(rewards.map { json.setting(["rewardToken": RewardStatus.format.write($0)]) } ?? json)

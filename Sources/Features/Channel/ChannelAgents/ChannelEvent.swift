@@ -100,6 +100,8 @@ package enum ChannelRefusal: Error, Hashable, Sendable {
     case logLost
     /// The identifier belongs to a payment with another target or amount.
     case conflictingPayment
+    /// The identifier belongs to a request with other terms.
+    case conflictingRequest
     case limitReached(Int)
 }
 

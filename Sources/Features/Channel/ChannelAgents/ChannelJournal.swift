@@ -20,7 +20,7 @@ struct ChannelJournal: Sendable {
         case channel = 1
         case pendingPayment, watch, lostLog
         // These grow with use, and are read only on demand.
-        case finishedPayment, invoice, history
+        case finishedPayment, invoice, history, request, latestWithdrawal
 
         func key(_ rest: Bytes) -> Bytes { [rawValue] + rest }
         func key(_ number: UInt64) -> Bytes { key(number.keyBytes) }

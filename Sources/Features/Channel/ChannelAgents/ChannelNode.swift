@@ -222,6 +222,22 @@ extension ChannelNode {
     /// 1 KLAY stays in the account, because a node that cannot pay for gas cannot defend its channels.
     private static let gasReserve: UInt256 = 1_000_000_000_000_000_000
 
+    /// A request with the id of an accepted one changes nothing.
+    package mutating func perform(_ request: ChannelRequest, id: UInt64?) throws(ChannelRefusal) {
+        if let id, try book.isRepetition(request, id: id) { return }
+        switch request.kind {
+        case .open: try open(with: request.partner, deposit: request.amount)
+        case .deposit: try deposit(request.amount, with: request.partner)
+        case .withdraw: try withdraw(request.amount, from: request.partner)
+        case .close, .forcedClose: try close(with: request.partner, force: request.kind == .forcedClose)
+        }
+        book.noteAccepted(request, id: id)
+    }
+
+    package mutating func hasAccepted(_ id: UInt64) -> Bool { book.hasAccepted(id) }
+
+    package mutating func withdrawal(_ id: UInt64) -> WithdrawalStatus? { book.withdrawal(id) }
+
     package mutating func open(with partner: Address, deposit: UInt256) throws(ChannelRefusal) {
         try check(partner, amount: deposit.isZero ? nil : deposit)
         guard book.isCurrent else { throw .chainUnavailable }

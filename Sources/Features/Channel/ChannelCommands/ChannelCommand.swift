@@ -38,7 +38,7 @@ extension ServiceOptions {
     }
 }
 
-struct ChannelUpCommand: AsyncParsableCommand {
+struct ChannelUpCommand: ActionCommand {
     static let configuration = CommandConfiguration(
         commandName: "up", abstract: "Start channel nodes beside a running network.",
         discussion: """
@@ -99,7 +99,7 @@ struct ChannelDownCommand: AsyncParsableCommand {
 
 extension ChannelRole: ExpressibleByArgument {}
 
-struct ChannelAddCommand: AsyncParsableCommand {
+struct ChannelAddCommand: ActionCommand {
     static let configuration = CommandConfiguration(commandName: "add", abstract: "Create and start a channel node.")
 
     @Argument(help: "A name in lower case.")

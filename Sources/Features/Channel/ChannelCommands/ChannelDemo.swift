@@ -82,7 +82,7 @@ struct ChannelDemo {
 
     private func cashOut() async throws {
         try await fleet.waitForChannel(of: "bob", with: "hub2", "to come to rest") { $0.locks == 0 }
-        try await fleet.client("bob").request(ChannelAPI.close("hub2", false))
+        try await fleet.client("bob").request(ChannelAPI.close("hub2", (false, nil)))
         let channel = try await fleet.waitUntilSettled("bob", "hub2")
         let earned: UInt256 = UInt64(1).klay + Self.price * UInt256(UInt64(Self.secondsPerStep))
         try check(channel.net.gained == earned, "Bob is paid \(earned.formattedKLAY) on chain")

@@ -110,7 +110,7 @@ struct ChannelFaultRun {
             try await pay(hub)
             try await fleet.waitForChannel(of: hub, with: payer, "to reach a watchtower") { $0.isProtected != false }
             _ = try await fleet.process(fleet.node(hub)).kill()
-            try await fleet.client(payer).request(ChannelAPI.close(hub, true))
+            try await fleet.client(payer).request(ChannelAPI.close(hub, (true, nil)))
             return
                 "\(payer) paid \(hub) \(Self.amount.formattedKLAY), and closes their channel without that payment while \(hub) is offline"
         case .withholdSecret, .disappear:
@@ -255,7 +255,7 @@ struct ChannelFaultRun {
     }
 }
 
-struct ChannelInjectCommand: AsyncParsableCommand {
+struct ChannelInjectCommand: CheckCommand {
     static let configuration = CommandConfiguration(
         commandName: "inject", abstract: "Make a channel node cheat or fail during a payment of 1 KLAY.",
         discussion: """
@@ -283,20 +283,16 @@ struct ChannelInjectCommand: AsyncParsableCommand {
     var wait: DurationArgument?
     @OptionGroup var options: ServiceOptions
 
-    func run() async throws {
-        let outcome: ChannelFaultOutcome? = try await answering {
-            var run = ChannelFaultRun(fault, in: try await options.fleet())
-            (run.payer, run.hub, run.target) = (payer, hub, target)
-            let deed = try await run.inject()
-            if !options.json || wait == nil {
-                options.print(["fault": .string(fault.rawValue), "culprit": .string(run.culprit)], or: deed)
-            }
-            return try await wait?.limit { [run] in
-                try await run.awaitOutcome()
-            }
+    func verdict() async throws -> Verdict {
+        var run = ChannelFaultRun(fault, in: try await options.fleet())
+        (run.payer, run.hub, run.target) = (payer, hub, target)
+        let deed = try await run.inject()
+        if !options.json || wait == nil {
+            options.print(["fault": .string(fault.rawValue), "culprit": .string(run.culprit)], or: deed)
         }
-        guard let outcome else { return }
+        guard let wait else { return .yes }
+        let outcome: ChannelFaultOutcome = try await wait.limit { [run] in try await run.awaitOutcome() }
         options.print(outcome.json, or: outcome.lines.joined(separator: "\n"))
-        guard outcome.honestLoss == nil else { throw ExitCode.failure }
+        return Verdict(isTrue: outcome.honestLoss == nil)
     }
 }

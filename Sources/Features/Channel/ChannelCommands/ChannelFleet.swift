@@ -48,7 +48,9 @@ struct ChannelFleet: ServiceFleet {
             throw TestnetError.operation(
                 "cannot deploy the channel contracts", reason: "the network has no development account")
         }
-        for code in contracts.creationCodes { try await contracts.proxy.deploy(code, on: chain, from: payer) }
+        try await Submissions.preparing {
+            for code in contracts.creationCodes { try await contracts.proxy.deploy(code, on: chain, from: payer) }
+        }
     }
 
     /// Two users with a route over each of two hubs, and a watchtower for all four. It completes what an earlier call left.
@@ -66,12 +68,12 @@ struct ChannelFleet: ServiceFleet {
         try await start(nodes)
         let pairs = [("alice", "hub1"), ("alice", "hub2"), ("bob", "hub1"), ("bob", "hub2")]
         for (user, hub) in pairs where try await client(user).request(ChannelAPI.status()).channel(with: hub) == nil {
-            try await client(user).request(ChannelAPI.open((partner: hub, deposit: Self.defaultDeposit)))
+            try await client(user).request(ChannelAPI.open((partner: hub, deposit: Self.defaultDeposit, id: nil)))
         }
         for (user, hub) in pairs {
             let channel = try await waitForChannel(of: hub, with: user, "to open") { $0.state != .opening }
             guard channel.state == .open, channel.deposit.isZero, !channel.isPending else { continue }
-            try await client(hub).request(ChannelAPI.deposit(user, Self.defaultDeposit))
+            try await client(hub).request(ChannelAPI.deposit(user, (Self.defaultDeposit, nil)))
         }
         for (user, hub) in pairs { try await waitUntilFunded(hub, user) }
         try defaultTower.setUnfinished(false)

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Chain
 import ChainAccess
+import ChainClient
 import ChannelAgents
 import ChannelService
 import Commands
@@ -44,56 +45,68 @@ extension ServiceOptions {
     }
 }
 
-struct ChannelOpenCommand: AsyncParsableCommand {
+struct ChannelOpenCommand: ActionCommand {
     static let configuration = CommandConfiguration(commandName: "open", abstract: "Open a channel, with a deposit.")
 
     @OptionGroup var ends: ChannelEnds
     @Argument(help: ArgumentHelp("The node's deposit.", valueName: "KLAY"))
     var deposit = KLAYArgument(0)
+    @OptionGroup var request: RequestOptions
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
-        try await options.printFunded(ends, after: ChannelAPI.open((partner: ends.partner, deposit: deposit.peb)))
+        try await options.printFunded(
+            ends, after: ChannelAPI.open((partner: ends.partner, deposit: deposit.peb, id: request.begin())))
     }
 }
 
-struct ChannelDepositCommand: AsyncParsableCommand {
+struct ChannelDepositCommand: ActionCommand {
     static let configuration = CommandConfiguration(commandName: "deposit", abstract: "Add KLAY to a channel.")
 
     @OptionGroup var ends: ChannelEnds
     @Argument(help: ArgumentHelp("The amount.", valueName: "KLAY"))
     var amount: KLAYArgument
+    @OptionGroup var request: RequestOptions
     @OptionGroup var options: ServiceOptions
 
-    func run() async throws { try await options.printFunded(ends, after: ChannelAPI.deposit(ends.partner, amount.peb)) }
+    func run() async throws {
+        try await options.printFunded(ends, after: ChannelAPI.deposit(ends.partner, (amount.peb, request.begin())))
+    }
 }
 
-struct ChannelWithdrawCommand: AsyncParsableCommand {
+struct ChannelWithdrawCommand: ActionCommand {
     static let configuration = CommandConfiguration(
         commandName: "withdraw", abstract: "Take KLAY out of a channel that stays open. The partner must be online.")
 
     @OptionGroup var ends: ChannelEnds
     @Argument(help: ArgumentHelp("The amount.", valueName: "KLAY"))
     var amount: KLAYArgument
+    @OptionGroup var request: RequestOptions
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
+        let id: UInt64 = request.begin()
         let fleet = try await options.fleet()
-        let before = try await fleet.client(ends.node).request(ChannelAPI.status())
-        let partner = try await ends.request(ChannelAPI.withdraw(ends.partner, amount.peb), in: fleet)
-        let channel = try await fleet.waitUntilFunded(ends.node, partner)
-        guard channel.withdrawn >= (before.channel(with: partner)?.withdrawn ?? 0) + amount.peb
-        else {
+        let partner = try await ends.request(ChannelAPI.withdraw(ends.partner, (amount.peb, id)), in: fleet)
+        let status: WithdrawalStatus = try await fleet.wait(
+            for: "the withdrawal of \(ends.node)", at: fleet.node(ends.node), ChannelAPI.withdrawal(id)
+        ) { $0 != .pending }
+        guard status != .unknown else {
+            throw TestnetError.operation("the channel is settled", reason: "the chain no longer shows its withdrawals")
+        }
+        guard status == .paidOut else {
+            Submissions.retractAll()
             throw TestnetError.operation(
                 "nothing was withdrawn", reason: "the request has expired, or the channel was closed")
         }
+        let channel = try await fleet.waitUntilFunded(ends.node, partner)
         try await fleet.waitUntilUnwrapped(ends.node)
         try await fleet.requireSoundChain()
         options.print(channel.json, or: "\(ends.node) withdrew \(amount.peb.formattedKLAY)")
     }
 }
 
-struct ChannelCloseCommand: AsyncParsableCommand {
+struct ChannelCloseCommand: ActionCommand {
     static let configuration = CommandConfiguration(
         commandName: "close", abstract: "Close a channel, and wait until it is paid out.",
         discussion: """
@@ -106,11 +119,13 @@ struct ChannelCloseCommand: AsyncParsableCommand {
     var force = false
     @Flag(help: "Return as soon as the channel is closed on chain.")
     var noWait = false
+    @OptionGroup var request: RequestOptions
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
+        let id: UInt64 = request.begin()
         let fleet = try await options.fleet()
-        let partner = try await ends.request(ChannelAPI.close(ends.partner, force), in: fleet)
+        let partner = try await ends.request(ChannelAPI.close(ends.partner, (force, id)), in: fleet)
         var channel = try await fleet.waitForChannel(of: ends.node, with: partner, "to be closed") {
             [.closed, .unlocking, .settled].contains($0.state)
         }
@@ -153,7 +168,7 @@ struct ChannelInvoiceCommand: AsyncParsableCommand {
     }
 }
 
-struct ChannelPayCommand: AsyncParsableCommand {
+struct ChannelPayCommand: ActionCommand, VerdictCommand {
     static let configuration = CommandConfiguration(
         commandName: "pay", abstract: "Pay a node or an invoice, directly or over hubs.",
         discussion: """
@@ -167,32 +182,30 @@ struct ChannelPayCommand: AsyncParsableCommand {
     var target: String
     @Argument(help: ArgumentHelp("The amount, unless the target is an invoice.", valueName: "KLAY"))
     var amount: KLAYArgument?
-    @Option(
-        help: ArgumentHelp("A payment with this id is never made twice (default: a random one).", valueName: "number"))
-    var id: UInt64?
+    @OptionGroup var request: RequestOptions
     @OptionGroup var options: ServiceOptions
 
     private var isInvoice: Bool { target.lowercased().hasPrefix(InvoiceCode.scheme) }
 
     func validate() throws {
-        guard isInvoice ? amount == nil && id == nil : amount != nil else {
+        guard isInvoice ? amount == nil && request.id == nil : amount != nil else {
             throw ValidationError("expected a target and an amount, or an invoice without an amount and --id")
         }
-        try checkOption(id, InvoiceCode.identifiers, "id")
     }
 
-    func run() async throws {
-        let (client, id) = (try await options.fleet().client(node), id ?? InvoiceCode.randomIdentifier)
-        let request: PaymentRequest = amount.map { .amount($0.peb, to: target, id: id) } ?? .invoice(target)
-        let advice = "repeat the command\(isInvoice ? "" : " with --id \(id)") to learn the result"
-        let payment: PaymentReport
-        do { payment = try await client.request(ChannelAPI.pay(request)) } catch {
-            if case .failed = error { throw error }
-            Console.complain("Error: \(error); \(advice)\n")
-            throw ExitCode(2)
+    func verdict() async throws -> Verdict {
+        let id: UInt64 = request.begin()
+        if isInvoice { Submissions.label(target, advice: "Repeat the command to learn it.") }
+        let fleet: ChannelFleet = try await options.fleet()
+        try await fleet.requireSoundChain()
+        let payment: PaymentReport = try await fleet.client(node).request(
+            ChannelAPI.pay(amount.map { .amount($0.peb, to: target, id: id) } ?? .invoice(target)))
+        guard payment.status != .pending else {
+            if !options.json { say(payment.text) }
+            return Verdict(.unknown, document: payment.json)
         }
-        options.print(payment.json, or: payment.text + (payment.status == .pending ? "; \(advice)" : ""))
-        guard payment.status == .succeeded else { throw ExitCode(payment.status == .failed ? 1 : 2) }
+        options.print(payment.json, or: payment.text)
+        return Verdict(isTrue: payment.status == .succeeded)
     }
 }
 

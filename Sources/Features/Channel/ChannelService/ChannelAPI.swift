@@ -1,3 +1,4 @@
+package import ChannelAgents
 import Configuration
 import JSON
 import NIOHTTP1
@@ -14,24 +15,37 @@ package enum ChannelAPI {
         "Server-sent events. With Last-Event-ID, the stream starts after that event if it is still kept.", result: .null
     )
 
-    package static let open: Route<(partner: String, deposit: UInt256), ChannelReport?> = .init(
+    package static let open: Route<(partner: String, deposit: UInt256, id: UInt64?), ChannelReport?> = .init(
         "open", post: "/v1/channels",
         "Opens a channel. The node does so in the background, and the status shows the result.",
-        body: .settings("ChannelOpening", blank: ("", 0)) {
+        body: .settings("ChannelOpening", blank: ("", 0, nil)) {
             $0.required("partner", \.partner, .party)
             $0.sparse("deposit", \.deposit, .requestedAmount)
+            $0.optional("id", \.id, RequestID.format)
         }, result: changed
     ).responding(stored)
 
-    package static let deposit: Route<(String, UInt256), ChannelReport?> = change(
+    package typealias Amount = (amount: UInt256, id: UInt64?)
+
+    package static let deposit: Route<(String, Amount), ChannelReport?> = change(
         "deposit", "Adds to the node's deposit, in the background.", amount)
 
-    package static let withdraw: Route<(String, UInt256), ChannelReport?> = change(
+    package static let withdraw: Route<(String, Amount), ChannelReport?> = change(
         "withdraw", "Takes KLAY out of an open channel, in the background. The partner must be online.", amount)
 
-    package static let close: Route<(String, Bool), ChannelReport?> = change(
+    package static let close: Route<(String, (force: Bool, id: UInt64?)), ChannelReport?> = change(
         "close", "Closes a channel and has it paid out, in the background. Without force, the partner must be online.",
-        .settings("ChannelClosing", blank: false) { $0.sparse("force", \.self, .bool) })
+        .settings("ChannelClosing", blank: (false, nil)) {
+            $0.sparse("force", \.force, .bool)
+            $0.optional("id", \.id, RequestID.format)
+        })
+
+    package static let withdrawal: Route<UInt64, WithdrawalStatus> = .init(
+        "withdrawal", get: "/v1/withdrawals/{id}", "The status of a withdrawal that was requested with an id.",
+        parameter: id,
+        otherwise: notFound("withdrawal"),
+        result: .object("ChannelWithdrawalStatus", blank: .pending) { $0.required("status", \.self, .choice) }
+    ).responding([200: "The status."])
 
     package static let pay: Route<PaymentRequest, PaymentReport> = .init(
         "pay", post: "/v1/payments",
@@ -95,12 +109,15 @@ package enum ChannelAPI {
         ServiceRefusal(.notFound, "notFound", "this node has no \(noun) with that id")
     }
 
-    private static let stored: [Int: String] = [202: "The request is stored."]
-    private static let id: JSONFormat<UInt64> = .pathNumber.described(as: "an id", schema: JSONFormat.paymentID.schema)
+    private static let stored: [Int: String] = [
+        202: "The request is stored. One with the id of an earlier one changes nothing."
+    ]
+    private static let id: JSONFormat<UInt64> = .pathNumber.described(as: "an id", schema: RequestID.format.schema)
     private static let changed: JSONFormat<ChannelReport?> = .nullable(ChannelReport.format)
         .described(as: "a channel", schema: ChannelReport.format.schema)
-    private static let amount: JSONFormat<UInt256> = .settings("ChannelAmount", blank: 0) {
-        $0.required("amount", \.self, .requestedAmount)
+    private static let amount: JSONFormat<Amount> = .settings("ChannelAmount", blank: (0, nil)) {
+        $0.required("amount", \.amount, .requestedAmount)
+        $0.optional("id", \.id, RequestID.format)
     }
 
     private static func change<Body: Sendable>(
@@ -121,7 +138,7 @@ package struct PaymentRequest: Sendable {
         $0.optional("invoice", \.invoice, .string)
         $0.optional("target", \.target, .party)
         $0.optional("amount", \.amount, .requestedAmount)
-        $0.optional("id", \.id, .paymentID)
+        $0.optional("id", \.id, RequestID.format)
         $0.optional("via", \.via, .party)
     }
 
@@ -137,11 +154,6 @@ package struct PaymentRequest: Sendable {
 extension JSONFormat<String> {
     static let party: JSONFormat<String> = string.described(
         as: string.expected, schema: ["type": "string", "description": "The name of a channel node, or an address."])
-}
-
-extension JSONFormat<UInt64> {
-    static let paymentID: JSONFormat<UInt64> = integer(in: InvoiceCode.identifiers).described(
-        as: "an id", schema: ["type": "integer", "minimum": 1, "maximum": .integer(InvoiceCode.identifiers.upperBound)])
 }
 
 extension JSONFormat<UInt256> {

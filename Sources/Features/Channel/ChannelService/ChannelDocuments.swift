@@ -128,7 +128,7 @@ package struct PaymentReport: JSONDocument {
     package var failures: [HopFailureReport] = []
 
     package static let format: JSONFormat<PaymentReport> = .object("ChannelPayment", blank: .init()) {
-        $0.required("id", \.id, .paymentID)
+        $0.required("id", \.id, RequestID.format)
         $0.required("status", \.status, statusName)
         $0.required("target", \.target, .party)
         $0.required("amount", \.amount, .peb)
@@ -162,7 +162,7 @@ package struct InvoiceReport: JSONDocument {
     package var payer: String?
 
     package static let format: JSONFormat<InvoiceReport> = .object("ChannelInvoice", blank: .init()) {
-        $0.required("id", \.id, .paymentID)
+        $0.required("id", \.id, RequestID.format)
         $0.required("invoice", \.code, .string)
         $0.required("amount", \.amount, .peb)
         $0.required("memo", \.memo, .string)

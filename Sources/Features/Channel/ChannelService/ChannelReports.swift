@@ -62,7 +62,7 @@ struct ChannelReports {
             id: record.id, time: record.time, kind: event.kind, message: "\(name) \(event.text(naming: name(of:)))",
             peer: event.peer.map(name(of:)), client: event.client.map(name(of:)), amount: event.amount, fee: event.fee,
             // A peer chooses the identifiers of its payments, and may choose one that is no JSON integer.
-            payment: event.payment.flatMap { InvoiceCode.identifiers.contains($0) ? $0 : nil },
+            payment: event.payment.flatMap { RequestID.range.contains($0) ? $0 : nil },
             hop: event.failure.map { name(of: $0.hop) },
             reason: event.failure.map { "\($0.reason)" } ?? event.rejection?.rawValue)
     }
@@ -243,6 +243,7 @@ extension ChannelRefusal: RefusalConvertible {
         case .withdrawalPending: "an earlier withdrawal is still pending"
         case .logLost: "the node has lost its log of this channel, so it can only close it"
         case .conflictingPayment: "this id belongs to a payment with another target or amount"
+        case .conflictingRequest: "this id belongs to another request"
         case .limitReached(let limit): "the limit of \(limit.grouped) is exceeded"
         }
     }

@@ -13,8 +13,8 @@ import ServiceHost
 struct ChannelServer {
     struct Handler: Sendable {
         let route: RouteDescription
-        /// Whether its requests wait in the `FundingQueue`.
-        var spends: Bool = false
+        /// Whether a request waits in the `FundingQueue`.
+        var spends: @Sendable (inout ChannelNode, ServiceRequest) -> Bool = { _, _ in false }
         let perform: @Sendable (inout ChannelServer, inout ChannelNode, ServiceRequest) throws -> Void
     }
 
@@ -66,20 +66,22 @@ struct ChannelServer {
         handler(ChannelAPI.status) { server, node, _ in
             server.reports.status(of: node, gasSpent: server.gasSpent, problems: server.problems)
         },
-        handler(ChannelAPI.open, spends: true) { server, node, input in
-            try server.change(with: input.partner, &node) { node, partner in
-                guard !server.watchtowers.contains(partner) else { throw ChannelRefusal.wrongRole }
-                try node.open(with: partner, deposit: input.deposit)
-            }
+        handler(ChannelAPI.open, spendingUnder: { $0.id }) { server, node, input in
+            guard try !server.watchtowers.contains(server.party(input.partner)) else { throw ChannelRefusal.wrongRole }
+            return try server.change(.open, with: input.partner, (input.deposit, input.id), &node)
         },
-        handler(ChannelAPI.deposit, spends: true) { server, node, input in
-            try server.change(with: input.0, &node) { try $0.deposit(input.1, with: $1) }
+        handler(ChannelAPI.deposit, spendingUnder: { $0.1.id }) { server, node, input in
+            try server.change(.deposit, with: input.0, input.1, &node)
         },
         handler(ChannelAPI.withdraw) { server, node, input in
-            try server.change(with: input.0, &node) { try $0.withdraw(input.1, from: $1) }
+            try server.change(.withdraw, with: input.0, input.1, &node)
         },
         handler(ChannelAPI.close) { server, node, input in
-            try server.change(with: input.0, &node) { try $0.close(with: $1, force: input.1) }
+            try server.change(input.1.force ? .forcedClose : .close, with: input.0, (0, input.1.id), &node)
+        },
+        handler(ChannelAPI.withdrawal) { _, node, id in
+            guard let status = node.withdrawal(id) else { throw ChannelAPI.notFound("withdrawal") }
+            return status
         },
         handler(ChannelAPI.payment) { server, node, id in
             guard let payment = node.payment(id) else { throw ChannelAPI.notFound("payment") }
@@ -99,11 +101,18 @@ struct ChannelServer {
     ]
 
     /// Makes the handler of a route whose result is known at once.
+    ///
+    /// - Parameter id: Set if the route spends from the account. A repeated request does not, and must not be refused.
     private static func handler<Input, Value>(
-        _ route: Route<Input, Value>, spends: Bool = false,
+        _ route: Route<Input, Value>, spendingUnder id: (@Sendable (Input) -> UInt64?)? = nil,
         _ body: @escaping @Sendable (ChannelServer, inout ChannelNode, Input) throws -> Value
     ) -> Handler {
         let status: HTTPResponseStatus = .init(statusCode: route.description.defaultStatus)
+        let spends: @Sendable (inout ChannelNode, ServiceRequest) -> Bool = { node, request in
+            // `perform` refuses a malformed request.
+            guard let id, let input = try? request.input(of: route) else { return false }
+            return id(input).map { !node.hasAccepted($0) } ?? true
+        }
         return Handler(route: route.description, spends: spends) { server, node, request in
             let value: Value = try body(server, &node, request.input(of: route))
             server.responses.append((request.responder, status, route.result.write(value)))
@@ -111,7 +120,7 @@ struct ChannelServer {
     }
 
     mutating func handle(_ request: ServiceRequest, with handler: Handler, _ node: inout ChannelNode) {
-        guard handler.spends else { return perform(request, with: handler, &node) }
+        guard handler.spends(&node, request) else { return perform(request, with: handler, &node) }
         if !funding.add(FundingQueue.Entry(handler: handler, request: request)) {
             refuse(request, ChannelRefusal.limitReached(FundingQueue.countMax))
         }
@@ -140,10 +149,10 @@ struct ChannelServer {
     }
 
     private func change(
-        with name: String, _ node: inout ChannelNode, _ apply: (inout ChannelNode, Address) throws -> Void
+        _ kind: ChannelRequest.Kind, with name: String, _ terms: ChannelAPI.Amount, _ node: inout ChannelNode
     ) throws -> ChannelReport? {
         let partner: Address = try party(name)
-        try apply(&node, partner)
+        try node.perform(ChannelRequest(kind, partner: partner, amount: terms.amount), id: terms.id)
         return node.book.index(with: partner).map { reports.channel($0, of: node) }
     }
 
@@ -173,7 +182,7 @@ struct ChannelServer {
             }
             terms = code
         case (nil, let target?, let amount?, let id):
-            terms = InvoiceCode(target: try party(target), amount: amount, id: id ?? InvoiceCode.randomIdentifier)
+            terms = InvoiceCode(target: try party(target), amount: amount, id: id ?? RequestID.random)
         default: throw JSONMismatch("expected either an invoice, or a target and an amount")
         }
         let payment = try node.pay(

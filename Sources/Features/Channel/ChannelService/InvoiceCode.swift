@@ -1,4 +1,5 @@
 import Primitives
+import ServiceHost
 
 /// An invoice as text: klay:0x…?amount=1000&id=7.
 package struct InvoiceCode: CustomStringConvertible {
@@ -7,13 +8,9 @@ package struct InvoiceCode: CustomStringConvertible {
     let id: UInt64
 
     package static let scheme = "klay:"
-    /// Of invoices and payments. JavaScript reads no larger integer exactly.
-    package static let identifiers: ClosedRange<UInt64> = 1...(1 << 53 - 1)
 
     /// New invoices have these, so that a payer recognizes one by its id alone, and pays it under a lock.
-    static let invoiceIdentifiers: ClosedRange<UInt64> = (1 << 53 - 1 << 44)...identifiers.upperBound
-    /// For a payment whose user has named none.
-    package static var randomIdentifier: UInt64 { .random(in: 1..<invoiceIdentifiers.lowerBound) }
+    static let invoiceIdentifiers: ClosedRange<UInt64> = (1 << 53 - 1 << 44)...RequestID.range.upperBound
 
     package var description: String { "\(Self.scheme)\(target.hex)?amount=\(amount)&id=\(id)" }
 }
@@ -23,7 +20,7 @@ extension InvoiceCode {
         let parts = text.lowercased().filter { !$0.isWhitespace }.split { ":?&=".contains($0) }.map(String.init)
         guard parts.count == 6, [parts[0], parts[2], parts[4]] == ["klay", "amount", "id"],
             let target = try? Address(hex: parts[1]), let amount = try? UInt256(decimal: parts[3]),
-            let id = UInt64(parts[5]), InvoiceCode.identifiers.contains(id)
+            let id = UInt64(parts[5]), RequestID.range.contains(id)
         else { return nil }
         self.init(target: target, amount: amount, id: id)
     }

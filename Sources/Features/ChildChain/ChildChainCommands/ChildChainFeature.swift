@@ -108,7 +108,7 @@ private func connectToParent(_ network: LocalNetwork, isNew: Bool, arrival: Stri
                 "warning: this chain has no ranger, so invalid blocks will not be reported to the parent chain\n")
         }
     } catch {
-        if isNew || error is ExitCode { throw error }
+        if isNew || error is Verdict { throw error }
         // An existing chain can run without its parent: messages and checkpoints wait.
         Console.complain("warning: cannot connect this chain to its parent chain: \(error.readableDescription)\n")
     }
@@ -119,7 +119,7 @@ private func withdrawFunds(of folder: NetworkFolder) async throws {
         try await interruptible { try await folder.goHome { say($0) } }
     } catch {
         if case TestnetError.waitGivenUp = error { throw error }
-        if error is ExitCode || error as? ChainError == .cancelled { throw error }
+        if error is Verdict || error as? ChainError == .cancelled { throw error }
         throw TestnetError.operation(
             "the child chain was not deleted, because its users' funds could not be withdrawn",
             reason: "\(error.readableDescription). To delete it anyway: "

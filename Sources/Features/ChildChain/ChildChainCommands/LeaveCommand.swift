@@ -7,7 +7,7 @@ import JSON
 import Launcher
 import Primitives
 
-struct LeaveCommand: ResultCommand {
+struct LeaveCommand: ActionCommand, ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "exit", abstract: "Withdraw KLAY and bridged tokens from a frozen child chain (forced exit).",
         discussion: """
@@ -37,7 +37,10 @@ struct LeaveCommand: ResultCommand {
         let exit = try await ForcedExit(
             parent: .forCommand(at: [RPCAddress(option: "parent", parent)]),
             child: ChainClient([RPCAddress(option: "child-url", child)]))
-        let result = try await exit.withdraw(owners.isEmpty ? [payer.address] : owners, paidBy: payer)
+        // The parent chain never pays twice.
+        let result = try await Submissions.preparing {
+            try await exit.withdraw(owners.isEmpty ? [payer.address] : owners, paidBy: payer)
+        }
         for line in result.lines { say(line) }
         if let warning = try await exit.rewardWarning() { Console.complain("warning: \(warning)\n") }
         try result.requireNoFailures()

@@ -10,7 +10,7 @@ import JSON
 import Launcher
 import Primitives
 
-struct RegisterCommand: ResultCommand {
+struct RegisterCommand: ActionCommand, ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "register", abstract: "Register a chain as a child chain of another chain.",
         discussion: """

@@ -37,6 +37,18 @@ package struct TaskQuestion: Sendable {
         machine.run(stepsMax)
         return machine.ending.map { ($0, machine.steps) }
     }
+
+    /// The same beside other tasks. It is also nil after a cancellation.
+    @concurrent func ending(stepsMax: UInt64) async -> RunEnding? {
+        let machine: WasmMachine = .init(program, input: input)
+        while machine.ending == nil, machine.steps < stepsMax, !Task.isCancelled {
+            machine.run(min(Self.stepsPerTurn, stepsMax - machine.steps))
+            await Task.yield()
+        }
+        return machine.ending
+    }
+
+    private static let stepsPerTurn: UInt64 = 1 << 22
 }
 
 /// What the owner of tasks does on the market. Each operation waits for its transactions.

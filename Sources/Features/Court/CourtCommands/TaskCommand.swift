@@ -5,10 +5,8 @@ import Configuration
 import CourtAgents
 import CourtContracts
 import CourtService
-import Health
 import JSON
 import Launcher
-import NodeAPI
 import Primitives
 import Wasm
 
@@ -21,7 +19,7 @@ struct TaskCommand: AsyncParsableCommand {
         ])
 }
 
-struct TaskRunCommand: AsyncParsableCommand {
+struct TaskRunCommand: CheckCommand {
     static let configuration = CommandConfiguration(
         commandName: "run", abstract: "Run a program locally, without a chain, and print its result and step count.",
         discussion:
@@ -35,12 +33,13 @@ struct TaskRunCommand: AsyncParsableCommand {
     @Flag(help: "Print JSON.")
     var json = false
 
-    func run() async throws {
-        let question = try await answering { try program.question() }
+    func verdict() async throws -> Verdict {
+        let question = try program.question()
         guard let (ending, steps) = question.answer(stepsMax: program.limit.stepsMax) else {
-            throw TestnetError.operation(
-                "\(program.file) did not finish within \(program.limit.stepsMax.counted("step"))",
-                reason: "raise the limit with --max-steps")
+            let limit: String = program.limit.stepsMax.counted("step")
+            Console.complain(
+                "Error: \(program.file) did not finish within \(limit): raise the limit with --max-steps\n")
+            return .no
         }
         var members = ending.members
         members["steps"] = .integer(Int64(steps))
@@ -49,16 +48,17 @@ struct TaskRunCommand: AsyncParsableCommand {
         } else {
             say("\(output.format.string(for: ending))\n\(steps.counted("step"))")
         }
-        guard ending.status == 0 else { throw ExitCode.failure }
+        return Verdict(isTrue: ending.status == 0)
     }
 }
 
-struct TaskPostCommand: AsyncParsableCommand {
+struct TaskPostCommand: ActionCommand, CheckCommand {
     static let configuration = CommandConfiguration(
         commandName: "post", abstract: "Post a task: offer a reward for the result of a program.",
         discussion: """
-            Deploys the task market and the program first if necessary. With --wait or --solve, it exits with 0 if the \
-            program finishes, and with 1 if the program traps or there is no result in time. It exits with 2 if the \
+            Deploys the task market and the program first if necessary. With --wait or --solve, it also runs the program \
+            itself. It exits with 0 if the program finishes and the court's result is correct, and with 1 if that result \
+            is false, the program traps or the task expires. It exits with 2 if there is no result in time, or if the \
             task could not be posted or monitored.
             """)
 
@@ -88,8 +88,6 @@ struct TaskPostCommand: AsyncParsableCommand {
     var wait: DurationArgument?
     @Flag(help: "Run a solver and a challenger for this task, on spare development accounts, and wait for the result.")
     var solve = false
-    @Flag(help: "Exit with 1 if a ranger knows that the final result is false. Otherwise that is only a warning.")
-    var failIfFalse: Bool = false
     @OptionGroup var output: ResultFormatOptions
     @Flag(help: "Print the task as JSON.")
     var json = false
@@ -109,62 +107,44 @@ struct TaskPostCommand: AsyncParsableCommand {
     /// Nil if the command returns as soon as the task is posted.
     private var timeout: Duration? { wait?.duration ?? (solve ? TaskWorkers.defaultTimeout + .seconds(window) : nil) }
 
-    func run() async throws {
-        let (task, problem) = try await answering { try await post() }
-        let isFalse: Bool = try await answering { try await isKnownFalse(task) }
-        if json { sayJSON(isFalse ? task.json.setting(["knownFalse": true]) : task.json) }
-        if isFalse {
-            Console.complain(
-                "warning: a ranger knows that this result is false, but its challenge was not included in time\n")
-            if failIfFalse { throw ExitCode.failure }
-        }
-        guard let timeout, task.result?.status != 0 else { return }
-        if task.result == nil {
-            Console.complain("\(problem ?? "no result within \(timeout.text)"): \(task.summary())\n")
-        }
-        throw ExitCode.failure
-    }
-
-    private func isKnownFalse(_ task: MarketTask) async throws -> Bool {
-        guard task.result != nil else { return false }
-        let asked: [Task<HealthReport?, Never>] = try await chain.place.nodes().map { node in
-            // A missing response is counted below.
-            Task { try? await RPCClient(node, timeout: Self.healthTimeout).call(CouncilAPI.nodeHealth()) }
-        }
-        var findings: [HealthFinding] = []
-        var isAnySilent: Bool = false
-        for request in asked {
-            if let report = await request.value { findings += report.findings } else { isAnySilent = true }
-        }
-        let subject: String = FalseClaim.subject(task.claim)
-        if findings.contains(where: { $0.code == .falseResult && $0.subject == subject }) { return true }
-        guard failIfFalse, isAnySilent else { return false }
-        throw TestnetError.operation("cannot tell whether the result is false", reason: "a node has not responded")
-    }
-
-    private static let healthTimeout: Duration = .seconds(5)
-
-    /// - Returns: The latest state of the task, and the reason if the wait ended early without a result.
-    private func post() async throws -> (task: MarketTask, problem: String?) {
+    func verdict() async throws -> Verdict {
         var terms = TaskTerms()
         (terms.reward, terms.deposit, terms.window, terms.deadline) = (reward.peb, deposit?.peb, window, deadline)
         (terms.stepsMax, terms.stride) = (program.limit.stepsMax, stride)
         let (question, market) = (try program.question(), try await chain.market())
         let workers = solve ? try await TaskWorkers(for: terms, on: market, wallet: chain.wallet()) : nil
-        let task = try await market.post(question, terms)
-        report(task)
-        guard let timeout else { return (task, nil) }
-        let result: (task: MarketTask, problem: String?)
-        if let workers {
-            result = try await workers.run(
-                on: task, at: chain.place, timeout: timeout, format: output.format, report: report)
-        } else {
-            result = try await market.chain.mining {
-                (try await market.follow(task, timeout: timeout, report: report), nil)
-            }
+        let posted: MarketTask = try await market.post(question, terms)
+        posted.labelSubmissions(at: chain.place)
+        report(posted)
+        guard let timeout else {
+            if json { sayJSON(posted.json) }
+            return .yes
         }
+        // The court upholds a false result if the challenge is censored, or if nobody checks the claim.
+        async let correct: RunEnding? = question.ending(stepsMax: posted.stepsMax)
+        let (task, problem): (MarketTask, String?) =
+            if let workers {
+                try await workers.run(
+                    on: posted, at: chain.place, timeout: timeout, format: output.format, report: report)
+            } else {
+                (
+                    try await market.chain.mining { try await market.follow(posted, timeout: timeout, report: report) },
+                    nil
+                )
+            }
         try await ChainClient.requireSoundChain(at: chain.place.nodes())
-        return result
+        guard let result = task.result else {
+            Console.complain("\(problem ?? "no result within \(timeout.text)"): \(task.summary())\n")
+            guard task.hasExpired else { return Verdict(.unknown, document: task.json) }
+            if json { sayJSON(task.json) }
+            return .no
+        }
+        let isFalse: Bool = await correct != result
+        if json { sayJSON(isFalse ? task.json.setting(["knownFalse": true]) : task.json) }
+        if isFalse {
+            Console.complain("Error: the court has upheld a false result: the program gives another one here\n")
+        }
+        return Verdict(isTrue: !isFalse && result.status == 0)
     }
 
     private var report: @Sendable (MarketTask) -> Void {
@@ -191,7 +171,7 @@ struct TaskListCommand: AsyncParsableCommand {
     }
 }
 
-struct TaskCloseCommand: ResultCommand {
+struct TaskCloseCommand: ActionCommand, ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "close", abstract: "Pay the solver of a solved task, or refund the reward of an expired task."
     )
@@ -209,7 +189,7 @@ struct TaskCloseCommand: ResultCommand {
     }
 }
 
-struct TaskMarketCommand: ResultCommand {
+struct TaskMarketCommand: ActionCommand, ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "market", abstract: "Print the address of the task market, deploying it first if necessary.")
 
@@ -221,5 +201,14 @@ struct TaskMarketCommand: ResultCommand {
         try await client.deploy()
         say(client.market.address.hex)
         return ["address": .string(client.market.address.hex)]
+    }
+}
+
+extension MarketTask {
+    /// Whether it has ended without a result.
+    var hasExpired: Bool { state == .expired || state == .cancelled }
+
+    func labelSubmissions(at place: CourtPlaceOptions) {
+        Submissions.label("\(id)", advice: "Look for task \(id) in `\(place.command("task list"))`.")
     }
 }

@@ -100,8 +100,7 @@ package struct TaskWorkers: Sendable {
                     + "was submitted, run `\(place.command("task close \(task.id)"))` after its challenge "
                     + "period to return the deposit and pay the reward.")
         }
-        // 128 plus the number of SIGINT.
-        if isInterrupted { throw ExitCode(130) }
+        if isInterrupted { throw Verdict.interrupted }
         return (outcome.tasks[0], nil)
     }
 

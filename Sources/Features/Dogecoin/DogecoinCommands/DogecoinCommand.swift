@@ -24,7 +24,7 @@ struct DogecoinCommand: AsyncParsableCommand {
         ])
 }
 
-struct DogecoinDeployCommand: ResultCommand {
+struct DogecoinDeployCommand: ActionCommand, ResultCommand {
     static let configuration: CommandConfiguration = .init(
         commandName: "deploy", abstract: "Deploy a bridge, with its token and the header verifier.",
         discussion: "The options decide the bridge's address, so repeating the command changes nothing.")
@@ -105,13 +105,13 @@ struct DogecoinDeployCommand: ResultCommand {
     }
 }
 
-struct DogecoinSubmitCommand: ResultCommand {
+struct DogecoinSubmitCommand: CheckCommand, FormattedCommand, ActionCommand {
     static let configuration: CommandConfiguration = .init(
         commandName: "submit", abstract: "Have the court verify headers, and add the valid ones to the bridge.",
         discussion: """
             Posts a task for each new header, runs a solver and a challenger on spare development accounts, and waits \
             for the results. Repeat the command to resume it. Exits with 0 if the bridge has accepted every header, \
-            with 1 if it has not, and with 2 if the headers could not be read, posted or monitored.
+            with 1 if it has refused one, and with 2 if one is pending, or could not be read, posted or monitored.
             """)
 
     @OptionGroup var input: DogecoinHeaderFiles
@@ -138,19 +138,22 @@ struct DogecoinSubmitCommand: ResultCommand {
         }
     }
 
-    func result() async throws -> JSONValue {
-        let results: [DogecoinHeaderResult] = try await answering {
-            let headers: [DogecoinHeader] = try input.read().map(\.header)
-            return try await interruptible {
-                do { return try await submit(headers) } catch _ where Task.isCancelled {
-                    Console.complain("Interrupted. Repeat the command to resume its tasks.\n")
-                    // 128 plus the number of SIGINT.
-                    throw ExitCode(130)
-                }
+    func verdict() async throws -> Verdict {
+        let headers: [DogecoinHeader] = try input.read().map(\.header)
+        let results: [DogecoinHeaderResult] = try await interruptible {
+            do { return try await submit(headers) } catch _ where Task.isCancelled {
+                Console.complain("Interrupted. Repeat the command to resume its tasks.\n")
+                throw Verdict.interrupted
             }
         }
         for result in results { say(result.text) }
-        return try verdict(results.allSatisfy { $0.state == .accepted }, ["headers": .array(results.map(\.json))])
+        let pending: [DogecoinHeaderResult] = results.filter { $0.state == .pending }
+        if let first = pending.first {
+            Submissions.record(
+                first.task.map { "\($0)" } ?? first.hash.bareHex, advice: "Repeat the command to learn it.")
+        }
+        let isRefused: Bool = results.contains { ![.accepted, .pending].contains($0.state) }
+        return Verdict(isRefused ? .no : pending.isEmpty ? .yes : .unknown, ["headers": .array(results.map(\.json))])
     }
 
     private func submit(_ headers: [DogecoinHeader]) async throws -> [DogecoinHeaderResult] {
@@ -165,12 +168,12 @@ struct DogecoinSubmitCommand: ResultCommand {
     }
 }
 
-struct DogecoinMintCommand: ResultCommand {
+struct DogecoinMintCommand: ActionCommand, FormattedCommand {
     static let configuration: CommandConfiguration = .init(
         commandName: "mint", abstract: "Mint tokens for the payments to the bridge in Dogecoin blocks.",
         discussion: """
             Finds the payments and computes their Merkle branches. Exits with 0 if every payment is minted, now or \
-            earlier, with 1 if one is rejected or there is none, and with 2 if they could not be read or sent.
+            earlier, with 1 if one is rejected or none was sent, and with 2 if the result of a transaction is not known.
             """)
 
     @Argument(help: "Files with the output of dogecoin-cli's getblock or gettxoutproof. - is standard input.")
@@ -188,25 +191,23 @@ struct DogecoinMintCommand: ResultCommand {
     @OptionGroup var place: DogecoinBridgeOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONValue {
+    func verdict() async throws -> Verdict {
         var (documents, isRejected): ([JSONValue], Bool) = ([], false)
-        try await answering {
-            let blocks: [DogecoinBlock] = try files.flatMap { try DogecoinFile(path: $0).blocks() }
-            let given: [DogecoinTransaction] = try txFile.flatMap { try DogecoinFile(path: $0).transactions() }
-            try await place.with { bridge, network in
-                let signer: AccountKey = try payer.signer(in: network)
-                for payment in try DogecoinPayment.find(in: blocks, given: given, to: bridge.payee, only: txid) {
-                    let outcome: DogecoinPayment.Outcome = try await payment.mint(on: bridge, from: signer)
-                    say(payment.text(outcome))
-                    documents.append(payment.json(outcome))
-                    if case .rejected = outcome { isRejected = true }
-                }
-                if documents.isEmpty {
-                    say("No given transaction pays the bridge's script, \(bridge.payee.script.hex).")
-                }
+        let blocks: [DogecoinBlock] = try files.flatMap { try DogecoinFile(path: $0).blocks() }
+        let given: [DogecoinTransaction] = try txFile.flatMap { try DogecoinFile(path: $0).transactions() }
+        try await place.with { bridge, network in
+            let signer: AccountKey = try payer.signer(in: network)
+            for payment in try DogecoinPayment.find(in: blocks, given: given, to: bridge.payee, only: txid) {
+                let outcome: DogecoinPayment.Outcome = try await payment.mint(on: bridge, from: signer)
+                say(payment.text(outcome))
+                documents.append(payment.json(outcome))
+                if case .rejected = outcome { isRejected = true }
+            }
+            if documents.isEmpty {
+                say("No given transaction pays the bridge's script, \(bridge.payee.script.hex).")
             }
         }
-        return try verdict(!documents.isEmpty && !isRejected, ["payments": .array(documents)])
+        return Verdict(isTrue: !documents.isEmpty && !isRejected, ["payments": .array(documents)])
     }
 }
 
@@ -231,7 +232,7 @@ struct DogecoinStatusCommand: ResultCommand {
     }
 }
 
-struct DogecoinRefundCommand: ResultCommand {
+struct DogecoinRefundCommand: ActionCommand, ResultCommand {
     static let configuration: CommandConfiguration = .init(
         commandName: "refund", abstract: "Take back the rewards for headers that nobody verified before the deadline.")
 
@@ -246,7 +247,7 @@ struct DogecoinRefundCommand: ResultCommand {
     }
 }
 
-struct DogecoinVerifyCommand: ResultCommand {
+struct DogecoinVerifyCommand: CheckCommand, FormattedCommand {
     static let configuration: CommandConfiguration = .init(
         commandName: "verify", abstract: "Run the court's header verifier locally, without a network.",
         discussion: """
@@ -257,24 +258,22 @@ struct DogecoinVerifyCommand: ResultCommand {
     @OptionGroup var input: DogecoinHeaderFiles
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONValue {
+    func verdict() async throws -> Verdict {
         var isAsExpected: Bool = true
-        let documents: [JSONValue] = try await answering {
-            let verifier = try DogecoinVerifier()
-            return try input.read().map { header, expected in
-                let found: DogecoinFinding = try verifier.check(header)
-                let isValid: Bool = found.problem == nil
-                if isValid != expected ?? true { isAsExpected = false }
-                let note: String = expected == !isValid ? " (the file expects the opposite)" : ""
-                say("\(header.hash.bareHex) \(found.problem.map { "invalid: \($0)" } ?? "valid")\(note)")
-                return [
-                    "hash": .string(header.hash.bareHex), "previous": .string(header.previous.bareHex),
-                    "valid": .bool(isValid), "verdict": .integer(found.verdict),
-                    "work": .string(header.work.description),
-                    "reason": found.problem.map(JSONValue.string) ?? .null,
-                ]
-            }
+        let verifier = try DogecoinVerifier()
+        let documents: [JSONValue] = try input.read().map { header, expected in
+            let found: DogecoinFinding = try verifier.check(header)
+            let isValid: Bool = found.problem == nil
+            if isValid != expected ?? true { isAsExpected = false }
+            let note: String = expected == !isValid ? " (the file expects the opposite)" : ""
+            say("\(header.hash.bareHex) \(found.problem.map { "invalid: \($0)" } ?? "valid")\(note)")
+            return [
+                "hash": .string(header.hash.bareHex), "previous": .string(header.previous.bareHex),
+                "valid": .bool(isValid), "verdict": .integer(found.verdict),
+                "work": .string(header.work.description),
+                "reason": found.problem.map(JSONValue.string) ?? .null,
+            ]
         }
-        return try verdict(isAsExpected, ["headers": .array(documents)])
+        return Verdict(isTrue: isAsExpected, ["headers": .array(documents)])
     }
 }

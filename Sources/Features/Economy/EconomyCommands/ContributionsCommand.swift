@@ -10,7 +10,7 @@ import Storage
 import SystemContracts
 import Validation
 
-struct ContributionsCommand: ResultCommand {
+struct ContributionsCommand: CheckCommand, FormattedCommand {
     static let configuration = CommandConfiguration(
         commandName: "contributions", abstract: "Show the contribution rewards of an epoch, from a node's database.",
         discussion: """
@@ -26,7 +26,7 @@ struct ContributionsCommand: ResultCommand {
     @OptionGroup var options: FolderOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONValue {
+    func verdict() async throws -> Verdict {
         let network = try options.network()
         let record = try node.map { try network.record.node($0) } ?? network.record.nodes[0]
         let settings = try NodeConfiguration(file: network.folder.configPath(of: record.name))
@@ -48,7 +48,7 @@ struct ContributionsCommand: ResultCommand {
                 "the database of \(record.name) does not contain the end of that epoch", reason: gap.text)
         case .success(let account):
             for line in account.lines(naming: network.record) { say(line) }
-            return try verdict(account.isConfirmed, account.fields)
+            return Verdict(isTrue: account.isConfirmed, account.fields)
         }
     }
 }

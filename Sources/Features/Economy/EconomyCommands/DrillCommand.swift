@@ -4,14 +4,14 @@ import Commands
 import JSON
 import Launcher
 
-struct DrillCommand: ResultCommand {
+struct DrillCommand: CheckCommand, FormattedCommand {
     static let configuration = CommandConfiguration(
         commandName: "drill",
         abstract: "Make a validator send an invalid block to the rangers, and report which of them flag it.",
         discussion: """
             Requires a network with an economy (`up --economy`). No node adopts the block, and the validator is not \
             slashed, because it announces the drill on chain beforehand. Exits with 0 if a ranger flagged the block, \
-            and with 1 if none did.
+            with 1 if none did, and with 2 if the drill could not be run.
             """)
 
     @Argument(help: "The name of the validator (default: the first running validator).")
@@ -19,7 +19,7 @@ struct DrillCommand: ResultCommand {
     @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONValue {
+    func verdict() async throws -> Verdict {
         let network: any NetworkView = try await options.open()
         let name = node
         let result = try await interruptible { () throws(TestnetError) in
@@ -28,6 +28,6 @@ struct DrillCommand: ResultCommand {
             }
         }
         say(result.text)
-        return try verdict(result.isFlagged, ["flaggedBy": .texts(result.rangers)])
+        return Verdict(isTrue: result.isFlagged, ["flaggedBy": .texts(result.rangers)])
     }
 }

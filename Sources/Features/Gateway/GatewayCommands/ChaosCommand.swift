@@ -6,12 +6,14 @@ import GatewayService
 import Launcher
 import Primitives
 
-struct ChaosCommand: AsyncParsableCommand {
+struct ChaosCommand: VerdictCommand {
     static let configuration = CommandConfiguration(
         commandName: "chaos", abstract: "Run your tests against a new network, behind a gateway with faults.",
         discussion: """
             The command gets RPC_URL and WS_URL of the gateway, NODE_RPC_URL of a node, CHAOS_SEED, CHAOS_DIR, and the \
-            other variables of a network's .env. The exit code is the command's, or \(setupFailure) if the network could not start.
+            other variables of a network's .env. The exit code is the command's. It is \(notChecked) if the network could not \
+            start, or if the command passes although it sent no request to the gateway or a fault never struck. A \
+            profile's fault counts only if it had an occasion, or if none struck.
             """)
 
     @OptionGroup var faults: ProviderFaultOptions
@@ -21,11 +23,6 @@ struct ChaosCommand: AsyncParsableCommand {
     var seeds: Int = 1
     @Flag(help: "After a failure, find the smallest set of faults with which the command still fails.")
     var shrink: Bool = false
-    @Flag(
-        help:
-            "Exit with 1 if the command passes, but sent no request to the gateway, or a fault never struck. A profile's fault counts only if it had an occasion, or if none struck."
-    )
-    var strict: Bool = false
     @Option(
         parsing: .unconditionalSingleValue,
         help: ArgumentHelp(
@@ -35,25 +32,26 @@ struct ChaosCommand: AsyncParsableCommand {
     @Argument(parsing: .postTerminator, help: "The command, after --.")
     var command: [String] = []
 
-    private static let setupFailure: Int32 = 125
+    /// The command may exit with 2 itself.
+    private static let notChecked: Int32 = 125
     private static let (seedsMax, shownMax): (Int, Int) = (100_000, 15)
 
-    func run() async throws {
+    func verdict() async throws -> Verdict {
         guard !command.isEmpty else { throw ValidationError("expected a command after --, such as: -- pytest") }
         try checkOption(seeds, 1...Self.seedsMax, "seeds")
         let (rules, first) = (try faults.rules(), faults.chosenSeed())
         StopSignals.includeHangUp()
-        let code: Int32 = await untilInterrupted { [self] in
+        return await untilInterrupted { [self] () async -> Verdict in
             do {
                 let options: [String] = up.flatMap { $0.split(separator: " ") }.map { String($0) } + fork.arguments
-                return try await run(ChaosRun(command, upOptions: options, entry: entry), rules, from: first)
+                let code: Int32 = try await run(ChaosRun(command, upOptions: options, entry: entry), rules, from: first)
+                return code == 0 ? .yes : Verdict(.passedOn(code))
             } catch {
-                guard !Task.isCancelled else { return 130 }
+                guard !Task.isCancelled else { return .interrupted }
                 tellUser(error.readableDescription)
-                return Self.setupFailure
+                return Verdict(.passedOn(Self.notChecked))
             }
         }
-        guard code == 0 else { throw ExitCode(code) }
     }
 
     private func run(_ runner: ChaosRun, _ rules: [GatewayRule], from first: UInt64) async throws -> Int32 {
@@ -81,13 +79,11 @@ struct ChaosCommand: AsyncParsableCommand {
             requestCount == 0
             ? ["no request reached the gateway: the command must use RPC_URL or WS_URL"]
             : unused.filter { expected.contains($0.description) }.map { "this fault never struck: \($0)" }
-        let fails: Bool = strict && !gaps.isEmpty
         let idle: [String] = unused.filter { !expected.contains($0.description) }.map(\.fault.rawValue)
         let remark: String = idle.isEmpty ? "" : "; no occasion for " + idle.joined(separator: ", ")
-        tellUser("\(fails ? "the command " : "")passed with \(which), under \(count.counted("fault"))\(remark)")
-        for gap in gaps { tellUser("*** \(fails ? "FAILED" : "WARNING"): \(gap) ***") }
-        if !gaps.isEmpty, !strict { tellUser("so less was tested than you asked for; --strict makes that a failure") }
-        return fails ? 1 : 0
+        tellUser("\(gaps.isEmpty ? "" : "the command ")passed with \(which), under \(count.counted("fault"))\(remark)")
+        for gap in gaps { tellUser("not checked: \(gap)") }
+        return gaps.isEmpty ? 0 : Self.notChecked
     }
 
     private func report(_ result: ChaosRun.Outcome, seed: UInt64) {

@@ -63,9 +63,13 @@ package struct CoinBook: Sendable {
     }
 
     /// - Returns: The new coins.
-    mutating func store(_ made: [WalletDeposit]) throws(RecordFailure) -> [CoinID] {
+    mutating func store(_ made: [WalletDeposit], for request: WalletRequest?) throws(RecordFailure) -> [CoinID] {
         let new: [WalletCoin] = made.flatMap { $0.coins(of: account) }
-        try store(new, with: made.map { (PlasmaTable.deposit.key($0.coin(0, of: account)), $0.rlp) })
+        var writes: [(key: Bytes, value: Bytes?)] = made.map {
+            (PlasmaTable.deposit.key($0.coin(0, of: account)), $0.rlp)
+        }
+        if let request { writes.append(request.write(new)) }
+        try store(new, with: writes)
         for deposit in made { deposits[deposit.coin(0, of: account)] = deposit }
         return new.map(\.id)
     }

@@ -12,6 +12,8 @@ enum PlasmaTable: UInt8 {
     case hasNoVoidTransfers
     /// Only for a wallet with a `WalletRegistration`: whether the chain has shown that this is its first store.
     case isFirstStore
+    /// A `WalletRequest`.
+    case request
 
     func key(_ number: UInt64) -> Bytes { [rawValue] + number.keyBytes }
 }

@@ -75,7 +75,9 @@ package struct PlasmaWallet: Sendable {
 
     /// - Parameter salt: A number that no other deposit of the account has.
     /// - Returns: The new coins.
-    package mutating func deposit(_ total: UInt256, coins count: Int, salt: UInt64) throws -> [CoinID] {
+    package mutating func deposit(_ total: UInt256, coins count: Int, salt: UInt64, for request: WalletRequest? = nil)
+        throws -> [CoinID]
+    {
         guard hasReadChain else { throw WalletRefusal.chainUnavailable }
         guard count >= 1, !total.isZero, (total % UInt256(UInt64(count))).isZero else {
             throw WalletRefusal.invalidAmount
@@ -96,14 +98,14 @@ package struct PlasmaWallet: Sendable {
                 WalletDeposit(
                     amount: total / UInt256(UInt64(count)), salt: salt &+ UInt64($0), start: book.ledger.blockCount,
                     count: UInt64(min(count - $0, size)))
-            })
+            }, for: request)
     }
 
     /// Signs the transfers of all coins or of none. Repeating it for the same recipient changes nothing.
-    package mutating func pay(_ coins: [CoinID], to recipient: Address) throws {
+    package mutating func pay(_ coins: [CoinID], to recipient: Address, for request: WalletRequest? = nil) throws {
         guard recipient != .zero, recipient != book.account else { throw WalletRefusal.invalidRecipient }
         let (domain, key) = (book.contract.domain, key)
-        try change(coins) { coin, status, history in
+        try change(coins, for: request) { coin, status, history in
             guard coin.outgoing?.owner != recipient || coin.wantsExit else { return }
             guard status == .owned, let history else { throw WalletRefusal.wrongStatus(coin.id, status) }
             if let gap = history.gap { throw WalletRefusal.gap(coin.id, block: gap) }
@@ -115,7 +117,9 @@ package struct PlasmaWallet: Sendable {
     }
 
     /// Chooses coins that add up to the amount, and signs their transfers.
-    package mutating func pay(amount: UInt256, to recipient: Address) throws -> [CoinID] {
+    package mutating func pay(amount: UInt256, to recipient: Address, for request: WalletRequest? = nil) throws
+        -> [CoinID]
+    {
         let spendable: [WalletCoin] = book.sortedCoins.filter {
             book.status(of: $0) == .owned && book.ledger.states[$0.id]?.exit == nil
         }
@@ -123,7 +127,7 @@ package struct PlasmaWallet: Sendable {
         let complete: [WalletCoin] = spendable.filter { book.histories[$0.id]?.gap == nil }
         for coins in [complete, spendable] where !amount.isZero {
             guard let chosen = exactChange(amount, from: coins.map(\.amount))?.map({ coins[$0].id }) else { continue }
-            try pay(chosen, to: recipient)
+            try pay(chosen, to: recipient, for: request)
             return chosen
         }
         throw WalletRefusal.noChange(amount, spendable: spendable.reduce(0) { $0 + $1.amount })
@@ -153,15 +157,16 @@ package struct PlasmaWallet: Sendable {
     }
 
     private mutating func change(
-        _ coins: [CoinID], _ body: (inout WalletCoin, CoinStatus, CoinHistory?) throws -> Void
+        _ coins: [CoinID], for request: WalletRequest? = nil,
+        _ body: (inout WalletCoin, CoinStatus, CoinHistory?) throws -> Void
     ) throws {
         guard hasReadChain else { throw WalletRefusal.chainUnavailable }
-        try book.store(
-            coins.map { id in
-                guard var coin = book.coins[id] else { throw WalletRefusal.unknownCoin(id) }
-                try body(&coin, book.status(of: coin), book.histories[id])
-                return coin
-            })
+        let changed: [WalletCoin] = try coins.map { id in
+            guard var coin = book.coins[id] else { throw WalletRefusal.unknownCoin(id) }
+            try body(&coin, book.status(of: coin), book.histories[id])
+            return coin
+        }
+        try book.store(changed, with: request.map { [$0.write(changed)] } ?? [])
         isRetryDue = true
     }
 

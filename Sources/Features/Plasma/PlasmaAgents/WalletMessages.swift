@@ -59,7 +59,7 @@ package enum OfferObjection: Hashable, Sendable, CustomStringConvertible {
 
 /// Why a wallet does not do what its owner asks.
 package enum WalletRefusal: Error, Hashable, Sendable, CustomStringConvertible {
-    case chainUnavailable, invalidAmount, invalidRecipient, walletFull, storeLost
+    case chainUnavailable, invalidAmount, invalidRecipient, walletFull, storeLost, conflictingRequest
     case insufficientFunds(UInt256)
     case noChange(UInt256, spendable: UInt256)
     case unknownCoin(CoinID)
@@ -75,6 +75,7 @@ package enum WalletRefusal: Error, Hashable, Sendable, CustomStringConvertible {
         case .invalidRecipient: "invalidRecipient"
         case .walletFull: "walletFull"
         case .storeLost: "storeLost"
+        case .conflictingRequest: "conflictingRequest"
         case .insufficientFunds: "insufficientFunds"
         case .noChange: "noChange"
         case .unknownCoin: "unknownCoin"
@@ -92,6 +93,7 @@ package enum WalletRefusal: Error, Hashable, Sendable, CustomStringConvertible {
         case .invalidRecipient: "expected an account other than the wallet's own and the zero address"
         case .walletFull: "a wallet has at most \(PlasmaLimits.coinsMax.grouped) coins"
         case .storeLost: "the wallet has lost its store, and takes no coins until that is put back"
+        case .conflictingRequest: "this id belongs to another request"
         case .insufficientFunds(let balance): "only \(balance.formattedKLAY) of the account is available"
         case .noChange(let amount, let spendable):
             "no coins add up to \(amount.formattedKLAY). The wallet can spend \(spendable.formattedKLAY), and a coin cannot be split"

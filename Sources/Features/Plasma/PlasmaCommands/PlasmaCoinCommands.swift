@@ -9,7 +9,7 @@ import PlasmaService
 import Primitives
 import ServiceHost
 
-struct PlasmaDepositCommand: AsyncParsableCommand {
+struct PlasmaDepositCommand: ActionCommand {
     static let configuration = CommandConfiguration(
         commandName: "deposit", abstract: "Turn KLAY of a wallet's account into coins.")
 
@@ -20,24 +20,26 @@ struct PlasmaDepositCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp("Split it into this many equal coins. A coin cannot be split later.", valueName: "number"))
     var coins = 1
+    @OptionGroup var request: RequestOptions
     @OptionGroup var options: ServiceOptions
 
     func validate() throws { try checkOption(coins, 1...PlasmaLimits.coinsMax, "coins") }
 
     func run() async throws {
-        let made = try await options.plasma().deposit(amount.peb, coins: coins, into: wallet)
+        let id: UInt64 = request.begin()
+        let made = try await options.plasma().deposit(amount.peb, coins: coins, into: wallet, id: id)
         options.print(
             .array(made.map(\.json)),
             or: "\(wallet) deposited \(made.summary)" + (made.count == 1 ? ": \(made[0].id.coinText)" : ""))
     }
 }
 
-struct PlasmaPayCommand: AsyncParsableCommand {
+struct PlasmaPayCommand: ActionCommand {
     static let configuration = CommandConfiguration(
         commandName: "pay", abstract: "Transfer coins, and wait until the recipient has verified them.",
         discussion: """
             It exits with 0 if the coins are the recipient's, with 1 if the payment was refused or has failed, and with 2 \
-            if it is signed and its result is not known yet. Repeating it with --coin never pays twice.
+            if it is signed and its result is not known yet. Repeating it with the same --id or --coin never pays twice.
             """)
 
     @Argument(help: "The wallet that pays.")
@@ -49,18 +51,23 @@ struct PlasmaPayCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp("A coin to transfer, instead of an amount. The start of its id suffices.", valueName: "id"))
     var coin: [String] = []
+    @OptionGroup var request: RequestOptions
     @OptionGroup var options: ServiceOptions
 
     func validate() throws {
         guard (amount == nil) != coin.isEmpty else { throw ValidationError("expected either an amount or --coin") }
+        guard request.id == nil || coin.isEmpty else { throw ValidationError("--id requires an amount") }
         guard amount?.peb.isZero != true else { throw ValidationError("expected an amount above 0") }
     }
 
     func run() async throws {
+        let id: UInt64? = amount == nil ? nil : request.begin()
         let fleet = try await options.plasma()
         let chosen: [CoinReport]? = amount == nil ? try await fleet.coins(coin, of: wallet) : nil
-        let coins = try await fleet.startPayment(chosen, amount: amount?.peb, from: wallet, to: target)
-        let isAccepted = try await answering { try await fleet.finishPayment(coins, from: wallet, to: target) }
+        if let chosen { fleet.labelSubmissions(about: chosen, of: wallet) }
+        let coins = try await fleet.startPayment(chosen, amount: amount?.peb, from: wallet, to: target, id: id)
+        if let id { Submissions.label("\(id)", advice: "\(RequestID.advice(for: "\(id)")) It pays with \(coins.ids).") }
+        let isAccepted: Bool = try await fleet.finishPayment(coins, from: wallet, to: target)
         options.print(
             coins.receipt.setting(["accepted": .bool(isAccepted)]),
             or: isAccepted
@@ -145,7 +152,7 @@ struct CoinSelection: ParsableArguments {
     }
 }
 
-struct PlasmaTruncateCommand: AsyncParsableCommand {
+struct PlasmaTruncateCommand: ActionCommand {
     static let configuration = CommandConfiguration(
         commandName: "truncate",
         abstract: "Prove the histories of coins on chain, so that later owners and exits need no more of them.")
@@ -157,6 +164,7 @@ struct PlasmaTruncateCommand: AsyncParsableCommand {
         let (fleet, wallet) = (try await options.plasma(), selection.wallet)
         let coins = try await selection.resolve(in: fleet, statuses: [.owned])
         let goal: UInt64 = coins.map { ($0.checkpoint ?? 0) + $0.historyBlocks }.min() ?? 0
+        fleet.labelSubmissions(about: coins, of: wallet)
         try await fleet.wallet(wallet).request(WalletAPI.truncate(coins.map(\.id)))
         let done = try await fleet.waitForCoins(coins.map(\.id), of: wallet, "to be truncated") {
             $0.checkpoint.map { $0 >= goal } == true && $0.status != .pending
@@ -166,7 +174,7 @@ struct PlasmaTruncateCommand: AsyncParsableCommand {
     }
 }
 
-struct PlasmaExitCommand: AsyncParsableCommand {
+struct PlasmaExitCommand: ActionCommand, VerdictCommand {
     static let configuration = CommandConfiguration(
         commandName: "exit", abstract: "Turn coins back into KLAY, and wait until they are paid out.",
         discussion: """
@@ -181,24 +189,25 @@ struct PlasmaExitCommand: AsyncParsableCommand {
     var noWait = false
     @OptionGroup var options: ServiceOptions
 
-    func run() async throws {
+    func verdict() async throws -> Verdict {
         let (fleet, wallet) = (try await options.plasma(), selection.wallet)
         let coins = try await selection.resolve(
             in: fleet, statuses: [.owned, .exiting] + (force ? [.sending, .unverified] : []))
+        fleet.labelSubmissions(about: coins, of: wallet)
         try await fleet.wallet(wallet).request(WalletAPI.exit((coins: coins.map(\.id), force: force)))
         guard !noWait else {
-            return options.print(coins.receipt, or: "\(wallet) is exiting \(coins.summary)")
+            options.print(coins.receipt, or: "\(wallet) is exiting \(coins.summary)")
+            return .yes
         }
         if let block = coins.lazy.compactMap({ $0.missingBlock }).first {
             Console.complain("the history lacks block \(block), so the exit waits for the challenge period\n")
         }
-        let paid = try await answering { try await fleet.waitForExits(coins, of: wallet) }
+        let paid = try await fleet.waitForExits(coins, of: wallet)
         options.print(paid.receipt, or: "\(wallet) was paid \(paid.summary)")
-        guard paid.count == coins.count else {
-            throw TestnetError.operation(
-                "\((coins.count - paid.count).counted("exit")) did not succeed",
-                reason: "see \(fleet.command("coins \(wallet)"))")
-        }
+        guard paid.count < coins.count else { return .yes }
+        let failed: String = (coins.count - paid.count).counted("exit")
+        Console.complain("Error: \(failed) did not succeed: see \(fleet.command("coins \(wallet)"))\n")
+        return .no
     }
 }
 

@@ -63,7 +63,7 @@ extension ServiceOptions {
     }
 }
 
-struct PlasmaUpCommand: AsyncParsableCommand {
+struct PlasmaUpCommand: ActionCommand {
     static let configuration = CommandConfiguration(
         commandName: "up", abstract: "Start the operator and the wallets beside a running network.",
         discussion: "The first time, it deploys the contract and creates the operator and the wallets alice and bob.")
@@ -147,7 +147,7 @@ struct PlasmaWatchCommand: AsyncParsableCommand {
     }
 }
 
-struct PlasmaAddCommand: AsyncParsableCommand {
+struct PlasmaAddCommand: ActionCommand {
     static let configuration = CommandConfiguration(commandName: "add", abstract: "Create and start a wallet.")
 
     @Argument(help: "A name in lower case.")

@@ -1,4 +1,3 @@
-import ArgumentParser
 import Chain
 import ChainAccess
 import ChainClient
@@ -57,7 +56,9 @@ struct PlasmaFleet: ServiceFleet {
             }
         }
         let (contract, key) = (try contract(), try node(Self.operatorName).key())
-        try await contract.proxy.deploy(contract.creationCode, on: view.chainClient(), from: key)
+        try await Submissions.preparing {
+            try await contract.proxy.deploy(contract.creationCode, on: view.chainClient(), from: key)
+        }
         try await start(nodes)
     }
 
@@ -119,12 +120,12 @@ struct PlasmaFleet: ServiceFleet {
     }
 
     /// - Returns: The new coins, once the chain has them.
-    func deposit(_ amount: UInt256, coins count: Int = 1, into name: String) async throws -> [CoinReport] {
+    func deposit(_ amount: UInt256, coins count: Int = 1, into name: String, id: UInt64? = nil) async throws
+        -> [CoinReport]
+    {
         try await requireSoundChain()
-        let ids = try await wallet(name).request(WalletAPI.deposit((amount: amount, coins: count)))
-        return try await answering {
-            try await waitForCoins(ids, of: name, "to be deposited") { $0.status != .pending }
-        }
+        let ids = try await wallet(name).request(WalletAPI.deposit((amount: amount, coins: count, id: id)))
+        return try await waitForCoins(ids, of: name, "to be deposited") { $0.status != .pending }
     }
 
     /// The account of a wallet, or an address.
@@ -140,7 +141,9 @@ struct PlasmaFleet: ServiceFleet {
     ///
     /// - Parameter coins: Nil if the wallet is to choose coins that add up to `amount`.
     /// - Returns: The coins.
-    func startPayment(_ coins: [CoinReport]?, amount: UInt256? = nil, from name: String, to target: String) async throws
+    func startPayment(
+        _ coins: [CoinReport]?, amount: UInt256? = nil, from name: String, to target: String, id: UInt64? = nil
+    ) async throws
         -> [CoinReport]
     {
         let (address, node) = try account(of: target)
@@ -156,14 +159,7 @@ struct PlasmaFleet: ServiceFleet {
         if state(of: node) == .running, try await !client(node.name).request(WalletAPI.status()).isReady {
             throw TestnetError.operation("\(node.name) cannot accept coins", reason: "see \(command("status"))")
         }
-        let payer: ServiceClient = try wallet(name)
-        do throws(ChainError) {
-            return try await payer.request(WalletAPI.pay((address, amount, coins?.map(\.id))))
-        } catch {
-            if case .failed = error { throw error }
-            Console.complain("Error: \(error). It may have signed the transfers: see \(command("coins \(name)"))\n")
-            throw ExitCode(2)
-        }
+        return try await wallet(name).request(WalletAPI.pay((address, amount, coins?.map(\.id), id)))
     }
 
     /// - Returns: Whether the target has accepted the coins. If it is not running, they are only in a block.
@@ -175,21 +171,22 @@ struct PlasmaFleet: ServiceFleet {
             !waiting.contains($0.status)
         }
         // A coin that was received again has been delivered and paid back.
-        guard let other = left.first(where: { $0.status != .sent && $0.receivedAt == before[$0.id] }) else {
-            return isRunning
-        }
-        throw PaymentFailure(coin: other)
-    }
-
-    struct PaymentFailure: Error, CustomStringConvertible {
-        let coin: CoinReport
-
-        var description: String { "coin \(coin.id.coinText) was not delivered: it is \(coin.status.rawValue)" }
+        let failed: [CoinReport] = left.filter { $0.status != .sent && $0.receivedAt == before[$0.id] }
+        guard let coin = failed.first else { return isRunning }
+        // After a partial payment, a repetition would pay too much.
+        if failed.count == coins.count { Submissions.retractAll() }
+        throw TestnetError.operation(
+            "coin \(coin.id.coinText) was not delivered", reason: "it is \(coin.status.rawValue)")
     }
 
     func pay(_ coins: [CoinReport], from name: String, to target: String) async throws {
         let signed = try await startPayment(coins, from: name, to: target)
         _ = try await finishPayment(signed, from: name, to: target)
+    }
+
+    /// Requests about given coins are safe to repeat, so the coins are their id.
+    func labelSubmissions(about coins: [CoinReport], of name: String) {
+        Submissions.label(coins.ids, advice: "Look for \(coins.ids) in \(command("coins \(name)")).")
     }
 
     /// The longest that an exit needs if one challenge is answered.
@@ -208,6 +205,7 @@ struct PlasmaFleet: ServiceFleet {
 extension [CoinReport] {
     /// What `--json` prints for coins that have moved.
     var receipt: JSONValue { ["coins": .texts(map(\.id.coinText)), "amount": .string(total.description)] }
+    var ids: String { map(\.id.coinText).joined(separator: ",") }
     var total: UInt256 { reduce(0) { $0 + $1.amount } }
     /// "3 KLAY in 2 coins".
     var summary: String { "\(total.formattedKLAY) in \(count.counted("coin"))" }

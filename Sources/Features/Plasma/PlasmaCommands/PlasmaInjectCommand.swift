@@ -4,7 +4,7 @@ import JSON
 import PlasmaAgents
 import Primitives
 
-struct PlasmaInjectCommand: AsyncParsableCommand {
+struct PlasmaInjectCommand: CheckCommand {
     static let configuration = CommandConfiguration(
         commandName: "inject",
         abstract: "Have a wallet pay a coin of 1 KLAY, and try to take it back with the operator's help.",
@@ -33,20 +33,18 @@ struct PlasmaInjectCommand: AsyncParsableCommand {
     var wait: DurationArgument?
     @OptionGroup var options: ServiceOptions
 
-    func run() async throws {
-        let outcome: PlasmaFaultOutcome? = try await answering {
-            var run = try await PlasmaFaultRun(fault, in: options.plasma(), thief: thief, victim: victim)
-            let action = try await run.inject()
-            if !options.json || wait == nil {
-                options.print(["fault": .string(fault.rawValue), "coin": .string(run.coin.coinText)], or: action)
-            }
-            return try await wait?.limit { [run] in
-                var run: PlasmaFaultRun = run
-                return try await run.awaitOutcome()
-            }
+    func verdict() async throws -> Verdict {
+        var run = try await PlasmaFaultRun(fault, in: options.plasma(), thief: thief, victim: victim)
+        let action = try await run.inject()
+        if !options.json || wait == nil {
+            options.print(["fault": .string(fault.rawValue), "coin": .string(run.coin.coinText)], or: action)
         }
-        guard let outcome else { return }
+        guard let wait else { return .yes }
+        let outcome: PlasmaFaultOutcome = try await wait.limit { [run] in
+            var run: PlasmaFaultRun = run
+            return try await run.awaitOutcome()
+        }
         options.print(outcome.json, or: outcome.lines.joined(separator: "\n"))
-        guard outcome.isStopped else { throw ExitCode.failure }
+        return Verdict(isTrue: outcome.isStopped)
     }
 }

@@ -22,22 +22,24 @@ package enum WalletAPI {
         otherwise: .unknownPlasmaOperation,
         result: .object("PlasmaEvents", blank: []) { $0.required("events", \.self, .array(WalletEventReport.format)) })
 
-    package static let deposit: Route<(amount: UInt256, coins: Int), [CoinID]> = .init(
-        "deposit", post: "/v1/deposits", "Splits an amount of the wallet's KLAY into equal coins.",
-        body: .settings("PlasmaDeposit", blank: (0, 1)) {
+    package static let deposit: Route<(amount: UInt256, coins: Int, id: UInt64?), [CoinID]> = .init(
+        "deposit", post: "/v1/deposits", "Splits an amount of the wallet's KLAY into equal coins, once for each id.",
+        body: .settings("PlasmaDeposit", blank: (0, 1, nil)) {
             $0.required("amount", \.amount, .amount)
             $0.sparse("coins", \.coins, .integer(in: 1...PlasmaLimits.coinsMax))
+            $0.optional("id", \.id, RequestID.format)
         }, result: .object("DepositedCoins", blank: []) { $0.required("coins", \.self, coinIDs) })
 
     /// It has either an amount or coins.
-    package typealias Payment = (target: Address, amount: UInt256?, coins: [CoinID]?)
+    package typealias Payment = (target: Address, amount: UInt256?, coins: [CoinID]?, id: UInt64?)
 
     package static let pay: Route<Payment, [CoinReport]> = .init(
-        "pay", post: "/v1/payments", "Signs transfers, which the wallet then delivers.",
-        body: .settings("PlasmaPayment", blank: (.zero, nil, nil)) {
+        "pay", post: "/v1/payments", "Signs transfers, which the wallet then delivers. An id is paid only once.",
+        body: .settings("PlasmaPayment", blank: (.zero, nil, nil, nil)) {
             $0.required("target", \.target, .serviceAccount)
             $0.optional("amount", \.amount, .amount)
             $0.optional("coins", \.coins, coinIDs)
+            $0.optional("id", \.id, RequestID.format)
         }, result: coinList)
 
     package static let exit: Route<(coins: [CoinID], force: Bool), Void> = .init(

@@ -118,8 +118,13 @@ struct WalletRole: PlasmaRole {
         .init(WalletAPI.coin) { role, id, _ in try role.lookUp(id) },
         .init(WalletAPI.events) { role, id, _ in role.reports.events(after: id) },
         .init(WalletAPI.deposit) { role, deposit, chain in
+            let request: WalletRequest? = deposit.id.map {
+                .init(id: $0, depositing: deposit.amount, coins: deposit.coins)
+            }
+            if let earlier = try request?.earlierCoins(in: role.wallet.book) { return earlier.map(\.id) }
             try await role.refreshBalance(on: chain)
-            return try role.wallet.deposit(deposit.amount, coins: deposit.coins, salt: .random(in: 0 ... .max))
+            return try role.wallet.deposit(
+                deposit.amount, coins: deposit.coins, salt: .random(in: 0 ... .max), for: request)
         },
         .init(WalletAPI.pay) { role, payment, _ in try role.pay(payment) },
         .init(WalletAPI.exit) { role, exit, chain in
@@ -138,11 +143,17 @@ struct WalletRole: PlasmaRole {
     ]
 
     private mutating func pay(_ payment: WalletAPI.Payment) throws -> [CoinReport] {
+        let request: WalletRequest? = payment.id.map {
+            .init(id: $0, paying: payment.target, amount: payment.amount, coins: payment.coins)
+        }
+        if let earlier = try request?.earlierCoins(in: wallet.book) {
+            return earlier.map { reports.coin($0, of: wallet) }
+        }
         let paid: [CoinID]
         switch (payment.amount, payment.coins) {
-        case (let amount?, nil): paid = try wallet.pay(amount: amount, to: payment.target)
+        case (let amount?, nil): paid = try wallet.pay(amount: amount, to: payment.target, for: request)
         case (nil, let coins?):
-            try wallet.pay(coins, to: payment.target)
+            try wallet.pay(coins, to: payment.target, for: request)
             paid = coins
         default: throw JSONMismatch("expected either an amount or coins")
         }

@@ -168,7 +168,7 @@ struct ReserveClient: Sendable {
         }
         // Without a limit, so that several mints can run at once.
         let approvals: [ContractCall] = tokens.map { ContractCall(ReserveABI.approve, (address, .max), to: $0) }
-        try await chain.sendAll(approvals, from: dealer, gasLimit: 100_000)
+        try await Submissions.preparing { try await chain.sendAll(approvals, from: dealer, gasLimit: 100_000) }
         try await send(ContractCall(ReserveABI.mint, (amount, amount), to: address))
     }
 
@@ -204,6 +204,7 @@ struct ReserveClient: Sendable {
         while .now < end, !Task.isCancelled {
             if let receipt = try await chain.receipt(of: transaction.hash) {
                 guard receipt.succeeded else {
+                    Submissions.retract(transaction.hash.hex)
                     throw TestnetError.operation(
                         "the transfer has reverted", reason: "see transaction \(transaction.hash)")
                 }

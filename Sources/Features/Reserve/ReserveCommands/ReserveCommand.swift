@@ -44,7 +44,7 @@ struct ReserveAmount: ExpressibleByArgument {
     }
 }
 
-struct ReserveUpCommand: AsyncParsableCommand {
+struct ReserveUpCommand: ActionCommand {
     static let configuration = CommandConfiguration(
         commandName: "up", abstract: "Deploy the stablecoin RSV and three sample tokens, with account 0 as the dealer.")
 
@@ -64,7 +64,7 @@ struct ReserveStatusCommand: AsyncParsableCommand {
     func run() async throws { try await options.withReserve() }
 }
 
-struct ReserveMintCommand: AsyncParsableCommand {
+struct ReserveMintCommand: ActionCommand {
     static let configuration = CommandConfiguration(
         commandName: "mint", abstract: "Have the dealer mint coins against the basket.")
 
@@ -75,7 +75,7 @@ struct ReserveMintCommand: AsyncParsableCommand {
     func run() async throws { try await options.withReserve { try await $0.mint(amount.units) } }
 }
 
-struct ReserveBurnCommand: AsyncParsableCommand {
+struct ReserveBurnCommand: ActionCommand {
     static let configuration = CommandConfiguration(
         commandName: "burn", abstract: "Have the dealer burn coins for their share of the basket.")
 
@@ -91,7 +91,7 @@ struct ReserveBurnCommand: AsyncParsableCommand {
     }
 }
 
-struct ReservePayCommand: AsyncParsableCommand {
+struct ReservePayCommand: ActionCommand {
     static let configuration = CommandConfiguration(
         commandName: "pay", abstract: "Transfer coins. If the sender has no KLAY, a fee payer pays the fee.")
 
@@ -138,7 +138,7 @@ struct ReservePayCommand: AsyncParsableCommand {
     }
 }
 
-struct ReserveCheckCommand: AsyncParsableCommand {
+struct ReserveCheckCommand: ActionCommand, CheckCommand {
     static let configuration = CommandConfiguration(
         commandName: "check", abstract: "Check the backing on chain, which stops minting if it is short.",
         discussion: "It exits with 0 if the coin is fully backed, with 1 if it is not, and with 2 if that is not known."
@@ -146,15 +146,15 @@ struct ReserveCheckCommand: AsyncParsableCommand {
 
     @OptionGroup var options: ChainCommandOptions
 
-    func run() async throws {
-        let backing = try await answering {
-            try await options.withReserve { try await $0.send(ContractCall(ReserveABI.check, (), to: $0.address)) }
+    func verdict() async throws -> Verdict {
+        let backing = try await options.withReserve {
+            try await $0.send(ContractCall(ReserveABI.check, (), to: $0.address))
         }
-        guard backing.shortfalls.isEmpty else { throw ExitCode.failure }
+        return Verdict(isTrue: backing.shortfalls.isEmpty)
     }
 }
 
-struct ReserveConfiscateCommand: AsyncParsableCommand {
+struct ReserveConfiscateCommand: ActionCommand {
     static let configuration = CommandConfiguration(
         commandName: "confiscate", abstract: "Have a token's issuer take some of it from the reserve.")
 
@@ -172,7 +172,7 @@ struct ReserveConfiscateCommand: AsyncParsableCommand {
     }
 }
 
-struct ReserveRefillCommand: AsyncParsableCommand {
+struct ReserveRefillCommand: ActionCommand {
     static let configuration = CommandConfiguration(
         commandName: "refill", abstract: "Have the dealer send the reserve what it lacks, and resume minting.")
 

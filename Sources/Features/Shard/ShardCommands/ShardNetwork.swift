@@ -153,6 +153,7 @@ struct ShardNetwork: Sendable {
         Console.complain("the move is ordered, and continues even if this command ends\n")
         try await wait(for: "\(owner) to reach shard \(target)") {
             if let reason = try await chain.refusal(ofOrderIn: receipt) {
+                Submissions.retractAll()
                 throw TestnetError.operation("shard \(location.shard) has refused to move \(owner)", reason: reason)
             }
             let now: AccountLocation = try await locate(owner)

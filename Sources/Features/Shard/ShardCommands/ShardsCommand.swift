@@ -79,7 +79,7 @@ struct ShardsLocateCommand: AsyncParsableCommand {
     }
 }
 
-struct ShardsMoveCommand: AsyncParsableCommand {
+struct ShardsMoveCommand: ActionCommand {
     static let configuration = CommandConfiguration(
         commandName: "move", abstract: "Move an account to another shard, with all contracts that it has created.")
 
@@ -96,7 +96,7 @@ struct ShardsMoveCommand: AsyncParsableCommand {
         _ = try network.directory()
         let (target, pins) = (UInt8(to), pin)
         try await interruptible {
-            if pins { try await network.setPinned(true, found.owner) }
+            if pins { try await Submissions.preparing { try await network.setPinned(true, found.owner) } }
             try await network.wait(for: "an earlier move to end") { try await !network.locate(found.owner).isMoving }
             let location: AccountLocation = try await network.locate(found.owner)
             if location.shard != target { try await network.move(location, to: target) }
@@ -105,7 +105,7 @@ struct ShardsMoveCommand: AsyncParsableCommand {
     }
 }
 
-struct ShardsPinCommand: AsyncParsableCommand {
+struct ShardsPinCommand: ActionCommand {
     static let configuration = CommandConfiguration(
         commandName: "pin", abstract: "Keep the balancer from moving an account and its contracts.")
 

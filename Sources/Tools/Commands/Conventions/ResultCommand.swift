@@ -1,4 +1,4 @@
-package import ArgumentParser
+import ArgumentParser
 package import JSON
 import Launcher
 
@@ -9,35 +9,26 @@ package struct FormatOptions: ParsableArguments {
     package init() {}
 }
 
-/// A command that describes its work with `say`, and returns a document for `--json`.
-package protocol ResultCommand: AsyncParsableCommand {
+/// A command that describes its work with `say`, and has a document for `--json` in its verdict.
+package protocol FormattedCommand: VerdictCommand {
     var format: FormatOptions { get }
+}
+
+/// One that has succeeded if it returns.
+package protocol ResultCommand: FormattedCommand {
     func result() async throws -> JSONValue
 }
 
-/// A result with which the command must not exit with 0.
-package struct FailedResult: Error {
-    let document: JSONValue
-
-    package init(_ document: JSONValue) { self.document = document }
-}
-
 extension ResultCommand {
-    package func run() async throws {
-        if format.json { Console.reserveOutput() }
-        do {
-            let document: JSONValue = try await result()
-            if format.json { sayJSON(document) }
-        } catch let failure as FailedResult {
-            if format.json { sayJSON(failure.document) }
-            throw ExitCode.failure
-        }
-    }
+    package func verdict() async throws -> Verdict { Verdict(.yes, document: try await result()) }
 
     /// The fields and `success`, which also decides the exit code.
-    package func verdict(_ hasSucceeded: Bool, _ fields: [String: JSONValue]) throws(FailedResult) -> JSONValue {
-        let document: JSONValue = .object(fields.merging(["success": .bool(hasSucceeded)]) { $1 })
-        guard hasSucceeded else { throw FailedResult(document) }
+    package func verdict(_ hasSucceeded: Bool, _ fields: [String: JSONValue]) throws(Verdict) -> JSONValue {
+        let verdict: Verdict = .init(isTrue: hasSucceeded, fields)
+        guard hasSucceeded, let document = verdict.document else {
+            if format.json, let document = verdict.document { sayJSON(document) }
+            throw verdict
+        }
         return document
     }
 }

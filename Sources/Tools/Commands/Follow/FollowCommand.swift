@@ -8,7 +8,7 @@ import Logging
 import Primitives
 
 /// `node follow URL… --genesis FILE`: checks a network that others run, from outside.
-struct FollowCommand: AsyncParsableCommand {
+struct FollowCommand: CheckCommand {
     static let configuration = CommandConfiguration(
         commandName: "follow",
         abstract: "Audit a Besu, GoQuorum, geth, Klaytn, Kaia or Firetower network through its JSON-RPC.",
@@ -61,7 +61,8 @@ struct FollowCommand: AsyncParsableCommand {
     var rpc = "127.0.0.1:8645"
 
     @Option(
-        help: "For which blocks to compare the nodes' receipts and accounts with the results: none, newest or all.",
+        help:
+            "For which blocks to compare the nodes' accounts with the results: newest (default) or all. The receipts of all blocks are compared, unless it is none.",
         transform: { text in
             guard let kind = FollowOptions.Comparison(rawValue: text) else {
                 throw ValidationError("expected none, newest or all, found \(text)")
@@ -133,7 +134,7 @@ struct FollowCommand: AsyncParsableCommand {
         }
     }
 
-    func run() async throws {
+    func verdict() async throws -> Verdict {
         LoggingSystem.bootstrap { StreamLogHandler(label: $0, stream: ErrorStream()) }
         let log = Logger(label: "follow")
         let signals = StopSignals()
@@ -153,14 +154,14 @@ struct FollowCommand: AsyncParsableCommand {
             report = try await auditing.value
         } catch let doubt as Doubt {
             log.critical("\(doubt)")
-            throw ExitCode(2)
+            return .unknown
         } catch {
             log.critical("cannot follow: \(error.readableDescription)")
-            throw ExitCode(2)
+            return .unknown
         }
         for line in report.lines { say(line) }
-        guard report.findings.isEmpty else { throw ExitCode(1) }
-        guard report.unverified == nil else { throw ExitCode(2) }
+        guard report.findings.isEmpty else { return .no }
+        return report.unverified == nil ? .yes : .unknown
     }
 
     private func audit(_ nodes: [RemoteNode], _ log: Logger) async throws -> AuditReport {

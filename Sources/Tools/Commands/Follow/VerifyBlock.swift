@@ -3,11 +3,12 @@ import ClientProfiles
 import EthereumChain
 import Follower
 import JSON
+import Launcher
 import Primitives
 
 extension VerifyFaultCommand {
     /// Checks what `node follow` saved about a block of another network.
-    func verifyBlock(_ input: Bytes) throws -> JSONValue {
+    func verifyBlock(_ input: Bytes) throws -> Verdict {
         let (bundle, network) = try readBlock(input)
         let (isVouched, fields): (Bool, [String: JSONValue])
         do throws(BundleRejection) {
@@ -21,9 +22,6 @@ extension VerifyFaultCommand {
             }
             say("expected: \(verdict.fault.expected)")
             say("found:    \(verdict.fault.found)")
-            if verdict.known.isEmpty {
-                say("*** The genesis lists none of these signers. Check that they were validators at this height. ***")
-            }
             isVouched = verdict.sealers.allSatisfy(verdict.known.contains)
             fields = [
                 "rule": .string(verdict.fault.rule.rawValue), "height": .integer(verdict.height),
@@ -31,30 +29,23 @@ extension VerifyFaultCommand {
                 "genesisSigners": .texts(verdict.sealers.filter(verdict.known.contains)),
             ]
         } catch {
-            return try refuse(error)
+            return refuse(error)
         }
-        return try proven(isVouched: isVouched, fields)
+        return proven(isVouched: isVouched, fields)
     }
 
     /// The same for a Klaytn or Kaia network.
-    func verifyKaiaHeaders(_ input: Bytes) throws -> JSONValue {
+    func verifyKaiaHeaders(_ input: Bytes) throws -> Verdict {
         let path: String = try requiredGenesis()
-        let (bundle, genesis) = try Self.reading {
-            (try KaiaBundle(rlp: input), try GenesisDocument(file: path).kaiaGenesis())
-        }
+        let (bundle, genesis) = (try KaiaBundle(rlp: input), try GenesisDocument(file: path).kaiaGenesis())
         let proven: KaiaBundle.Verdict
-        do { proven = try bundle.verify(of: genesis) } catch { return try refuse(error) }
+        do { proven = try bundle.verify(of: genesis) } catch { return refuse(error) }
         say("proven: block \(proven.height) was sealed, but \(proven.reason)")
         say("block:    \(proven.hash)")
         say("rule:     \(proven.rule)")
         for signer in proven.signers { say("sealed:   \(signer)") }
-        if !proven.provesCouncil {
-            say(
-                "*** Only the signatures are proven. Check that the parent is in your chain, and who its validators were. ***"
-            )
-        }
         say("parent:   \(proven.parent)")
-        return try self.proven(
+        return self.proven(
             isVouched: proven.provesCouncil,
             [
                 "rule": .string(proven.rule), "height": .integer(proven.height),
@@ -64,34 +55,30 @@ extension VerifyFaultCommand {
             ])
     }
 
-    private func refuse(_ rejection: BundleRejection) throws -> JSONValue {
+    private func refuse(_ rejection: BundleRejection) -> Verdict {
         if case .doubtful(let doubt) = rejection {
             say("\(doubt)")
-            throw ExitCode(2)
+            return .unknown
         }
         say("refused: \(rejection)")
-        return try verdict(false, ["reason": .string("\(rejection)")])
+        return Verdict(.no, ["reason": .string("\(rejection)")])
     }
 
-    private func requiredGenesis() throws(ExitCode) -> String {
+    private func requiredGenesis() throws(TestnetError) -> String {
         guard let genesis else {
-            say("unreadable: the bundle is about another client's network; give its genesis with --genesis FILE")
-            throw ExitCode(2)
+            throw .operation(
+                "the bundle is about another client's network", reason: "give its genesis with --genesis FILE")
         }
         return genesis
     }
 
     /// The bundle, and the network under the profile of `--client`, of the bundle, or of the genesis.
-    private func readBlock(_ input: Bytes) throws(ExitCode) -> (BlockBundle, EthereumNetwork) {
-        let genesis: String = try requiredGenesis()
-        return try Self.reading {
-            let bundle = try BlockBundle(rlp: input)
-            let profile = client.profile ?? bundle.profile.flatMap(ClientProfile.init)
-            guard profile != nil || bundle.profile == nil else {
-                throw ImportProblem.malformed(
-                    file: file, reason: "this version does not know the bundle's client profile")
-            }
-            return (bundle, try GenesisDocument(file: genesis).network(as: profile).network)
+    private func readBlock(_ input: Bytes) throws -> (BlockBundle, EthereumNetwork) {
+        let (genesis, bundle): (String, BlockBundle) = (try requiredGenesis(), try BlockBundle(rlp: input))
+        let profile = client.profile ?? bundle.profile.flatMap(ClientProfile.init)
+        guard profile != nil || bundle.profile == nil else {
+            throw ImportProblem.malformed(file: file, reason: "this version does not know the bundle's client profile")
         }
+        return (bundle, try GenesisDocument(file: genesis).network(as: profile).network)
     }
 }

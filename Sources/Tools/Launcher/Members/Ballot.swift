@@ -132,9 +132,13 @@ struct Ballot: Sendable {
         let able = zip(keys, balances).filter { $1 >= cost }.map(\.0)
         let poor = zip(keys, balances).filter { $1 < cost }.map(\.0)
         if !poor.isEmpty, try isUnpaid() {
-            try await Faucet(network, on: chain).pay(poor.map { ($0.address, cost) })
+            try await Submissions.preparing { () throws(TestnetError) in
+                try await Faucet(network, on: chain).pay(poor.map { ($0.address, cost) })
+            }
         } else if able.isEmpty, try await network.waitsForTransactions() {
-            for key in poor { _ = try await network.fund(key.address, with: cost) }
+            try await Submissions.preparing { () throws(TestnetError) in
+                for key in poor { _ = try await network.fund(key.address, with: cost) }
+            }
         }
 
         let call = ContractCall(to: SystemAddress.council, data: decision.vote(agrees: true))

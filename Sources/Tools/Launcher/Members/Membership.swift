@@ -30,6 +30,10 @@ public struct Membership: Sendable {
         try network.requireOwnProcesses(to: "add a node")
         if role == .council { try council(network).requireVotes() }
         let node = try await make(role)
+        // Repeating the command would add another node.
+        let advice: String = "\(node.name) was created: see \(network.command("status"))."
+        Submissions.record(node.name, advice: advice)
+        Submissions.label(node.name, advice: advice)
         try await start(node)
         try await council(network).equip(node)
         if role == .council { try await council(network).voteIn(node) }
@@ -119,7 +123,8 @@ public struct Membership: Sendable {
         }
         // Members may also have voted a ranger in, by JSON-RPC.
         if node.role == .council || view.launched == nil || network.runningNodes.contains(where: { $0 != node }) {
-            try await council(view).voteOut(name)
+            let voting: CouncilVoting = council(view)
+            try await Submissions.preparing { () throws(TestnetError) in try await voting.voteOut(name) }
             await view.updateDisruptionBudget(report)
         }
         let wasRunning: Bool = network.process(node).state != .stopped
