@@ -84,7 +84,13 @@ class Follower:
         return new
 
     def _enter(self, era: Era, seals: list[Seal]) -> Era:
-        require(self.era_at(era.first_height).authorizes(era, seals), f"the record of era {era.number} is not authorized")
+        before = self.era_at(era.first_height)
+        require(before.authorizes(era, seals), f"the record of era {era.number} is not authorized")
+        if Era(self.genesis).authorizes(era, seals):
+            era.authority = [[[], [era.record, seals]]]
+        else:
+            changes = before.history[:sum(before.first_height < start <= era.first_height for start in before.councils)]
+            era.authority = [*before.authority, [changes, [era.record, seals]]]
         self.eras = [*(one for one in self.eras if one.first_height < era.first_height), era]
         self.height, self.head = era.first_height - 1, None
         if self.first_unverified and self.first_unverified > self.height:
@@ -103,7 +109,10 @@ class Follower:
         parent, skipped, refusal = self.head or self._fetch_parent(era, block), list[str](), None
         for judge, form, evidence in self._suspicions(sealed, signers, parent, skipped):
             proof = [proofs.VERSION, form, evidence, judge.record]
-            file = encode([proofs.BUNDLE_TAG, proof, [], judge.history] if judge.history else proof)
+            if 0 < len(judge.authority) <= proofs.LINKS_MAX:
+                file = encode([proofs.AUTHORIZED_BUNDLE_TAG, proof, [], judge.history, judge.authority])
+            else:
+                file = encode([proofs.BUNDLE_TAG, proof, [], judge.history] if judge.history else proof)
             try:
                 proofs.verify(self.genesis, file)
                 return Verdict(proof=file)

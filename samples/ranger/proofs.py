@@ -20,6 +20,7 @@ from formats import (
     Item,
     Number,
     Record,
+    SignedRecord,
     SignedVote,
     Transaction,
     Unverifiable,
@@ -41,6 +42,9 @@ from votes import Era, conflict, quorum
 
 VERSION: int = 2
 BUNDLE_TAG: bytes = b"firetower/fault-bundle/1"
+AUTHORIZED_BUNDLE_TAG: bytes = b"firetower/fault-bundle/2"
+LINKS_MAX: int = 64
+CHANGES_MAX: int = 256
 PROOF_BYTES_MAX: int = 16_711_680
 WITNESS_BYTES_MAX: int = 12 * MIB
 NODES_BYTES_MAX: int = 4 * MIB
@@ -295,11 +299,38 @@ class CouncilChange(NamedTuple):
         era.history.append(self)
 
 
+class Link(NamedTuple):
+    """A signed recovery record, after the changes of the council since the link before it."""
+
+    history: Annotated[list[CouncilChange], 0, CHANGES_MAX]
+    signed: SignedRecord
+
+
+def is_authorized(era: Era, authority: list[Link]) -> bool:
+    """Whether the links lead from the genesis to the era's record."""
+    if not authority or sum(len(link.history) for link in authority) > CHANGES_MAX:
+        return False
+    before = Era(era.genesis)
+    for history, (record, seals) in authority:
+        try:
+            for change in history:
+                change.apply(before)
+        except Invalid:
+            return False
+        after = Era(era.genesis, record)
+        keeps_council = after.council(after.first_height).hash == before.council(after.first_height).hash
+        if not keeps_council and not before.authorizes(after, seals):
+            return False
+        before = after
+    return before.identity == era.identity
+
+
 class Bundle(NamedTuple):
     tag: bytes
     proof: list[Item]
     genesis: Annotated[list[Item], 0, 1]
-    history: Annotated[list[CouncilChange], 0, 256]
+    history: Annotated[list[CouncilChange], 0, CHANGES_MAX]
+    authority: Annotated[list[Link], 0, LINKS_MAX] | None = None
 
 
 class Proof(NamedTuple):
@@ -321,6 +352,7 @@ class Conviction(NamedTuple):
     fault: Fault
     era: Era
     proof: bytes
+    authority: list[Link]
 
     @property
     def council_source(self) -> str:
@@ -330,15 +362,17 @@ class Conviction(NamedTuple):
     def guilty_in_trusted_council(self) -> bool:
         """Anybody can write a recovery record that names their own keys."""
         trusted = {one.address for one in self.era.genesis.council.validators}
-        return self.council_source != "recoveryRecord" or set() < set(self.fault.guilty) <= trusted
+        return self.council_source != "recoveryRecord" or set() < set(self.fault.guilty) <= trusted or is_authorized(self.era, self.authority)
 
 
 def verify(genesis: Genesis, data: bytes) -> Conviction:
     """Takes a proof or a bundle. Raises `Invalid` or `Unverifiable` unless it proves a fault."""
     require(len(data) <= 3 * PROOF_BYTES_MAX, "the file is too large")
-    items, history = parse(list[Item], decode(data)), list[CouncilChange]()
-    if items[:1] == [BUNDLE_TAG]:
-        _, items, included, history = parse(Bundle, items)
+    items, history, authority = parse(list[Item], decode(data)), list[CouncilChange](), list[Link]()
+    if items[:1] in ([BUNDLE_TAG], [AUTHORIZED_BUNDLE_TAG]):
+        tag, items, included, history, links = parse(Bundle, items)
+        require((links is None) == (tag == BUNDLE_TAG), "the bundle's items do not match its version")
+        authority = links or []
         require(all(encode(one) == genesis.encoded for one in included), "the bundle has another genesis")
     proof = encode(items)
     require(len(proof) <= PROOF_BYTES_MAX, "the proof is too large")
@@ -352,6 +386,6 @@ def verify(genesis: Genesis, data: bytes) -> Conviction:
     if form == BLOB:
         raise Unverifiable("a proof of a wrong blob needs KZG verification")
     if form == TRANSACTION and len(evidence) > 5:
-        return Conviction(parse(StepProof, [evidence[:5], *evidence[5:]]).verify(era), era, proof)
+        return Conviction(parse(StepProof, [evidence[:5], *evidence[5:]]).verify(era), era, proof, authority)
     parsed: Evidence = parse(FORMS[form], evidence)
-    return Conviction(parsed.verify(era), era, proof)
+    return Conviction(parsed.verify(era), era, proof, authority)

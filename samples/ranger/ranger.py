@@ -54,9 +54,10 @@ def show_block(sealed: SealedBlock, unverified: str | None) -> None:
 
 
 def report(genesis: Genesis, proof: bytes, directory: Path, urls: list[str]) -> None:
-    show(verify(genesis, proof).fault)
+    conviction = verify(genesis, proof)
+    show(conviction.fault)
     directory.mkdir(parents=True, exist_ok=True)
-    path = directory / f"{keccak(proof).hex()[:16]}.proof"
+    path = directory / f"{keccak(conviction.proof).hex()[:16]}.proof"
     path.write_bytes(proof)
     say(f"saved {path}")
     for url in urls:
@@ -129,12 +130,10 @@ def verify_file(genesis: Genesis, options: argparse.Namespace) -> int:
     if options.json:
         guilty = ["0x" + address.hex() for address in fault.guilty]
         say(json.dumps(fault._asdict() | {"guilty": guilty, "councilSource": source, "guiltyInTrustedCouncil": is_trusted}))
-    elif source == "recoveryRecord":
-        show(fault, "council: from an unsigned recovery record in the proof, which anybody could have written; "
-             f"the genesis {'vouches' if is_trusted else 'does not vouch'} for the guilty")
     else:
         show(fault, f"council: from {COUNCIL_SOURCES[source]}")
-    require(is_trusted or not options.require_trusted_council, "the genesis does not vouch for the guilty")
+    if not is_trusted:
+        raise Unverifiable("nothing shows that the signers are validators of this chain")
     return VALID
 
 
@@ -165,8 +164,6 @@ def main() -> int:
     following.add_argument("--proofs", type=Path, default="proofs", help="the directory for proofs (default: %(default)s)")
     following.add_argument("--submit-to", action="append", metavar="URL", help="a node that gets the proofs instead; repeatable")
     verifying.add_argument("--json", action="store_true", help="print the fault as JSON, and errors to standard error")
-    verifying.add_argument(
-        "--require-trusted-council", action="store_true", help="refuse a proof if only its own recovery record vouches for the guilty")
     claiming.add_argument("--private-key", type=from_hex, required=True, help="the key of the account that pays the bond and is paid")
     for command, run in (following, follow), (verifying, verify_file), (claiming, claim):
         command.set_defaults(run=run)

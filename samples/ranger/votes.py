@@ -59,6 +59,8 @@ class Era:
         self.councils: dict[int, Council] = {0: genesis.council}
         # The sealed headers that have changed the council, as a bundle lists them.
         self.history: list[object] = []
+        # The links that lead from the genesis to the record, as a bundle lists them.
+        self.authority: list[object] = []
         if record:
             self.identity = hash_of([b"firetower/continuation/1", genesis.rules.chain_id, genesis.hash, record])
             self.councils[self.first_height] = Council(record.council)

@@ -3,7 +3,8 @@ public import Crypto
 public import Primitives
 public import Validation
 
-/// A proof with what it takes to check it on an empty machine: the genesis, and how the council changed since.
+/// A proof with what it takes to check it on an empty machine: the genesis, how the council changed since, and who has
+/// signed the proof's recovery record.
 ///
 /// A bundle proves no more than a bare proof does. Whoever made it also chose the genesis, so its hash must be compared
 /// with one that is known.
@@ -12,17 +13,28 @@ public struct FaultBundle: Sendable {
     /// The chain that the proof is about, where it is in the bundle.
     public var genesis: Genesis?
     public var history: CouncilHistory
+    public var authority: RecoveryAuthority
 
-    /// The first item of a bundle. That of a bare proof is a number, which is never as long.
-    public static let format = "firetower/fault-bundle/1"
+    /// The first item of a bundle, without its version. That of a bare proof is a number, which is never as long.
+    private static let formatPrefix: String = "firetower/fault-bundle/"
+    /// Version 2 adds the authority. A bundle without one keeps version 1, which every verifier reads.
+    private static let (plainFormat, authorizedFormat): (Bytes, Bytes) = (
+        Bytes((formatPrefix + "1").utf8), Bytes((formatPrefix + "2").utf8)
+    )
     /// The longest bundle that is made or read: the longest proof, and as much again twice.
     public static let encodedBytesMax = 3 * FaultProof.encodedBytesMax
 
-    public init(proof: FaultProof, genesis: Genesis?, history: CouncilHistory = .empty) {
+    public init(
+        proof: FaultProof, genesis: Genesis?, history: CouncilHistory = .empty, authority: RecoveryAuthority = .empty
+    ) {
         self.proof = proof
         self.genesis = genesis
         self.history = history
+        self.authority = authority
     }
+
+    /// The shortest file that has all of it: the bare proof if that needs nothing else.
+    public var file: Bytes { genesis == nil && history == .empty && authority == .empty ? proof.rlp : rlp }
 
     /// Reads a file that holds a bundle, or a proof alone.
     ///
@@ -44,31 +56,32 @@ public struct FaultBundle: Sendable {
 
     private static func isBundle(_ bytes: Bytes) -> Bool {
         // Only the first few bytes are looked at: a list, and in it the name of the format.
-        let name = Bytes(format.utf8)
         var start = RLPEncoder()
-        start.append(name)
+        start.append(plainFormat)
         guard let first = bytes.first, first >= 0xc0 else { return false }
         let header = first < 0xf8 ? 1 : 1 + Int(first - 0xf7)
-        return bytes.dropFirst(header).starts(with: start.bytes)
+        return bytes.dropFirst(header).starts(with: start.bytes.dropLast())
     }
 }
 
 extension FaultBundle: RLPEncodable, RLPDecodable {
-    /// [format, proof, genesis or an empty list, history].
+    /// [format, proof, genesis or an empty list, history], and in version 2 the authority.
     public func encode(into encoder: inout RLPEncoder) {
         encoder.list { list in
-            list.append(Bytes(FaultBundle.format.utf8))
+            list.append(authority == .empty ? Self.plainFormat : Self.authorizedFormat)
             list.append(proof)
             list.append(list: genesis.map { [$0] } ?? [])
             list.append(history)
+            if authority != .empty { list.append(authority) }
         }
     }
 
     public init(from decoder: inout RLPDecoder) throws(RLPError) {
         let start = decoder.position
         var list = try decoder.list()
-        guard try list.bytes(max: 64) == Bytes(FaultBundle.format.utf8) else {
-            throw .invalidValue(at: start, "expected a bundle of the format \(FaultBundle.format)")
+        let format: Bytes = try list.bytes(max: 64)
+        guard [Self.plainFormat, Self.authorizedFormat].contains(format) else {
+            throw .invalidValue(at: start, "expected a bundle of the format \(Self.formatPrefix)1 or 2")
         }
         // A proof is bounded by itself, in whatever it is wrapped.
         let encoded = try list.rawItem()
@@ -78,6 +91,7 @@ extension FaultBundle: RLPEncodable, RLPDecodable {
         proof = try FaultProof(rlp: encoded)
         genesis = try list.array(of: Genesis.self, max: 1).first
         history = try CouncilHistory(from: &list)
+        authority = format == Self.plainFormat ? .empty : try RecoveryAuthority(from: &list)
         try list.finish()
     }
 }

@@ -1,3 +1,4 @@
+public import Chain
 public import Primitives
 
 /// A fault as a node keeps it: what was proven, the proof, and since when it is known here.
@@ -9,6 +10,8 @@ public struct FaultRecord: Hashable, Sendable {
     public let proof: Bytes
     /// Milliseconds since 1970 when this node first saw it.
     public let firstSeenMilliseconds: UInt64
+    /// A copy of the signed records behind the proof's era, because a later rollback deletes them from the chain.
+    public var authority: RecoveryAuthority = .empty
 
     /// - Parameter proof: Encoded, as it was verified.
     public init(id: Hash32, fault: ProvenFault, proof: Bytes, firstSeenMilliseconds: UInt64) {

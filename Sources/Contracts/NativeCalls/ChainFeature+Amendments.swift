@@ -26,6 +26,7 @@ extension ChainFeature {
             }
         ]
         + [amendment(FeatureEntry.extendedOverrides.name), amendment(FeatureEntry.lastingZeroBaseFee.name)]
+        + [amendment(FeatureEntry.recoveryKeyName) { $0.recoveryKey == nil ? "its parameters are invalid" : nil }]
         + Hardfork.allCases.compactMap(\.entry).map { entry in amendment(entry.name) { $0.hardforkProblem } }
 
     private static func amendment(

@@ -108,7 +108,7 @@ extension Node {
         for decision in decisions where !known.contains(decision) {
             guard isTrusted(decision) else {
                 let key: String =
-                    genesis.rules.tree?.recoveryKey.map { ". The genesis names the key \($0.bytes.hex)" } ?? ""
+                    genesis.rules.recoveryKey.map { ". The genesis names the key \($0.bytes.hex)" } ?? ""
                 return note(
                     .remark(
                         "a peer rolled back to block \(decision.recovery.height), but no key that this node trusts "

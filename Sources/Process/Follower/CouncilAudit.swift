@@ -160,7 +160,10 @@ struct CouncilAudit: ChainAudit {
         let proof = proveInvalid(
             certified.block, by: .sealed(certified.certificate), after: ancestry, reading: store.councilLedger,
             on: chain)
-        return proof.map { FaultBundle(proof: $0, genesis: chain.genesis, history: councils.history).rlp }
+        guard let proof else { return nil }
+        let authority: RecoveryAuthority = .init(
+            for: proof.recovery, in: chain.eras, councils: councils, genesis: chain.genesis, scheme: P256())
+        return FaultBundle(proof: proof, genesis: chain.genesis, history: councils.history, authority: authority).rlp
     }
 
     var note: Bytes {

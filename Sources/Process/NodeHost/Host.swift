@@ -364,8 +364,10 @@ actor Host {
     }
 
     private func record(_ proof: FaultProof, _ fault: ProvenFault) {
-        let record = FaultRecord(
+        var record = FaultRecord(
             id: proof.id, fault: fault, proof: proof.rlp, firstSeenMilliseconds: WallClock.milliseconds)
+        record.authority = RecoveryAuthority(
+            for: fault.recovery, in: node.eras, councils: node.councils, genesis: board.chain.genesis, scheme: P256())
         board.add(record)
         board.events.publish(.fault(record))
         ledger.record(record) { self.post(.storageFailed($0)) }

@@ -142,9 +142,7 @@ struct HostService: NodeService {
     func evidence(of fault: FaultRecord) async -> Bytes {
         // It was read when it was recorded.
         guard let proof = try? FaultProof(checking: fault.proof) else { return fault.proof }
-        let history: CouncilHistory = fault.fault.history
-        guard !history.steps.isEmpty else { return fault.proof }
-        return FaultBundle(proof: proof, genesis: nil, history: history).rlp
+        return FaultBundle(proof: proof, genesis: nil, history: fault.fault.history, authority: fault.authority).file
     }
 
     func verdict(at height: Height) async -> VerdictReport { await host.verdictReport(at: height) }

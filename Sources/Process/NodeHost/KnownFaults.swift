@@ -14,6 +14,8 @@ struct KnownFaults {
     private(set) var pinned: Set<Hash32> = []
     var records: [FaultRecord] { list.entries.map(\.record) }
     private(set) var proofs: [(FaultProof, ProvenFault)] = []
+    /// Those that were taken from the chain's present records, for proofs that an earlier release has stored.
+    private(set) var newAuthorities: [(fault: Hash32, authority: RecoveryAuthority)] = []
     private let view: StoreView
     private let chain: ChainSpec
     private let councils: ProvenCouncils
@@ -37,6 +39,7 @@ struct KnownFaults {
         let counts: (total: Int, dropped: Int, pinned: Int) = try view.faultCounts()
         list = FaultList(entries: all.map { ($0.position, $0.record) }, total: counts.total, dropped: counts.dropped)
         proofs = all.map { ($0.proof, $0.record.fault) }
+        newAuthorities = all.filter(\.hasNewAuthority).map { ($0.record.id, $0.record.authority) }
         pinned = Set(all.filter { $0.position < counts.pinned }.map(\.record.id))
     }
 
@@ -44,6 +47,7 @@ struct KnownFaults {
         let record: FaultRecord
         let proof: FaultProof
         let position: Int
+        let hasNewAuthority: Bool
     }
 
     /// The faults that are sealed at the lowest height where one is. `stored` ascends.
@@ -72,8 +76,15 @@ struct KnownFaults {
             guard proof.recovery != chain.eras.recovery(at: proof.height) else { throw error }
             return nil
         }
-        let record = FaultRecord(
+        var record = FaultRecord(
             id: proof.id, fault: fault, proof: proof.rlp, firstSeenMilliseconds: stored.firstSeenMilliseconds)
-        return Found(record: record, proof: proof, position: stored.position)
+        let kept: RecoveryAuthority? = try view.faultAuthority(stored.id)
+        record.authority =
+            kept
+            ?? RecoveryAuthority(
+                for: proof.recovery, in: chain.eras, councils: self.councils, genesis: chain.genesis, scheme: P256())
+        return Found(
+            record: record, proof: proof, position: stored.position,
+            hasNewAuthority: kept == nil && record.authority != .empty)
     }
 }

@@ -195,7 +195,9 @@ actor LedgerWorker {
     nonisolated func record(_ record: FaultRecord, orElse fail: @escaping @Sendable (String) -> Void) {
         enqueue { worker in
             let reason = worker.attempt {
-                _ = try worker.store.store(StoredFault(record), proof: record.proof, history: record.fault.history)
+                _ = try worker.store.store(
+                    StoredFault(record), proof: record.proof, history: record.fault.history, authority: record.authority
+                )
                 let fault: ProvenFault = record.fault
                 if fault.isSealed, fault.recovery == worker.board.chain.eras.recovery(at: fault.height) {
                     try worker.store.holdHistory(from: max(fault.height, 1) - 1)

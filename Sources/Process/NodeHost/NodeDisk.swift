@@ -58,6 +58,7 @@ package struct NodeDisk {
         try Replay(store: store, chain: chain, log: log, directory: settings.dataDirectory).run()
         let councils = try store.councils(since: chain.genesis)
         let known = try KnownFaults(store.view, head: store.head.height, chain: chain, councils: councils)
+        try store.store(known.newAuthorities)
         var memory = NodeMemory(tail: store.head)
         memory.councils = councils
         // After a later rollback, the chain may never be that long again.

@@ -200,8 +200,9 @@ public final class ChainStore {
     ///
     /// - Parameter proof: Its encoding, whose keccak is the record's id.
     /// - Returns: Whether it was new.
-    public func store(_ fault: StoredFault, proof: Bytes, history: CouncilHistory = .empty) throws(StorageError) -> Bool
-    {
+    public func store(
+        _ fault: StoredFault, proof: Bytes, history: CouncilHistory = .empty, authority: RecoveryAuthority = .empty
+    ) throws(StorageError) -> Bool {
         guard proof.count <= Self.faultProofBytesMax else {
             throw .tooMany("bytes in a fault proof", countMax: Self.faultProofBytesMax)
         }
@@ -209,15 +210,24 @@ public final class ChainStore {
             if try tables.meta.height(.pinnedFaults) == nil {
                 try tables.meta.set(.pinnedFaults, UInt64(tables.reports.faultCounts().total))
             }
-            if !history.steps.isEmpty { try tables.meta.setHistory(history, ofFault: fault.id) }
+            if !history.steps.isEmpty { try tables.meta.set(history, .history, ofFault: fault.id) }
+            if authority != .empty { try tables.meta.set(authority, .authority, ofFault: fault.id) }
             return try tables.reports.insert(fault, proof: proof)
+        }
+    }
+
+    /// Adds authorities to faults that an earlier release has stored without one.
+    public func store(_ authorities: [(fault: Hash32, authority: RecoveryAuthority)]) throws(StorageError) {
+        guard !authorities.isEmpty else { return }
+        try database.transaction { () throws(StorageError) in
+            for (id, authority) in authorities { try tables.meta.set(authority, .authority, ofFault: id) }
         }
     }
 
     /// Deletes a fault other than the newest. The others keep their positions.
     public func dropFault(_ id: Hash32) throws(StorageError) {
         try database.transaction { () throws(StorageError) in
-            try tables.meta.removeHistory(ofFault: id)
+            try tables.meta.removeAttachments(ofFault: id)
             try tables.reports.drop(id)
         }
     }

@@ -114,7 +114,7 @@ public struct StoreView {
 
     /// The councils of the chain of `genesis` and `eras`, up to that after the head. Above a head that is frozen, blocks
     /// that are only followed tell.
-    func councils(since genesis: Genesis, _ eras: Eras) throws(StorageError) -> ProvenCouncils {
+    public func councils(since genesis: Genesis, _ eras: Eras) throws(StorageError) -> ProvenCouncils {
         var councils = ProvenCouncils(genesis)
         var decisions = eras.decisions.map(\.recovery)[...]
         for change in try councilChanges(countMax: .max) where change.height <= headHeight {
@@ -324,7 +324,12 @@ public struct StoreView {
 
     /// The changes of the council that a fault's proof needs, if any were stored with it.
     public func faultHistory(_ id: Hash32) throws(StorageError) -> CouncilHistory? {
-        try tables.meta.history(ofFault: id)
+        try tables.meta.attachment(.history, ofFault: id)
+    }
+
+    /// The signed recovery records that a fault's proof needs, if any were stored with it.
+    public func faultAuthority(_ id: Hash32) throws(StorageError) -> RecoveryAuthority? {
+        try tables.meta.attachment(.authority, ofFault: id)
     }
 
     /// The forensic archive: signed votes of the latest heights, ascending by height and validator.

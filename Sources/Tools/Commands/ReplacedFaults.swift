@@ -140,7 +140,16 @@ extension LocalNetwork {
                 try (view.faultProof(row.id), view.faultHistory(row.id))
             }
             guard let proof else { return nil }
-            let bundle: FaultBundle = .init(proof: try .init(checking: proof), genesis: nil, history: history ?? .empty)
+            var bundle: FaultBundle = .init(proof: try .init(checking: proof), genesis: nil, history: history ?? .empty)
+            bundle.authority = try reader.read { [record = bundle.proof.recovery] view throws(StorageError) in
+                if let kept = try view.faultAuthority(row.id) { return kept }
+                guard record != nil else { return .empty }
+                // No node of this release may have opened the database.
+                let eras: Eras = try view.eras(of: genesis.identity)
+                return RecoveryAuthority(
+                    for: record, in: eras, councils: try view.councils(since: genesis, eras), genesis: genesis,
+                    scheme: P256())
+            }
             var report: FaultReport = .init(row, kind: bundle.proof.kind, proofSize: proof.count)
             // Earlier releases stored no history of the council, without which the row is all that is known.
             if let fault = try? verify(bundle, genesis: genesis, spec: { _ in chain }, scheme: P256()) {

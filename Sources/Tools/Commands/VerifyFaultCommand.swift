@@ -55,7 +55,7 @@ struct VerifyFaultCommand: CheckCommand, FormattedCommand {
             let (genesis, source): (Genesis, String) = try trustedGenesis(known, bundle, expectedHash)
             let chain = try genesis.spec(features: InstalledFeatures.all)
             let fault = try verify(bundle, genesis: known, spec: { _ in chain }, scheme: P256())
-            let isVouched: Bool = fault.isVouchedFor(by: genesis)
+            let isVouched: Bool = fault.isVouchedFor(by: genesis, authority: bundle.authority, scheme: P256())
             report(fault, bundle.proof, input, isVouched: isVouched, took: clock.now - start)
             say("genesis:  \(genesis.hash), \(source)")
             say("council:  from \(Self.councilSource(of: fault))")

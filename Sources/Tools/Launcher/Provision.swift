@@ -273,6 +273,10 @@ public struct Provision: Sendable {
         rules.hasCourt = manifest.court
         let recoveryKey = decisionKey.flatMap { try? NodeKey($0.revealed) }?.publicKey
         rules.features = manifest.features + manifest.amendments(recoveryKey: recoveryKey) + manifest.options
+        // The rules of a parent without `chainTree` may be too old to decode a child's genesis with this entry.
+        if let recoveryKey, !rules.hasTreeRules, manifest.parent == nil {
+            rules.features.append(.recoveryKey(recoveryKey))
+        }
         if let shards = try shardRules(wallet) { rules.features.append(shards.entry) }
         (rules.canHaveChildren, rules.parent) = (manifest.children, manifest.parent)
         rules.isForDevelopment = manifest.isForDevelopment

@@ -25,3 +25,7 @@ def test_opcodes_load_and_access_what_the_specification_says():
 
 def test_it_accuses_only_those_who_have_signed_a_fault():
     load("comparison").check_honest_chain(transactions=30, mutations=30, seed=1, blobs=0)
+
+
+def test_both_accept_a_proof_against_an_added_validator_and_no_invented_one():
+    load("authority").check_added_validator(inventions=18)

@@ -31,13 +31,12 @@ class Verification(unittest.TestCase):
         directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (directory / "genesis.json").write_text(json.dumps(vectors["genesisFile"]))
         words = ("verify", "proof", "--genesis", "genesis.json", "--json")
-        for is_trusted, strict_code in ((True, 0), (False, 1)):
+        for is_trusted, expected in ((True, 0), (False, 2)):
             vector = dict(next(one for one in vectors["valid"] if one["guiltyInTrustedCouncil"] == is_trusted))
             (directory / "proof").write_text(vector.pop("proof"))
             del vector["name"]
-            for options, expected in (((), 0), (("--require-trusted-council",), strict_code)):
-                code, output = sample.run(directory, *words, *options)
-                self.assertEqual((code, json.loads(output)), (expected, vector))
+            code, output = sample.run(directory, *words)
+            self.assertEqual((code, json.loads(output)), (expected, vector))
 
 
 class Collusion(unittest.TestCase):

@@ -19,3 +19,7 @@ def test_it_accuses_nobody_on_an_honest_chain(option):
 def test_both_verifiers_agree_on_the_listed_faults_and_their_mutations(option):
     uncovered = load("comparison").check_listed_faults(mutations=5000, seed=option("seed", 1))
     assert uncovered == (KLAYTN_TYPES | CHEAT_CODES | {"wrong-blob"}, WITHOUT_PROOF), uncovered
+
+
+def test_both_reject_a_thousand_invented_councils_records_and_geneses():
+    load("authority").check_added_validator(inventions=1000)

@@ -50,7 +50,9 @@ import Validation
             #expect(fault.height == vector["height"]?.unsigned)
             #expect(JSONValue.texts(fault.guilty.map(\.hex)) == vector["guilty"])
             #expect(fault.councilSource.rawValue == vector["councilSource"]?.string)
-            #expect(.bool(fault.isVouchedFor(by: genesis)) == vector["guiltyInTrustedCouncil"])
+            #expect(
+                .bool(fault.isVouchedFor(by: genesis, authority: .empty, scheme: P256()))
+                    == vector["guiltyInTrustedCouncil"])
         }
     }
 

@@ -118,7 +118,7 @@ public protocol NodeService: Sendable {
 
     /// What shows a fault to whoever knows the genesis alone: its proof, and how the council came about that it names.
     ///
-    /// - Returns: A file for `verify-fault`: a `FaultBundle`, or the bare proof where the council was that of genesis.
+    /// - Returns: A file for `verify-fault`: a `FaultBundle`, or the bare proof if it needs only the genesis.
     func evidence(of fault: FaultRecord) async -> Bytes
 
     /// What this node found when it executed the block at `height`.

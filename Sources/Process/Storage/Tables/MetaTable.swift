@@ -84,24 +84,30 @@ final class MetaTable {
         }
     }
 
-    /// Nil if the council had not changed in the fault's era, or an earlier release has stored the fault.
-    func history(ofFault id: Hash32) throws(StorageError) -> CouncilHistory? {
-        read.bind(1, Self.historyKey(id))
+    /// What is stored beside a proof, because it is not part of the proof's bytes.
+    enum FaultAttachment: String, CaseIterable {
+        case history, authority
+
+        fileprivate func key(_ fault: Hash32) -> String { "fault_\(rawValue)_\(fault.hex)" }
+    }
+
+    /// Nil if the fault needs none, or an earlier release has stored the fault.
+    func attachment<Value: RLPDecodable>(_ kind: FaultAttachment, ofFault id: Hash32) throws(StorageError) -> Value? {
+        read.bind(1, kind.key(id))
         guard let text = try read.first({ (row) throws(StorageError) in row.text(0) }) else { return nil }
-        do { return try CouncilHistory(rlp: Bytes(hex: text)) } catch {
+        do { return try Value(rlp: Bytes(hex: text)) } catch {
             throw .corrupted(
-                path: path, what: "meta.\(Self.historyKey(id))", expected: "a history of the council", found: "\(error)"
-            )
+                path: path, what: "meta.\(kind.key(id))", expected: "a proof's \(kind.rawValue)", found: "\(error)")
         }
     }
 
-    func setHistory(_ history: CouncilHistory, ofFault id: Hash32) throws(StorageError) {
-        try write.bind(1, Self.historyKey(id)).bind(2, history.rlp.hex).run()
+    func set(_ value: some RLPEncodable, _ kind: FaultAttachment, ofFault id: Hash32) throws(StorageError) {
+        try write.bind(1, kind.key(id)).bind(2, value.rlp.hex).run()
     }
 
-    func removeHistory(ofFault id: Hash32) throws(StorageError) { try delete.bind(1, Self.historyKey(id)).run() }
-
-    private static func historyKey(_ id: Hash32) -> String { "fault_history_\(id.hex)" }
+    func removeAttachments(ofFault id: Hash32) throws(StorageError) {
+        for kind in FaultAttachment.allCases { try delete.bind(1, kind.key(id)).run() }
+    }
 
     func setRecord(_ record: Bytes?, ofHeight height: Height, inEra era: UInt64) throws(StorageError) {
         let key: String = "fault_height_\(era)_\(height)"
