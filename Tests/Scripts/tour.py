@@ -77,7 +77,7 @@ class TourTests(unittest.TestCase):
         # The commands before the tour include the one that runs this test.
         printed = "".join(self.shell(code) for _, code in blocks(readme.partition("\n## ")[2]))
         self.assertIn('"rule": "stateRoot"', printed)
-        self.shell("firetower faults --expect wrong-state-root")
+        self.shell("firetower faults --expect hidden-mint")
         self.expect_honest_council(validators=7, remaining=2)
         self.shell(re.search(r"`(scripts/testnet reset)`", readme)[1])
         self.assertFalse((self.directory / ".testnet").exists())
