@@ -121,6 +121,11 @@ final class Coordinator: BarrierService {
         return .incomplete([Absence(name, reason: "it is stopping")])
     }
 
+    /// Empty for a node that has moved, so that no other one waits for a link to its old address.
+    private func endpoint(of node: RosterEntry, for goal: OperationGoal) -> String {
+        goal == .connectedBarrier && network?.absence(of: node.process) == .stopped ? "" : node.listen.description
+    }
+
     private func absence(of contact: Contact) -> ProcessAbsence? {
         contact.process.flatMap { network?.absence(of: $0) }
     }
@@ -149,7 +154,8 @@ final class Coordinator: BarrierService {
                 continue
             }
             contacts.append(
-                Contact(node.name, .node(node.address, endpoint: node.listen.description), process: node.process) {
+                Contact(node.name, .node(node.address, endpoint: endpoint(of: node, for: goal)), process: node.process)
+                {
                     request in
                     if let report = await host.askOverLink(node.address, request) { return report }
                     let report: PositionReport = await self.client(of: node, in: roster).reportOrFailure(on: request)

@@ -37,6 +37,8 @@ package protocol LaunchedNetwork: NetworkService {
     func followLinkFaults(_ apply: ([LinkOrder]) async -> Void, onError report: (String) -> Void) async
     /// The methods by which commands learn about the network.
     var methods: [RPCMethod] { get }
+    /// A stopped or paused node whose database has a later rollback. Nil also if the nodes share no directory.
+    func absentNode(pastEra era: UInt64) -> String?
     /// Asks the nodes as the commands do.
     func surveyor() async throws -> Surveyor
     /// The verdict of `status`. Nil if this node cannot even query itself, so that silence says nothing about the others.

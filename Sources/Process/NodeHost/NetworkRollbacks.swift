@@ -81,6 +81,13 @@ struct NetworkRollbacks: RollbackService {
             guard isRecovery else { throw .server("a rollback to block \(request.height) \(reason)") }
             host.log.warning("the recovery \(reason)")
         }
+        // All nodes that respond may have missed a recovery. A second one would discard the valid blocks after it.
+        if isRecovery,
+            let name = coordinator.network?.absentNode(pastEra: await host.moment({ $0.eras.latest?.era ?? 0 }).answer)
+        {
+            throw .server(
+                "\(name) has followed a rollback that the responding nodes have missed: start or resume it first")
+        }
         let signedHeight: Height? = await host.firstInvalidHeight
         let (council, eras, peers, invalidHeight) = await host.moment {
             (

@@ -84,6 +84,14 @@ final class HostNeighbours: LaunchedNetwork {
 
     var featureCommands: [String] { Feature.installed.flatMap { $0.dashboardCommands } }
 
+    func absentNode(pastEra era: UInt64) -> String? {
+        guard let local = network.local else { return nil }
+        return local.record.nodes.first {
+            absence(of: LaunchedProcess($0.name, in: local.folder.path)) != nil
+                && local.era(inDatabaseOf: $0) ?? 0 > era
+        }?.name
+    }
+
     func surveyor() async throws -> Surveyor { try await own.refreshedView().surveyor() }
 
     func health() async -> NetworkVerdict? {

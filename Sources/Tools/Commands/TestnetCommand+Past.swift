@@ -43,7 +43,6 @@ struct RecoverCommand: ResultCommand {
             }
             return ["recovered": false, "height": .null, "removed": .array([])]
         }
-        try await requireLatestEra(in: network)
         let names: String = guilty.map(\.name).listing
         let (rollBack, remove): (String, String) = dryRun ? ("would roll back", "remove") : ("rolling back", "removing")
         say("\(rollBack) to block \(height)\(guilty.isEmpty ? "" : " and \(remove) \(names) from the council")")
@@ -78,21 +77,6 @@ struct RecoverCommand: ResultCommand {
             say("to add \(node.name) to the council again: \(network.command("add validator \(node.name)"))")
         }
         return .object(outcome.fields.merging(["recovered": true, "removed": removed]) { $1 })
-    }
-
-    /// All nodes that respond may have missed a recovery. A second one would then discard the valid blocks after it.
-    private func requireLatestEra(in network: any NetworkView) async throws {
-        let diagnosis: Diagnosis = await network.diagnosis()
-        for node in network.records(of: diagnosis.survey.nodes.filter { $0.status == nil }) {
-            guard let era = network.local?.era(inDatabaseOf: node), era > diagnosis.leader?.status?.era ?? 0 else {
-                continue
-            }
-            throw TestnetError.operation(
-                "cannot recover",
-                reason:
-                    "\(node.name) has followed a rollback that the responding nodes have missed; \(network.remedy(for: node))"
-            )
-        }
     }
 
     /// With more removed validators, one stands for all in the advice.

@@ -48,11 +48,7 @@ public struct LocalNetwork: Sendable {
         try requireOwnProcesses(to: "start \(node.name)", instead: "start \(node.name)")
         guard process(node).state == .stopped else { return false }
         try process(node).requireManaged(to: "start")
-        if let endpoint = await otherProcesses(of: [node])[node.name] {
-            throw .operation(
-                "cannot start \(node.name)",
-                reason: "its key is in use by another process, which listens at \(endpoint); stop that one first")
-        }
+        try await requireNoOtherProcess(of: [node], to: "start \(node.name)")
         try await PortClaim.check(try PortClaim.all(of: [node], in: folder), canMove: false, report)
         let identity = try process(node).start(executable: executable)
         let readiness = Readiness(network: self, report: report)
@@ -79,6 +75,7 @@ public struct LocalNetwork: Sendable {
         guard record.nodes.contains(where: { $0.name != node.name && process($0).state == .running }) else {
             throw .onlyNode(node: node.name, hasOthers: record.nodes.count > 1, directory: folder.path)
         }
+        try await requireNoOtherProcess(of: [node], to: "delete the data of \(node.name)")
         let data = try dataDirectory(of: node)
         let end: NodeProcess.End = try await process(node).stop()
         report(end.text(node.name))

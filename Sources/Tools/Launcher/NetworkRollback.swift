@@ -219,6 +219,10 @@ public struct NetworkRollback: Sendable {
         let diagnosis: Diagnosis = await network.diagnosis()
         await keepForgeries(in: diagnosis)
         let isIdle: Bool = try network.sealsOnlyTransactions()
+        // Such a rollback could seal no block, and would compete with a recovery that only the validators know.
+        if diagnosis.stop != nil, network.launched == nil, !diagnosis.reachesCouncil {
+            throw .operation("cannot roll back while no validator responds", reason: network.pastable(diagnosis.text))
+        }
         let running: [NodeRecord] = participants(in: diagnosis)
         let guides: [NodeRecord] = running.filter { diagnosis.isCurrent($0.name) }
         guard

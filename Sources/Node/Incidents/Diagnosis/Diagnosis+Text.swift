@@ -170,7 +170,8 @@ extension Diagnosis {
             let detail: String =
                 refusal.flatMap { linkRemedy == nil ? $0.text.printable(atMost: 300) : nil } ?? linkAdvice
             return "Cut off from \((stall?.sides.first ?? []).enumeration): \(names.listing) (\(detail))."
-        case .missedRollback: return "Still serving blocks that a rollback has discarded: \(names.listing)."
+        case .missedRollback:
+            return "Still serving blocks that a rollback has discarded: \(names.listing) (\(linkAdvice))."
         default: return nil
         }
     }

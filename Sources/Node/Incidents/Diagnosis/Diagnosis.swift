@@ -139,6 +139,13 @@ package struct Diagnosis: Sendable {
     /// The height at which nodes have halted or parted, or else the one that is to be sealed next.
     package var currentHeight: Height { branches?.height ?? (stop?.report.lastGoodHeight ?? head ?? 0) + 1 }
 
+    /// Whether a node of the present era is a validator, or is connected to one.
+    package var reachesCouncil: Bool {
+        current.contains { node in
+            ([node.address] + (node.status?.peers ?? [])).contains { leader?.status?.council.contains($0) == true }
+        }
+    }
+
     /// The validators of the council that the roster lacks.
     var unlistedMembers: [Address] {
         leader?.status?.council.filter { member in !survey.nodes.contains { $0.address == member } } ?? []

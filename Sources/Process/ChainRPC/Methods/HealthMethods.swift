@@ -53,6 +53,11 @@ extension RPCContext {
                 (observation.name, observation.isRanger) = (other.name, isRanger)
                 continue
             }
+            // A node that has moved still runs, and a removed validator is not needed.
+            let hasMoved: Bool = other.process == "stopped" && watch.peers.contains(other.address)
+            guard !hasMoved, isRanger || watch.council.isEmpty || watch.council.contains(other.address) else {
+                continue
+            }
             observation.neighbors.append(
                 NodeObservation.Neighbor(
                     other.name, isRanger: isRanger, outage: other.process.map(HealthFinding.Outage.init) ?? .silent,

@@ -245,7 +245,11 @@ struct Snapshots {
         }
         try Self.requireRoot(NetworkFolder(source))
         try target.requireNoUnmanaged(to: "restore the snapshot")
-        if isNetwork { try LocalNetwork(target).requireOwnProcesses(to: "restore a snapshot", instead: "snapshot") }
+        if isNetwork {
+            let network: LocalNetwork = try .init(target)
+            try network.requireOwnProcesses(to: "restore a snapshot", instead: "snapshot")
+            try await network.requireNoOtherProcess(of: network.record.nodes, to: "restore a snapshot")
+        }
         for (name, child) in target.descendants where try !Self.canRollBack(child) {
             throw TestnetError.operation(
                 "restoring would strand the funds on the child chain \(name), which cannot roll back",

@@ -75,7 +75,8 @@ extension LocalNetwork {
 
     /// By name, where those of these stopped nodes listen whose key runs in another process. Starting a validator's key
     /// a second time would get it convicted.
-    func otherProcesses(of nodes: [NodeRecord]) async -> [String: String] {
+    private func otherProcesses(of nodes: [NodeRecord]) async -> [String: String] {
+        guard nodes.contains(where: { process($0).state == .stopped }) else { return [:] }
         let poll: Poll = .init(every: .milliseconds(20), atMost: Self.disconnectionTime)
         while true {
             var found: [String: String] = [:]
@@ -87,10 +88,19 @@ extension LocalNetwork {
         }
     }
 
+    /// For a command that would start these nodes. It calls this before it stops the others, which are the only witnesses.
+    package func requireNoOtherProcess(of nodes: [NodeRecord], to doing: String) async throws(TestnetError) {
+        guard let (name, endpoint) = await otherProcesses(of: nodes).min(by: <) else { return }
+        throw .operation(
+            "cannot \(doing)",
+            reason: "the key of \(name) is in use by another process, which listens at \(endpoint); stop that one first"
+        )
+    }
+
     /// The stopped nodes, except for those that run in another process.
     func nodesToStart(_ report: (String) -> Void) async -> (stopped: [NodeRecord], moved: [String]) {
         let stopped: [NodeRecord] = record.nodes.filter { process($0).state == .stopped }
-        let moved: [String: String] = stopped.isEmpty ? [:] : await otherProcesses(of: stopped)
+        let moved: [String: String] = await otherProcesses(of: stopped)
         for (name, endpoint) in moved.sorted(by: <) {
             report("not starting \(name): its key is in use by another process, which listens at \(endpoint)")
         }
