@@ -168,8 +168,9 @@ class Readers(unittest.TestCase):
 
         for name in self.rpc.keys() - {"rn2"}:
             network.run("stop", name)
-        self.assertNotEqual(network.exit_code("recover"), 0)
-        self.assertEqual(self.rpc["rn2"]("council_status")["era"], "0x0")
+        for place in ((), ("--rpc-url", self.rpc["rn2"].url)):
+            self.assertNotEqual(network.exit_code("recover", *place), 0, place)
+            self.assertEqual(self.rpc["rn2"]("council_status")["era"], "0x0", place)
         network.run("up")
         network.run("heal")
         self.expect("healthy", *convicted)
@@ -186,9 +187,10 @@ class Readers(unittest.TestCase):
         with moved:
             self.expect("unknown", "node.elsewhere cn4")
             self.assertNotEqual(network.exit_code("start", "cn4"), 0)
+            network.run("stop", "cn3")
             network.run("up")
             self.assertRaises(OSError, self.rpc["cn4"], "eth_blockNumber")
-            # The quorum now needs the moved validator.
+            # The quorum needs both the restarted and the moved validator.
             network.run("stop", "cn2")
             mined(self.rpc["rn1"], self.rpc["rn1"].pay())
         # Moving back includes the vote log.
