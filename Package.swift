@@ -517,9 +517,9 @@ let featureCommands: [Target] = [
     shell(
         "CourtCommands",
         uses: [
-            "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Wasm", "ChainAccess",
-            "CourtContracts", "CourtAgents", "NodeAPI", "Configuration", "ChainClient", "NodeHost", "CourtService",
-            "Simulator", "Scenarios", "Launcher", "LabRunner", "Commands", "CourtSimulator", .arguments,
+            "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts",
+            "CourtAgents", "Configuration", "ChainClient", "NodeHost", "CourtService", "Simulator", "Scenarios",
+            "Launcher", "LabRunner", "Commands", "CourtSimulator", .arguments,
         ], excluding: ["Dashboard"]),
 
     // The command `dogecoin` and its demo; reads Dogecoin's blocks and Merkle proofs.
