@@ -48,6 +48,8 @@ public struct ForkSettings: Hashable, Sendable {
     /// The files in the directory of a network that is a fork.
     package static let (fileName, keyName, cacheName): (String, String, String) =
         ("origin.json", "fork.key", "fork-cache.sqlite")
+    /// The directory there that has one directory for each `developmentCache`.
+    package static let developmentCachesName: String = "origin-caches"
 
     public init() {}
 

@@ -42,7 +42,8 @@ extension Feature {
         let caches: [ListedEntry] = ListedEntry.directory(
             "0x%", ListedEntry.database("#-0x%.sqlite") + ListedEntry.database("index.sqlite") + locks)
         feature.files = .init(
-            network: ListedEntry.files("development-origins.txt") + ListedEntry.directory("origin-caches", caches))
+            network: ListedEntry.files("development-origins.txt")
+                + ListedEntry.directory(ForkSettings.developmentCachesName, caches))
         return feature
     }
 }

@@ -91,7 +91,6 @@ private struct ForkReset: ForkResetting {
             return nil
         }
         if wanted.url != current?.url { try await OriginClient(wanted)?.requireOtherChain(than: genesis) }
-        try OriginCache.Place.removeDevelopmentCaches(in: directory, except: current?.developmentCache)
         if !wanted.isOffline { wanted.developmentCache = nil }
         let (block, fetcher, _) = try await PinnedBlock.find(&wanted, network: directory)
         if genesis.origin == nil, block.clientVersion.contains("Firetower"), let client = try fetcher.client(),

@@ -2,7 +2,6 @@ package import Chain
 import ChainClient
 package import Configuration
 import Crypto
-import JSON
 import Platform
 import Primitives
 import Storage
@@ -23,26 +22,16 @@ package final class OriginCache: Sendable {
         /// Whether it is the cache that all forks use by default.
         let isShared: Bool
 
-        private static let developmentFolder: String = "origin-caches"
-
         /// - Parameter network: The network's directory.
         init(_ settings: ForkSettings, network: String) {
-            let own: String? = settings.developmentCache.map { "\(network)/\(Self.developmentFolder)/\($0.hex)" }
+            let own: String? = settings.developmentCache.map {
+                "\(network)/\(ForkSettings.developmentCachesName)/\($0.hex)"
+            }
             let isLocal: Bool = settings.cacheDirectory == "" && own == nil
             file = settings.cacheFile ?? (isLocal ? "\(network)/\(ForkSettings.cacheName)" : nil)
             // Runs that share a named file do not share locks. They may fetch a value twice, and keep the first.
             directory = file != nil ? network : own ?? settings.cacheDirectory ?? OriginCache.usualDirectory
             isShared = file == nil && own == nil
-        }
-
-        /// Each reset to a development node starts another cache, and would otherwise leave the last one behind.
-        static func removeDevelopmentCaches(in network: String, except kept: Hash32?) throws {
-            let folder: String = "\(network)/\(developmentFolder)"
-            guard FileManager.default.fileExists(atPath: folder) else { return }
-            for name in try FileManager.default.contentsOfDirectory(atPath: folder)
-            where Hash32(hexText: name).map({ $0 != kept }) == true {
-                try FileManager.default.removeItem(atPath: "\(folder)/\(name)")
-            }
         }
 
         /// Whether the user has chosen the file, so that it needs no URL to say which chain is meant.

@@ -36,7 +36,7 @@ extension UpstreamClient {
                 covered.formUnion(bloom)
                 let isComplete: Bool =
                     covered == found && (!list.isEmpty || transactions.isEmpty)
-                    && list.allSatisfy { $0["logIndex"]?.unsigned ?? 0 < list.count }
+                    && list.compactMap { $0["logIndex"]?.unsigned }.allSatisfy { $0 < list.count }
                 // A network's own node has all logs of each block that it knows.
                 if isComplete || !upstreams[latest].address.isProvider { return (list, true) }
                 if list.count >= longest?.count ?? 0 { longest = list }

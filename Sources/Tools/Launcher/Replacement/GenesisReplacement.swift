@@ -81,6 +81,8 @@ package struct GenesisReplacement: Sendable {
             manifest.fork?.prefersCache = true
             manifest.klaytnTransactions = old.rules.hasKlaytnTransactions
             if dump == nil {
+                try removeOriginCaches(
+                    except: [fork, network.storedForkSettings()].compactMap { $0?.developmentCache })
                 // They get the keys that they have on the new origin.
                 let implied: [GenesisAccount] = Genesis.accounts(impliedBy: old.rules, old.council)
                 manifest.alloc = (baseline.accounts ?? old.accounts).filter { account in
@@ -111,6 +113,14 @@ package struct GenesisReplacement: Sendable {
         try draft.write(next)
         try GenesisFile(genesis).write(to: draft.genesisPath)
         return warnings
+    }
+
+    /// Each reset to a development node starts another cache, and would otherwise leave the last one behind.
+    private func removeOriginCaches(except kept: [Hash32]) throws(TestnetError) {
+        for cache in folder.entries.found(ForkSettings.developmentCachesName, in: folder.path)?.contents ?? []
+        where !kept.map(\.hex).contains(cache.name) {
+            try cache.remove()
+        }
     }
 
     private static func genesis(
