@@ -135,6 +135,7 @@ public struct LocalNetwork: Sendable {
     public func down() async throws(TestnetError) -> [(node: NodeRecord, end: NodeProcess.End)] {
         let lock = try FolderLock(folder)
         defer { _ = lock }
+        try await recordMovedNodes()
         return try await stopAll(record.nodes)
     }
 

@@ -179,6 +179,7 @@ class Readers(unittest.TestCase):
     def test_keys_in_other_processes(self):
         self.start()
         network = self.network
+        network.run("snapshot", "save", "before")
         for name in ("cn4", "rn2"):
             network.run("stop", name)
         moved, twin = SecondProcess(network, "cn4"), SecondProcess(network, "rn2")
@@ -188,6 +189,11 @@ class Readers(unittest.TestCase):
             self.expect("unknown", "node.elsewhere cn4")
             self.assertNotEqual(network.exit_code("start", "cn4"), 0)
             network.run("stop", "cn3")
+            network.run("up")
+            self.assertRaises(OSError, self.rpc["cn4"], "eth_blockNumber")
+            for command in ("resync cn4", "snapshot restore before"):
+                self.assertNotEqual(network.exit_code(*command.split()), 0)
+            network.run("down")
             network.run("up")
             self.assertRaises(OSError, self.rpc["cn4"], "eth_blockNumber")
             # The quorum needs both the restarted and the moved validator.

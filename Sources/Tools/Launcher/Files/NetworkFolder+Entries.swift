@@ -79,7 +79,9 @@ extension NetworkFolder {
         list(
             processEntries, ListedEntry.directory("data", dataEntries), ListedEntry.scratch(earlierDraftName),
             ListedEntry.files("next-origin.json", "next-state.json", "next-origin.json.base-fee"),
-            ListedEntry.files("starting", "command", NetworkRoster.fileName, "key", "config.json", unlistedMarker))
+            ListedEntry.files(
+                "starting", LocalNetwork.movedMarker, "command", NetworkRoster.fileName, "key", "config.json",
+                unlistedMarker))
     }
 
     /// The directories of one kind of service.

@@ -68,44 +68,8 @@ extension NodeRecord {
 }
 
 extension LocalNetwork {
-    /// Peers notice within this time that a process has ended.
-    private static let disconnectionTime: Duration = .seconds(2)
     /// `up` waits this long in silence, and between two reports.
     private static let reportInterval: Duration = .seconds(10)
-
-    /// By name, where those of these stopped nodes listen whose key runs in another process. Starting a validator's key
-    /// a second time would get it convicted.
-    private func otherProcesses(of nodes: [NodeRecord]) async -> [String: String] {
-        guard nodes.contains(where: { process($0).state == .stopped }) else { return [:] }
-        let poll: Poll = .init(every: .milliseconds(20), atMost: Self.disconnectionTime)
-        while true {
-            var found: [String: String] = [:]
-            for finding in Diagnosis(await surveyor().ask(.status).survey).findings
-            where nodes.contains(where: { $0.name == finding.subject }) {
-                if case .elsewhere(let endpoint) = finding.kind { found[finding.subject] = endpoint }
-            }
-            guard !found.isEmpty, await poll.next() else { return found }
-        }
-    }
-
-    /// For a command that would start these nodes. It calls this before it stops the others, which are the only witnesses.
-    package func requireNoOtherProcess(of nodes: [NodeRecord], to doing: String) async throws(TestnetError) {
-        guard let (name, endpoint) = await otherProcesses(of: nodes).min(by: <) else { return }
-        throw .operation(
-            "cannot \(doing)",
-            reason: "the key of \(name) is in use by another process, which listens at \(endpoint); stop that one first"
-        )
-    }
-
-    /// The stopped nodes, except for those that run in another process.
-    func nodesToStart(_ report: (String) -> Void) async -> (stopped: [NodeRecord], moved: [String]) {
-        let stopped: [NodeRecord] = record.nodes.filter { process($0).state == .stopped }
-        let moved: [String: String] = await otherProcesses(of: stopped)
-        for (name, endpoint) in moved.sorted(by: <) {
-            report("not starting \(name): its key is in use by another process, which listens at \(endpoint)")
-        }
-        return (stopped.filter { moved[$0.name] == nil }, Array(moved.keys))
-    }
 
     /// Runs `work`. While that takes long, it reports the diagnosis whenever that has changed.
     ///
