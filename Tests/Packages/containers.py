@@ -133,7 +133,7 @@ class SingleContainer(ContainerCase):
         run("podman", "run", "--network=jobs", "--env=FIRETOWER_RPC_URL=http://chain:8545", IMAGE, "wait")
         alias = f"--add-host=unlisted:{address('chain')}"
         refusal = attempt("podman", "run", "--network=jobs", alias, IMAGE, "wait", "--rpc-url=http://unlisted:8545")
-        self.assertEqual(refusal.returncode, 1)
+        self.assertEqual(refusal.returncode, 2)
         self.assertIn("rpcHostNames", refusal.stderr)
 
     def test_the_error_for_a_foreign_volume_names_both_users(self) -> None:

@@ -169,6 +169,7 @@ function describe(banner) {
 /** @param {import("./index").FaultReport} report @param {number} timeout */
 function whyUnexpected(report, timeout) {
   if (report.didNotHappen) return `the fault did not occur: ${report.didNotHappen}`;
+  if ("outcome" in report) return "the required nodes have not validated its block, or a proof could not be read";
   if (report.wrongAccusations.length > 0) return `honest nodes were accused: ${report.wrongAccusations.join(", ")}`;
   if (report.unmatchedRules.length > 0) return `these rules never matched: ${report.unmatchedRules.join(", ")}`;
   if (report.noticed) return "the fault was detected, but its file expects that nobody is accused";
@@ -236,9 +237,10 @@ function connect(anvil, anvilWords) {
     async inject(fault, { timeout = DEFAULT_TIMEOUT, ...options } = {}) {
       const wait = `${checkTimeout("timeout", timeout)}ms`;
       const text = await run("inject", fault, "--json", "--wait", wait, ...flags(options)).catch((error) => {
-        if (error.exitCode !== 1 || !error.stdout) throw error;
+        if (![1, UNKNOWN].includes(error.exitCode) || !error.stdout) throw error;
         const report = JSON.parse(error.stdout);
-        throw new FiretowerError(`inject ${fault}: ${whyUnexpected(report, timeout)}`, { exitCode: 1, report });
+        const Failure = error.exitCode === UNKNOWN ? UnknownOutcomeError : FiretowerError;
+        throw new Failure(`inject ${fault}: ${whyUnexpected(report, timeout)}`, { exitCode: error.exitCode, report });
       });
       return JSON.parse(text);
     },

@@ -12,6 +12,8 @@ public struct FaultRecord: Hashable, Sendable {
     public let firstSeenMilliseconds: UInt64
     /// A copy of the signed records behind the proof's era, because a later rollback deletes them from the chain.
     public var authority: RecoveryAuthority = .empty
+    /// Whether the node knew of an injection that has ordered it. Nodes keep only their latest injections.
+    public var isInjected: Bool = false
 
     /// - Parameter proof: Encoded, as it was verified.
     public init(id: Hash32, fault: ProvenFault, proof: Bytes, firstSeenMilliseconds: UInt64) {

@@ -46,6 +46,8 @@ public struct FaultSign: Sendable, Hashable {
     public var account: Address?
     public var count: Int = 1
     public var since: Height?
+    /// For censorship: the latest height from which on the omissions alone suffice for a report.
+    public var standsFrom: Height?
     /// For a silence: whether the validator was heard at the height before, so that it is no part of an earlier outage.
     public var isOnset: Bool = false
 

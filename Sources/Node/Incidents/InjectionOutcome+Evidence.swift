@@ -68,7 +68,7 @@ extension InjectionOutcome {
 
     /// What counts as its detection without a proof.
     private var expectedSigns: [FaultSign.Kind] {
-        guard let kind = injection.kind, injection.expectedRule == nil else { return [] }
+        guard let kind = injection.kind, injection.expectedRule ?? "none" == "none" else { return [] }
         // Honest validators reject a block without its blob, but that does not show that it is sealed.
         return kind.row.signs.filter { $0 != .notice(.proposalRefused) || injection.level != .availability }
     }
@@ -86,7 +86,9 @@ extension InjectionOutcome {
             return mayHaveOccurred && (blocks.isEmpty || sign.block.map(blocks.contains) != false)
         }
         return switch sign.kind {
-        case .score(.censorship): !isDiscarded && seen >= height && sign.account == injection.account ?? sign.account
+        // The omissions of an earlier censorship must not count for this one.
+        case .score(.censorship):
+            !isDiscarded && sign.standsFrom ?? seen >= height && sign.account == injection.account ?? sign.account
         // An outage looks the same. So a culprit that runs must confirm it, and one that does not must have run until then.
         case .score: !isDiscarded && seen == height && (hasOccurred || isInitiatorUnheard && sign.isOnset)
         case .notice(.peerDropped): mayHaveOccurred && seen + 1 >= height && seen <= height + Self.dropHeightsMax

@@ -94,7 +94,7 @@ extension ConductObservation {
     fileprivate func sign(about validator: Address) -> FaultSign? {
         guard kind == .censorship else { return nil }
         var sign: FaultSign = .init(.score(.censorship), about: validator, height: last)
-        (sign.account, sign.count, sign.since) = (account, blocks, since)
+        (sign.account, sign.count, sign.since, sign.standsFrom) = (account, blocks, since, latestHeights.first)
         return sign
     }
 }

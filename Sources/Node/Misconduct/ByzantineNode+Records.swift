@@ -71,7 +71,8 @@ extension ByzantineNode {
         guard stage?.spoiled.contains(proposal.block.hash) == true, ownProposals[proposal.vote] == nil,
             let injection = blockEdit(in: proposal.vote.vote.round), injection.id != 0, !injection.fault.withholdsBlob,
             // A valid block is the point of a file that only invents an override.
-            injection.custom.map({ $0.hasOverrides && $0.expectedRule == nil || $0.forgesMessages }) != true,
+            injection.custom.map({ $0.hasOverrides && $0.expectedRule ?? "none" == "none" || $0.forgesMessages })
+                != true,
             node.objection(to: proposal.block) == nil, (try? Block(rlp: proposal.block.rlp)) != nil
         else { return }
         ownProposals[proposal.vote] = injection

@@ -13,6 +13,8 @@ public struct CensorshipWatch: Sendable {
     public static let margin: Duration = .milliseconds(100)
     /// A block and its report wait for each other for this many heights.
     private static let heightsKept: Height = 16
+    /// The omissions of the latest blocks may not be known yet.
+    private static let pendingLagMax: Height = 2
     private static let reportsPerWitnessMax: Int = 64
 
     /// For how many blocks after the latest omission a report stands.
@@ -36,6 +38,8 @@ public struct CensorshipWatch: Sendable {
         let address: Address
         var lastOmitted: Height
         var transaction: Hash32?
+        /// The latest block that has left that transaction out again. Nil once a block has included the account.
+        var pendingAt: Height?
         // All by validator.
         var omissions: [Address: ConductObservation] = [:]
         var refusals: [Address: ConductObservation] = [:]
@@ -92,6 +96,7 @@ public struct CensorshipWatch: Sendable {
                 }, faultTolerance: committee.faultTolerance, senders: accounts.filter(senders.contains)))
         func isRecent(_: Address, _ seen: ConductObservation) -> Bool { height - seen.last < RecentSeals.heightsMax }
         for index in watched.indices {
+            if senders.contains(watched[index].address) { watched[index].pendingAt = nil }
             watched[index].omissions = watched[index].omissions.filter(isRecent)
             watched[index].refusals = watched[index].refusals.filter(isRecent)
         }
@@ -115,6 +120,7 @@ public struct CensorshipWatch: Sendable {
         guard let index = index(of: omission.account) else { return false }
         let isFirst: Bool = watched[index].transaction != omission.transaction
         (watched[index].lastOmitted, watched[index].transaction) = (height, omission.transaction)
+        watched[index].pendingAt = isFirst ? nil : height
         if let block = blocks.lastIndex(where: { $0.height == height }) { blocks[block].omissions.append(omission) }
         attribute(at: height)
         return isFirst
@@ -185,6 +191,7 @@ public struct CensorshipWatch: Sendable {
             ? watched[index].omissions[builder] ?? .init(.censorship)
             : watched[index].refusals[builder] ?? .init(.refusal)
         seen.count(height)
+        seen.latestHeights = (seen.latestHeights + [height]).suffix(Self.omissionsMin)
         (seen.account, seen.transaction, seen.reason) = (omission.account, transaction, isAdmitted ? nil : reason)
         seen.waitedMilliseconds = max(seen.waitedMilliseconds ?? 0, UInt64(clamping: omission.waited.milliseconds))
         if isAdmitted { watched[index].omissions[builder] = seen } else { watched[index].refusals[builder] = seen }
@@ -192,7 +199,13 @@ public struct CensorshipWatch: Sendable {
 
     /// Its censorship and its refusals.
     func observations(of validator: Address, head: Height, validators: Int) -> [ConductObservation] {
-        watched.flatMap { [$0.omissions[validator], $0.refusals[validator]].compactMap(\.self) }.filter {
+        watched.flatMap { account -> [ConductObservation] in
+            var omission: ConductObservation? = account.omissions[validator]
+            if omission?.transaction == account.transaction, let height = account.pendingAt {
+                omission?.isPending = height + Self.pendingLagMax >= head
+            }
+            return [omission, account.refusals[validator]].compactMap(\.self)
+        }.filter {
             $0.blocks >= Self.omissionsMin && $0.last + Self.reportBlocks(validators: validators) >= head
         }
     }

@@ -18,6 +18,10 @@ public struct ConductObservation: Sendable, Hashable {
     public var account: Address?
     public var transaction: Hash32?
     public var waitedMilliseconds: UInt64?
+    /// For censorship: the heights of the latest omissions, as many as a report needs.
+    public var latestHeights: [Height] = []
+    /// For censorship: whether that transaction is still pending, and the latest blocks have left it out too.
+    public var isPending: Bool = false
     /// For a refusal: what the validator says.
     public var reason: String?
 

@@ -17,9 +17,11 @@ package enum Submissions {
         /// The latest entry that `entriesMax` has pushed out. It can no longer be retracted.
         var evicted: Entry?
         var label: Entry?
+        var chains: [[RPCAddress]] = []
     }
 
     private static let state: Mutex<State?> = .init(nil)
+    private static let chainsMax: Int = 64
     private static let entriesMax: Int = 1_024
 
     package static func begin() { state.withLock { $0 = State() } }
@@ -27,6 +29,13 @@ package enum Submissions {
     /// Nil if nothing that was sent can have an effect.
     package static var outstanding: Entry? {
         state.withLock { state in (state?.entries.last?.entry ?? state?.evicted).map { state?.label ?? $0 } }
+    }
+
+    /// The nodes of each chain on which something was to take effect.
+    package static var chains: [[RPCAddress]] { change { $0.chains } ?? [] }
+
+    package static func involve(_ nodes: [RPCAddress]) {
+        change { if $0.chains.count < chainsMax, !$0.chains.contains(nodes) { $0.chains.append(nodes) } }
     }
 
     /// Call it before sending.

@@ -29,7 +29,8 @@ struct NodeStatusReports: ServerStatus {
 
     func readiness() async -> (head: UInt64, reasons: [String]) {
         let watch = await context.node.watchReport()
-        return (watch.headHeight, await context.observe(watch).readiness.findings.map(\.message))
+        let ignored: [String] = watch.ignoredFault.map { ["this node has not halted, although \($0.reason)"] } ?? []
+        return (watch.headHeight, await context.observe(watch).readiness.findings.map(\.message) + ignored)
     }
 
     func serving() async -> (head: UInt64, reasons: [String]) {

@@ -368,6 +368,7 @@ actor Host {
             id: proof.id, fault: fault, proof: proof.rlp, firstSeenMilliseconds: WallClock.milliseconds)
         record.authority = RecoveryAuthority(
             for: fault.recovery, in: node.eras, councils: node.councils, genesis: board.chain.genesis, scheme: P256())
+        record.isInjected = InjectionOutcome.all(in: injectionRecords).explain(ProofSummary(FaultReport(record)))
         board.add(record)
         board.events.publish(.fault(record))
         ledger.record(record) { self.post(.storageFailed($0)) }

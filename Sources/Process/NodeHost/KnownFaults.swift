@@ -78,6 +78,7 @@ struct KnownFaults {
         }
         var record = FaultRecord(
             id: proof.id, fault: fault, proof: proof.rlp, firstSeenMilliseconds: stored.firstSeenMilliseconds)
+        record.isInjected = try view.isFaultInjected(stored.id)
         let kept: RecoveryAuthority? = try view.faultAuthority(stored.id)
         record.authority =
             kept

@@ -196,8 +196,8 @@ actor LedgerWorker {
         enqueue { worker in
             let reason = worker.attempt {
                 _ = try worker.store.store(
-                    StoredFault(record), proof: record.proof, history: record.fault.history, authority: record.authority
-                )
+                    StoredFault(record), proof: record.proof, history: record.fault.history,
+                    authority: record.authority, isInjected: record.isInjected)
                 let fault: ProvenFault = record.fault
                 if fault.isSealed, fault.recovery == worker.board.chain.eras.recovery(at: fault.height) {
                     try worker.store.holdHistory(from: max(fault.height, 1) - 1)

@@ -201,7 +201,8 @@ public final class ChainStore {
     /// - Parameter proof: Its encoding, whose keccak is the record's id.
     /// - Returns: Whether it was new.
     public func store(
-        _ fault: StoredFault, proof: Bytes, history: CouncilHistory = .empty, authority: RecoveryAuthority = .empty
+        _ fault: StoredFault, proof: Bytes, history: CouncilHistory = .empty, authority: RecoveryAuthority = .empty,
+        isInjected: Bool = false
     ) throws(StorageError) -> Bool {
         guard proof.count <= Self.faultProofBytesMax else {
             throw .tooMany("bytes in a fault proof", countMax: Self.faultProofBytesMax)
@@ -212,6 +213,7 @@ public final class ChainStore {
             }
             if !history.steps.isEmpty { try tables.meta.set(history, .history, ofFault: fault.id) }
             if authority != .empty { try tables.meta.set(authority, .authority, ofFault: fault.id) }
+            if isInjected { try tables.meta.set(true, .injection, ofFault: fault.id) }
             return try tables.reports.insert(fault, proof: proof)
         }
     }

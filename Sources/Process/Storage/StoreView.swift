@@ -332,6 +332,11 @@ public struct StoreView {
         try tables.meta.attachment(.authority, ofFault: id)
     }
 
+    /// Whether the node knew of an injection that has ordered the fault.
+    public func isFaultInjected(_ id: Hash32) throws(StorageError) -> Bool {
+        try tables.meta.attachment(.injection, ofFault: id) ?? false
+    }
+
     /// The forensic archive: signed votes of the latest heights, ascending by height and validator.
     public func archivedVotes() throws(StorageError) -> [SignedVote] {
         try tables.votes.all()

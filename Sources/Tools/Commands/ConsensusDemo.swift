@@ -197,7 +197,7 @@ struct ConsensusDemo {
         let answer: FaultAnswer = try await trial.run(in: network) { _ in }
         try Task.checkCancellation()
         narrator.say(answer.lines(in: network).joined(separator: "\n"))
-        try check(answer.isAsExpected, "the fault is detected, and no honest node is accused")
+        try check(answer.isAsExpected == true, "the fault is detected, and no honest node is accused")
         try check(answer.convicted.count == count, "it convicts \(count.counted("validator"))")
         return answer
     }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ChainAccess
+import ChainClient
 import Configuration
 import FaultCatalog
 import FaultProofs
@@ -13,13 +14,14 @@ import Primitives
 import Scenarios
 import Waiting
 
-struct FaultListCommand: AsyncParsableCommand {
+struct FaultListCommand: CheckCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List the faults that rangers have proven, and the guilty validators.",
         discussion: """
             With --expect, the exit code reports the result: 0 if exactly the expected faults are known, 1 if one is \
             missing or there are others, and 2 if the check is not possible, for example because no ranger is running. \
-            The command asks every running node, after it has checked all that it has received.
+            The command asks every running node, also of child chains, after it has checked all that it has received. \
+            An injected fault that a rollback has undone may be expected, but need not be.
             """)
 
     @Option(
@@ -32,11 +34,6 @@ struct FaultListCommand: AsyncParsableCommand {
         defaultAsFlag: DurationArgument.defaultWait, parsing: .next,
         help: ArgumentHelp("With --expect: how long to wait for the expected faults, such as 10s.", valueName: "time"))
     var wait: DurationArgument?
-    @Option(
-        help: ArgumentHelp(
-            "With --expect: how to treat faults that a rollback has undone, or whose chain was replaced (default: "
-                + "optional, which lets them match an expected name, and otherwise ignores them).", valueName: "mode"))
-    var undone: UndoneFaults?
     @Flag(
         help: "With --expect: skip stopped nodes whose databases cannot be read from here, instead of exiting with 2.")
     var skipUnreadable: Bool = false
@@ -74,53 +71,87 @@ struct FaultListCommand: AsyncParsableCommand {
 
     func validate() throws {
         let wanted = try self.wanted
-        guard undone == nil || !expect.isEmpty else { throw ValidationError("--undone requires --expect") }
         guard !skipUnreadable || !expect.isEmpty else { throw ValidationError("--skip-unreadable requires --expect") }
         guard wait == nil || !wanted.isEmpty else {
             throw ValidationError("--wait requires --expect with at least one fault name")
         }
     }
 
-    func run() async throws {
-        guard !expect.isEmpty else {
-            let network: any NetworkView = try await options.open()
-            return try await show(flags(of: network, in: FaultLab(network)), in: network)
-        }
-        let verdict: FaultVerdict = try await answering {
-            let network: any NetworkView = try await options.open()
-            let (verdict, flags) = try await judge(network)
-            try await show(flags, in: network)
-            return verdict
-        }
-        // Beside a document, not in it.
-        if json { Console.complain(verdict.text + "\n") } else { say(verdict.text) }
-        guard verdict.isMet else { throw ExitCode.failure }
+    var isCheck: Bool { !expect.isEmpty }
+
+    /// The faults of the selected chain or of one of its descendants.
+    private struct ChainFaults {
+        /// Nil for the selected chain.
+        let child: String?
+        let network: any NetworkView
+        var flags: [FaultLab.Flag] = []
     }
 
-    private func show(_ flags: [FaultLab.Flag], in network: any NetworkView) async throws {
-        if json {
-            sayJSON(.array(flags.map { $0.json(network.record.name(of:)) }))
-        } else {
+    func verdict() async throws -> Verdict {
+        let network: any NetworkView = try await options.open()
+        guard isCheck else {
+            let own: ChainFaults = .init(child: nil, network: network)
+            try await show([ChainFaults(child: nil, network: network, flags: flags(of: own))])
+            return .yes
+        }
+        let (comparison, chains): (FaultComparison, [ChainFaults]) = try await judge(network)
+        try await show(chains)
+        // Beside a document, not in it.
+        if json { Console.complain(comparison.text + "\n") } else { say(comparison.text) }
+        return Verdict(isTrue: comparison.isMet)
+    }
+
+    private func show(_ chains: [ChainFaults]) async throws {
+        guard !json else {
+            let documents: [JSONValue] = chains.flatMap { chain in
+                let place: [String: JSONValue] = chain.child.map { ["child": .string($0)] } ?? [:]
+                return chain.flags.map { $0.json(chain.network.record.name(of:)).setting(place) }
+            }
+            return sayJSON(.array(documents))
+        }
+        for chain in chains where chain.child == nil || !chain.flags.isEmpty {
+            let (flags, network): ([FaultLab.Flag], any NetworkView) = (chain.flags, chain.network)
+            if let child = chain.child { say("\nOn the child chain \(child):") }
             let injections: [InjectionOutcome] = flags.isEmpty ? [] : try await FaultLab(network).inquiry().outcomes()
             for line in Reports.flags(flags, of: injections, network) { say(line) }
-            guard !flags.isEmpty else { return }
+            guard !flags.isEmpty else { continue }
             for line in Reports.droppedProofs(await NetworkStatus(of: network).nodes) { say(line) }
         }
     }
 
-    private func flags(of network: any NetworkView, in lab: FaultLab) async throws -> [FaultLab.Flag] {
-        let present: [FaultLab.Flag] = try await expect.isEmpty ? lab.flags() : lab.checkedFlags()
-        let (replaced, unproven): ([FaultLab.Flag], Int) = try await network.replacedFaults(besides: present)
-        if unproven > 0 {
-            let problem: String = "cannot verify \(unproven.counted("fault")) of a replaced chain"
-            guard undone != .count else { throw TestnetError.operation(problem, reason: ReplacedFault.unprovenReason) }
+    /// Heights of different chains cannot be compared.
+    private func firstHeight(of chain: ChainFaults) -> Height { chain.child == nil ? since : 0 }
+
+    private func flags(of chain: ChainFaults) async throws -> [FaultLab.Flag] {
+        let lab: FaultLab = .init(chain.network)
+        let present: [FaultLab.Flag] = try await isCheck ? lab.checkedFlags() : lab.flags()
+        let (replaced, unproven): ([FaultLab.Flag], [FaultReport]) = try await chain.network.replacedFaults(
+            besides: present)
+        if !unproven.isEmpty {
+            let problem: String = "cannot verify \(unproven.count.counted("fault")) of a replaced chain"
+            guard !isCheck || unproven.allSatisfy({ $0.isInjected == true }) else {
+                throw TestnetError.operation(problem, reason: ReplacedFault.unprovenReason)
+            }
             Console.complain("note: \(problem): \(ReplacedFault.unprovenReason)\n")
         }
-        return (present + replaced).filter { $0.height >= since }
+        return (present + replaced).filter { $0.height >= firstHeight(of: chain) }
+    }
+
+    /// The ids of the injected faults that a rollback has undone, or whose chain was replaced.
+    private func excused(in chain: ChainFaults) async throws -> Set<Hash32> {
+        // A ranger that was down during the rollback may not know of it yet.
+        let undone: [FaultLab.Flag] = chain.flags.filter(\.isUndone)
+        let unmarked: [FaultLab.Flag] = undone.filter { $0.fault.isInjected != true && $0.fault.isReplaced != true }
+        // The nodes that have a proof may have missed the order, which its culprits still know.
+        let injections: [InjectionOutcome] =
+            unmarked.isEmpty ? [] : try await FaultLab(chain.network).inquiry().outcomes()
+        let explained: [FaultLab.Flag] = unmarked.filter { injections.explain(ProofSummary($0.fault)) }
+        return Set((undone.filter { $0.fault.isInjected == true } + explained).map(\.id))
     }
 
     /// A stopped or paused node cannot be asked, but its database shows whether it knows more than the others.
-    private func requireNothingNew(onDisksOf network: any NetworkView) async throws {
+    private func requireNothingNew(onDisksOf chain: ChainFaults) async throws {
+        let network: any NetworkView = chain.network
         let absent: [NodeRecord] = network.record.nodes.filter { network.presence(of: $0) != .running }
         let known: [FaultLab.Flag] = absent.isEmpty ? [] : try await FaultLab(network).flags()
         for node in absent {
@@ -146,7 +177,7 @@ struct FaultListCommand: AsyncParsableCommand {
                 Console.complain("note: \(problem)\n")
                 continue
             }
-            for fault in stored where fault.height >= since {
+            for fault in stored where fault.height >= firstHeight(of: chain) {
                 let guilty: [Address] = known.filter { $0.height == fault.height }.flatMap(\.fault.guilty)
                 // The running nodes may have dropped it, and a later repetition leads to the same verdict.
                 let isRepeated: Bool = known.contains {
@@ -165,92 +196,32 @@ struct FaultListCommand: AsyncParsableCommand {
     }
 
     /// Asks until the answer is as expected, or the time is over.
-    private func judge(_ network: any NetworkView) async throws -> (FaultVerdict, [FaultLab.Flag]) {
-        let (lab, wanted) = (FaultLab(network), try self.wanted)
+    private func judge(_ network: any NetworkView) async throws -> (FaultComparison, [ChainFaults]) {
+        let wanted: [ExpectedFault] = try self.wanted
+        var chains: [ChainFaults] =
+            try [ChainFaults(child: nil, network: network)]
+            + network.descendantNames.map { ChainFaults(child: $0, network: try network.descendant($0)) }
         let poll: Poll = Poll(every: .milliseconds(100), atMost: wait?.duration ?? .zero)
         while true {
-            let flags = try await flags(of: network, in: lab)
-            let verdict = FaultVerdict(wanted, flags, undone: undone ?? .optional)
-            if !verdict.isFinal, await poll.next() {
+            var known: [FaultComparison.Chain] = []
+            var gap: TestnetError?
+            for index in chains.indices {
+                do { chains[index].flags = try await flags(of: chains[index]) } catch {
+                    guard let child = chains[index].child else { throw error }
+                    gap = gap ?? .operation("cannot check the child chain \(child)", reason: error.readableDescription)
+                }
+                known.append((chains[index].child, chains[index].flags, try await excused(in: chains[index])))
+            }
+            let comparison: FaultComparison = .init(wanted, known)
+            if !comparison.isFinal, await poll.next() {
                 try await network.refresh()
                 continue
             }
             try Task.checkCancellation()
-            if verdict.isMet { try await requireNothingNew(onDisksOf: network) }
-            return (verdict, flags)
+            // An unexpected fault decides it, whatever the other chains have.
+            if let gap, comparison.surplus.isEmpty { throw gap }
+            for chain in chains where comparison.isMet { try await requireNothingNew(onDisksOf: chain) }
+            return (comparison, chains)
         }
-    }
-}
-
-/// How `--expect` treats the faults that a rollback has undone.
-enum UndoneFaults: String, CaseIterable, ExpressibleByArgument {
-    /// They may be expected, but need not be.
-    case optional
-    case ignore
-    /// They count like all other faults.
-    case count
-}
-
-/// Whether the faults that are known are those that a test expects.
-struct FaultVerdict {
-    /// Faults without a proof.
-    let missing: [String]
-    /// Proofs that belong to none of the faults, each once.
-    let surplus: [String]
-    /// The expected faults in words.
-    private let expected: [String]
-
-    init(_ wanted: [ExpectedFault], _ flags: [FaultLab.Flag], undone mode: UndoneFaults) {
-        // A ranger that was down during the rollback may not know of it yet.
-        let undone = Set(flags.filter(\.isUndone).map(\.id))
-        let standing = flags.filter { !undone.contains($0.id) }
-        expected = wanted.map { $0.name + (standing.contains(where: $0.fits) ? "" : " (undone by a rollback)") }
-        missing = wanted.filter { !(mode == .ignore ? standing : flags).contains(where: $0.fits) }.map(\.name)
-        var surplus: [String] = []
-        for flag in mode == .count ? flags : standing where !wanted.contains(where: { $0.fits(flag) }) {
-            if flags.contains(where: { cause in flag.follows(from: cause) && wanted.contains { $0.fits(cause) } }) {
-                continue
-            }
-            let name = "\(flag.fault.kind.name) \(flag.fault.rule) at height \(flag.height)"
-            if !surplus.contains(name) { surplus.append(name) }
-        }
-        self.surplus = surplus
-    }
-
-    var isMet: Bool { missing.isEmpty && surplus.isEmpty }
-
-    /// Whether waiting for more faults cannot change the verdict.
-    var isFinal: Bool { missing.isEmpty || !surplus.isEmpty }
-
-    var text: String {
-        guard !isMet else {
-            return "As expected: \(expected.isEmpty ? "no fault" : expected.joined(separator: ", "))."
-        }
-        let parts = [("missing", missing), ("not expected", surplus)].filter { !$0.1.isEmpty }
-        return "Not as expected: " + parts.map { "\($0.0): \($0.1.joined(separator: ", "))" }.joined(separator: "; ")
-            + "."
-    }
-}
-
-/// A fault or a rule that `--expect` names.
-struct ExpectedFault {
-    let name: String
-    let proofs: [FaultRow.ProofSort]
-    /// Whether the flag may come of this fault.
-    fileprivate func fits(_ flag: FaultLab.Flag) -> Bool {
-        proofs.contains { $0.fits(kind: flag.fault.kind.name, rule: flag.fault.rule) }
-    }
-}
-
-/// Does what a test asks for. Where that cannot be done the program exits with 2, so that it is no answer.
-package func answering<Value>(_ work: () async throws -> Value) async throws -> Value {
-    do {
-        return try await work()
-    } catch let error as TestnetError {
-        Console.complain("Error: \(error)\n")
-        throw ExitCode(2)
-    } catch let error as ChainError {
-        Console.complain("Error: \(error)\n")
-        throw ExitCode(2)
     }
 }

@@ -14,7 +14,7 @@ import NodeAPI
 import Primitives
 import Scenarios
 
-struct InjectCommand: AsyncParsableCommand {
+struct InjectCommand: CheckCommand {
     static let configuration = CommandConfiguration(
         commandName: "inject", abstract: "Inject a fault: make a node misbehave in an upcoming block.",
         discussion: """
@@ -113,7 +113,16 @@ struct InjectCommand: AsyncParsableCommand {
         guard name != nil || wait == nil else { throw ValidationError("--wait requires a fault name") }
     }
 
-    func run() async throws {
+    var isCheck: Bool { dryRun || wait != nil }
+
+    func verdict() async throws -> Verdict {
+        if let name, dryRun { return try await preview(name) }
+        if let name, let wait { return try await ask(name, for: wait.duration) }
+        try await perform()
+        return .yes
+    }
+
+    private func perform() async throws {
         if list {
             guard !json else {
                 return sayJSON(
@@ -138,9 +147,7 @@ struct InjectCommand: AsyncParsableCommand {
                     JSONValue(
                         valuesByPath: try edits.definition(named: name, seed: seed, level: level, in: nil).settings))
             }
-            if dryRun { return try await preview(name) }
-            guard let wait else { return try await order(name) }
-            try await ask(name, for: wait.duration)
+            try await order(name)
         }
     }
 
@@ -284,56 +291,62 @@ struct InjectCommand: AsyncParsableCommand {
         return (fault, order, network, try await FaultLookout(for: fault, at: order.level, in: network))
     }
 
-    private func preview(_ name: String) async throws {
-        let result: DryRunResult = try await answering {
-            let network: any NetworkView = try await options.open()
-            return try await FaultLab(network).dryRun(order(of: known(name), in: network))
+    private func preview(_ name: String) async throws -> Verdict {
+        let network: any NetworkView = try await options.open()
+        let order: FaultOrder = try order(of: known(name), in: network)
+        let result: DryRunResult = try await FaultLab(network).dryRun(order)
+        if json {
+            sayJSON(result.json)
+        } else if let reason = result.reason {
+            say(
+                result.verdict == .provable
+                    ? "The block breaks the rule \(reason)."
+                    : "The block is rejected, but that cannot be proven: \(reason).")
+        } else {
+            say("The block is still valid.")
         }
-        guard !json else { return sayJSON(result.json) }
-        guard let reason = result.reason else { return say("The block is still valid.") }
-        say(
-            result.verdict == .provable
-                ? "The block breaks the rule \(reason)."
-                : "The block is rejected, but that cannot be proven: \(reason).")
+        let found: String? = result.verdict == .provable ? result.rule : "none"
+        // A dry run builds the block, and applies no message rules.
+        guard let expected = order.custom?.expectedRule, expected != found,
+            found != "none" || order.custom?.messages.isEmpty == true
+        else { return .yes }
+        Console.complain("Not as expected: the fault file expects \(expected).\n")
+        return .no
     }
 
     // MARK: With an answer
 
-    private func ask(_ name: String, for patience: Duration) async throws {
-        var (answer, network) = try await answering { () async throws -> (FaultAnswer, any NetworkView) in
-            let (fault, order, network, lookout) = try await prepare(name)
-            let requirement = require?.requirement ?? .any
-            guard requirement == .any || !network.record.rangers.isEmpty else {
-                throw TestnetError.operation(
-                    "cannot satisfy --require \(requirement.rawValue)",
-                    reason: "the network has no ranger; add one with \(network.command("add ranger"))")
-            }
-            try lookout.checkThatChainGoesOn()
-            var trial = FaultTrial(
-                order, observers: try lookout.observers, requirement: requirement, patience: patience)
-            if fault == .censorship { trial.allowForCensorship(in: network, sendingTransfers: account == nil) }
-            trial.isRandom = isRandom
-            let isQuiet = json
-            let result = await untilInterrupted { [trial] () async -> Result<FaultAnswer, TestnetError> in
-                do throws(TestnetError) {
-                    return .success(
-                        try await trial.run(in: network) { scheduled in
-                            guard !isQuiet else { return }
-                            say(Self.announcement(fault, order.custom, scheduled))
-                            if let caution = lookout.caution { say(caution) }
-                        })
-                } catch {
-                    return .failure(error)
-                }
-            }
-            return (try result.get(), network)
+    private func ask(_ name: String, for patience: Duration) async throws -> Verdict {
+        let (fault, order, network, lookout) = try await prepare(name)
+        let requirement = require?.requirement ?? .any
+        guard requirement == .any || !network.record.rangers.isEmpty else {
+            throw TestnetError.operation(
+                "cannot satisfy --require \(requirement.rawValue)",
+                reason: "the network has no ranger; add one with \(network.command("add ranger"))")
         }
+        try lookout.checkThatChainGoesOn()
+        var trial = FaultTrial(order, observers: try lookout.observers, requirement: requirement, patience: patience)
+        if fault == .censorship { trial.allowForCensorship(in: network, sendingTransfers: account == nil) }
+        trial.isRandom = isRandom
+        let isQuiet = json
+        var answer: FaultAnswer = try await untilInterrupted { [trial] () async -> Result<FaultAnswer, TestnetError> in
+            do throws(TestnetError) {
+                return .success(
+                    try await trial.run(in: network) { scheduled in
+                        guard !isQuiet else { return }
+                        say(Self.announcement(fault, order.custom, scheduled))
+                        if let caution = lookout.caution { say(caution) }
+                    })
+            } catch {
+                return .failure(error)
+            }
+        }.get()
         if !json { for line in answer.lines(in: network) { say(line) } }
-        let forged: String? = await answer.askForForgery(in: network)
-        if json { sayJSON(answer.json) } else if let forged { say(forged) }
-        // 128 and the number of SIGINT.
-        if answer.isInterrupted { throw ExitCode(130) }
-        guard answer.isAsExpected else { throw ExitCode.failure }
+        if let forged = await answer.askForForgery(in: network), !json { say(forged) }
+        let kind: Verdict.Kind =
+            answer.isInterrupted ? .interrupted : answer.isAsExpected.map { $0 ? .yes : .no } ?? .unknown
+        if json, kind != .unknown { sayJSON(answer.json) }
+        return Verdict(kind, document: answer.json)
     }
 }
 

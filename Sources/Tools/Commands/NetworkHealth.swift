@@ -58,11 +58,11 @@ struct NetworkHealth {
     }
 
     /// For `status --check`.
-    var exitCode: Int32 {
+    var verdict: Verdict {
         switch report.status {
-        case .healthy: 0
-        case .degraded, .failing: 1
-        case .unknown: 2
+        case .healthy: .yes
+        case .degraded, .failing: .no
+        case .unknown: .unknown
         }
     }
 

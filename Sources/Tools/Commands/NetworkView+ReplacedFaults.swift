@@ -31,15 +31,17 @@ extension ReplacedFault {
 extension NetworkView {
     /// The faults of replaced chains that are not among those of the present one.
     ///
-    /// - Returns: Also the number of those that a node reports, but cannot prove because their genesis is too large.
-    func replacedFaults(besides known: [FaultLab.Flag]) async throws -> (flags: [FaultLab.Flag], unproven: Int) {
+    /// - Returns: Also those that a node reports, but cannot prove because their genesis is too large.
+    func replacedFaults(besides known: [FaultLab.Flag]) async throws -> (
+        flags: [FaultLab.Flag], unproven: [FaultReport]
+    ) {
         let others: [ReplacedFault] = try await replacedFaults(id: nil).filter { fault in
             !known.contains { $0.id == fault.report.id }
         }
-        guard local == nil else { return (others.map(\.flag), 0) }
+        guard local == nil else { return (others.map(\.flag), []) }
         var flags: [FaultLab.Flag] = []
         for fault in others { if let proven = try await verified(fault) { flags.append(proven.flag) } }
-        return (flags, others.count - flags.count)
+        return (flags, others.map(\.report).filter { other in !flags.contains { $0.id == other.id } })
     }
 
     /// The one fault of a replaced chain whose id begins so, with its evidence. Nil if the present chain has it too.

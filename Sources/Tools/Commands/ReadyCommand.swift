@@ -5,8 +5,8 @@ import JSON
 import Launcher
 import Primitives
 
-/// A health check for whatever supervises containers and services.
-struct ReadyCommand: ResultCommand {
+/// A health check for whatever supervises containers and services. It is no `CheckCommand`, because Docker reserves 2.
+struct ReadyCommand: FormattedCommand {
     static let configuration = CommandConfiguration(
         commandName: "ready", abstract: "Check whether a node or a network is ready to serve clients.",
         discussion: """
@@ -28,11 +28,11 @@ struct ReadyCommand: ResultCommand {
         }
     }
 
-    func result() async throws -> JSONValue {
+    func verdict() async throws -> Verdict {
         let (subject, reasons): (String, [String]) = try await check()
         for reason in reasons { say(reason) }
         if reasons.isEmpty { say("\(subject) is ready") }
-        return try verdict(reasons.isEmpty, ["reasons": .texts(reasons)])
+        return Verdict(isTrue: reasons.isEmpty, ["reasons": .texts(reasons)])
     }
 
     private func check() async throws -> (subject: String, reasons: [String]) {

@@ -37,7 +37,7 @@ package struct ReplacedFaults {
     private let folder: NetworkFolder
 
     private static let directoryName: String = NetworkFolder.replacedFaultsName
-    /// Beyond this many, a proof is kept only if it is the first for its rule, so that no verdict changes.
+    /// Beyond this many, a proof is kept only if it is the first injected or uninjected one for its rule, so that no verdict changes.
     private static let faultsMax: Int = 1_024
 
     /// - Parameter folder: That of the root or of a descendant.
@@ -84,7 +84,12 @@ package struct ReplacedFaults {
         for (child, folder) in chains {
             for case (var fault, let evidence) in try proofs(in: folder)
             where !kept.contains(where: { $0.id == fault.report.id }) {
-                guard kept.count < faultsMax || !kept.contains(where: { $0.rule == fault.report.rule }) else {
+                guard
+                    kept.count < faultsMax
+                        || !kept.contains(where: {
+                            ($0.rule, $0.isInjected) == (fault.report.rule, fault.report.isInjected)
+                        })
+                else {
                     continue
                 }
                 (fault.child, kept) = (child, kept + [fault.report])
@@ -106,11 +111,13 @@ package struct ReplacedFaults {
         let network: LocalNetwork = try .init(folder)
         var found: [(fault: ReplacedFault, evidence: Bytes)] = []
         var drills: Set<Hash32> = []
+        var all: [FaultLab.Flag] = []
         for node in network.record.rangers + network.record.council {
             do {
                 for (report, evidence) in try network.storedProofs(of: node) {
                     let fault: ReplacedFault = .init(
                         node: node.name, genesisHash: network.record.genesisHash, report: report)
+                    all.append(fault.flag)
                     if report.isDrill == true { drills.insert(report.id) }
                     if node.role == .council, found.contains(where: { $0.fault.flag.covers(fault.flag) }) { continue }
                     found.append((fault, evidence))
@@ -121,6 +128,7 @@ package struct ReplacedFaults {
                     "warning: cannot keep the fault proofs of \(node.name): \(error.readableDescription)\n")
             }
         }
+        for index in found.indices { found[index].fault.report = found[index].fault.flag.marked(by: all).fault }
         return found.filter { !drills.contains($0.fault.report.id) }.map { ($0.fault, $0.evidence) }
     }
 }
@@ -161,6 +169,9 @@ extension LocalNetwork {
                     try reader.read { view throws(StorageError) in try view.storage(address, slot, at: view.stateHeight)
                     }
                 }
+            }
+            if try reader.read({ view throws(StorageError) in try view.isFaultInjected(row.id) }) {
+                report.isInjected = true
             }
             (report.isUndone, report.isDiscarded, report.isReplaced) = (true, true, true)
             return (report, bundle.rlp)

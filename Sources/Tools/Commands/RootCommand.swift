@@ -74,7 +74,6 @@ package struct RootCommand: AsyncParsableCommand {
                     arguments == ["help", "all"] ? ["--help"] : try CommandPath.resolve(arguments, from: Self.self)
                 try ValueHint.checkWait(in: words)
                 let command: any ParsableCommand = try await asyncParseAsRoot(words)
-                if command is any ActionCommand { Submissions.begin() }
                 let code: Int32 = try await exitCode(running: command, words)
                 if code != 0 { throw ExitCode(code) }
             }
@@ -123,6 +122,10 @@ package struct RootCommand: AsyncParsableCommand {
     static func exitCode(running command: sending any ParsableCommand, _ words: [String]) async throws -> Int32 {
         let isCheck: Bool = (command as? any CheckCommand)?.isCheck == true
         let isAction: Bool = command is any ActionCommand
+        if isAction {
+            Submissions.begin()
+            ActionOutput.begin()
+        }
         var verdict: Verdict = .yes
         do {
             if let lenient = command as? any AnyReleaseCommand {
@@ -136,8 +139,17 @@ package struct RootCommand: AsyncParsableCommand {
         } catch {
             verdict = try Self.verdict(after: error, isCheck: isCheck)
         }
+        if isAction, verdict.kind == .yes || (verdict.kind == .no && isCheck) {
+            // The signers of an invalid block keep answering, on a branch that a recovery will discard.
+            do { for nodes in Submissions.chains { try await ChainClient.requireSoundChain(at: nodes) } } catch {
+                verdict = try Self.verdict(after: error, isCheck: isCheck)
+            }
+        }
+        let held: JSONValue? = isAction ? ActionOutput.end() : nil
         if verdict.kind == .unknown {
-            reportUnknown(verdict.document, asJSON: words.prefix { $0 != "--" }.contains("--json"))
+            reportUnknown(verdict.document ?? held, asJSON: words.prefix { $0 != "--" }.contains("--json"))
+        } else if let held {
+            sayJSON(held)
         }
         // Exit code 1 would say that the check has failed, or that the action is safe to repeat.
         if verdict.kind == .yes, Console.hasLostOutput, isCheck || isAction { verdict = .unknown }
@@ -158,7 +170,7 @@ package struct RootCommand: AsyncParsableCommand {
     /// Prints the error here, because the argument parser prints unknown errors as Swift values.
     private static func verdict(after error: any Error, isCheck: Bool) throws -> Verdict {
         if let verdict = error as? Verdict { return verdict }
-        guard !(error is ExitCode), exitCode(for: error) == .failure else { throw error }
+        guard exitCode(for: error) == .failure else { throw error }
         let text: String = ArgumentSecrets(CommandLine.arguments).redacting("Error: \(error.readableDescription)\n")
         Console.complain(shortened(text))
         return isCheck || Submissions.outstanding != nil ? .unknown : .no
@@ -171,7 +183,7 @@ package struct RootCommand: AsyncParsableCommand {
             fields["id"] = .string(entry.id)
         }
         guard asJSON, document != nil || fields["id"] != nil else { return }
-        sayJSON((document ?? [:]).setting(fields))
+        sayJSON(JSONValue.object(document?.object ?? .init()).setting(fields))
     }
 
     private static let errorBytesMax: Int = 16_000

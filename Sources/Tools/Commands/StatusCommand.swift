@@ -7,7 +7,7 @@ import JSON
 import Launcher
 import NodeAPI
 
-struct StatusCommand: AsyncParsableCommand {
+struct StatusCommand: CheckCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
         abstract: "Show the state of every node and the health of the network, with advice for each problem.")
@@ -22,17 +22,16 @@ struct StatusCommand: AsyncParsableCommand {
     var check = false
     @OptionGroup var options: NetworkOptions
 
-    func run() async throws {
+    var isCheck: Bool { check }
+
+    func verdict() async throws -> Verdict {
         let followed = FollowedFolder(options.place.folder.path)
         if options.url == nil, followed.isThere {
             let status = try await followed.status()
             json ? sayJSON(status.json) : status.lines.forEach { say($0) }
-            if check, status.exitCode != 0 { throw ExitCode(status.exitCode) }
-            return
+            return check ? status.verdict : .yes
         }
-        // If the node at the URL does not respond, nothing has been checked.
-        let network: any NetworkView =
-            check && options.url != nil ? try await answering { try await options.open() } : try await options.open()
+        let network: any NetworkView = try await options.open()
         let health =
             check
             ? await NetworkHealth.settled(of: network) : await NetworkHealth(of: network, asking: network.surveyor())
@@ -62,7 +61,7 @@ struct StatusCommand: AsyncParsableCommand {
             }
             for line in health.lines { say(line) }
         }
-        if check, health.exitCode != 0 { throw ExitCode(health.exitCode) }
+        return check ? health.verdict : .yes
     }
 }
 

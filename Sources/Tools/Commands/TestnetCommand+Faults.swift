@@ -3,6 +3,7 @@ import Chain
 import ChainClient
 import Configuration
 import FaultProofs
+import Incidents
 import JSON
 import Launcher
 import Load
@@ -189,13 +190,21 @@ struct LoadCommand: CheckCommand, FormattedCommand {
             kind: LoadOptions.Kind(rawValue: kind) ?? .transfer, senders: senders)
         (load.call, load.crossingPercent, load.zipfExponent) = (try call(), crossing, zipf)
         load.strangers = recipients.map { 0..<$0 }
-        let summary: LoadSummary = try await send(load)
+        let network: any NetworkView = try await options.open()
+        guard await isSound(network) else { return Verdict(.no, [:]) }
+        let summary: LoadSummary = try await send(load, to: network)
         for line in summary.lines { say(line) }
-        return Verdict(isTrue: summary.hasSucceeded, summary.fields)
+        return Verdict(isTrue: await isSound(network) && summary.hasSucceeded, summary.fields)
     }
 
-    private func send(_ load: LoadOptions) async throws -> LoadSummary {
-        let network: any NetworkView = try await options.open()
+    /// The signers of an invalid block keep including transactions, in blocks that a recovery will discard.
+    private func isSound(_ network: any NetworkView) async -> Bool {
+        let diagnosis: Diagnosis = await network.diagnosis()
+        if diagnosis.fault != nil { Console.complain("Error: \(network.pastable(diagnosis.text))\n") }
+        return diagnosis.fault == nil
+    }
+
+    private func send(_ load: LoadOptions, to network: any NetworkView) async throws -> LoadSummary {
         for hook in Feature.installed.compactMap(\.load) {
             if let summary = try await hook(network, load) { return summary }
         }

@@ -8,14 +8,14 @@ import Launcher
 import NodeAPI
 import Primitives
 
-struct RecoverCommand: ResultCommand {
+struct RecoverCommand: ActionCommand, FormattedCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
         abstract: "Recover from an invalid sealed block, a fork or a lost quorum.",
         discussion: """
             The chain is rolled back to the last good block. Validators that are proven guilty are removed from the \
             council and continue as observers. `add validator NAME` votes one back in. Transactions from the discarded \
-            blocks return to the transaction pool.
+            blocks return to the transaction pool. It fails if the chain is stalled afterwards.
             """)
 
     @Flag(
@@ -32,16 +32,17 @@ struct RecoverCommand: ResultCommand {
     @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONValue {
+    func verdict() async throws -> Verdict {
         let network = try await options.open()
         let way = NetworkRollback(network)
         try way.requireOwnDecision()
         guard let (height, guilty) = try await plan(way, in: network) else {
             say("nothing to recover from: no node has halted because of a fault")
-            if case let diagnosis = await network.diagnosis(), diagnosis.cause != nil {
-                say(network.pastable(diagnosis.text))
-            }
-            return ["recovered": false, "height": .null, "removed": .array([])]
+            let diagnosis: Diagnosis = await network.diagnosis()
+            if diagnosis.cause != nil { say(network.pastable(diagnosis.text)) }
+            return Verdict(
+                diagnosis.isLive || dryRun ? .yes : .no,
+                document: ["recovered": false, "height": .null, "removed": .array([])])
         }
         let names: String = guilty.map(\.name).listing
         let (rollBack, remove): (String, String) = dryRun ? ("would roll back", "remove") : ("rolling back", "removing")
@@ -59,7 +60,9 @@ struct RecoverCommand: ResultCommand {
             )
         }
         let removed: JSONValue = .texts(guilty.map(\.name))
-        guard !dryRun else { return ["recovered": false, "height": .integer(height), "removed": removed] }
+        guard !dryRun else {
+            return Verdict(.yes, document: ["recovered": false, "height": .integer(height), "removed": removed])
+        }
         let outcome = try await interruptible { () throws(TestnetError) in
             try await way.rollBack(from: height, without: guilty, keepsTransactions: true)
         }
@@ -76,7 +79,12 @@ struct RecoverCommand: ResultCommand {
         for node in known.prefix(known.count > Self.advicesMax ? 1 : Self.advicesMax) {
             say("to add \(node.name) to the council again: \(network.command("add validator \(node.name)"))")
         }
-        return .object(outcome.fields.merging(["recovered": true, "removed": removed]) { $1 })
+        let document: JSONValue = .object(outcome.fields.merging(["recovered": true, "removed": removed]) { $1 })
+        // On a chain that mines on request, no next block has shown that the council works.
+        guard !outcome.hasNextBlock, case let diagnosis = await network.diagnosis(), diagnosis.stall?.canAgree == false
+        else { return Verdict(.yes, document: document) }
+        say(network.pastable(diagnosis.text))
+        return Verdict(.unknown, document: document)
     }
 
     /// With more removed validators, one stands for all in the advice.
@@ -103,7 +111,7 @@ struct RecoverCommand: ResultCommand {
     }
 }
 
-struct RollbackCommand: ResultCommand {
+struct RollbackCommand: ActionCommand, ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "rollback", abstract: "Roll back the chain to an earlier block and continue from there.",
         discussion: "Stopped nodes roll back when they start again.")

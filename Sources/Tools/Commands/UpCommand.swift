@@ -70,7 +70,7 @@ struct UpCommand: ResultCommand {
         say("the network is running; press Ctrl-C or send SIGTERM to stop it")
         say("stopping: \(await signals.first())")
         try await network.folder.down { say($0) }
-        throw ExitCode.success
+        throw Verdict.yes
     }
 
     /// Refuses to start a local network in the place of the one that the environment selects.

@@ -6,12 +6,13 @@ import JSON
 import Launcher
 import NodeAPI
 
-struct WaitCommand: AsyncParsableCommand {
+struct WaitCommand: CheckCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "wait", abstract: "Wait until every reachable node and service has caught up.",
         discussion: """
             Afterwards they all show every block, cheat code and rollback that any node had when the command began. \
-            Stopped, paused, partitioned and banned ones are named. If another one is late, or nodes have different blocks at one height, the exit code is 1.
+            Stopped, paused, partitioned and banned ones are named. The exit code is 1 if nodes have different \
+            blocks at one height, and 2 if another one is late.
             """)
 
     @Option(
@@ -27,7 +28,7 @@ struct WaitCommand: AsyncParsableCommand {
         guard timeout?.duration != .zero else { throw ValidationError("--timeout: expected more than 0") }
     }
 
-    func run() async throws {
+    func verdict() async throws -> Verdict {
         let (network, timeout): (any NetworkView, Duration?) = (try await options.open(), timeout?.duration)
         let progress: Task<Void, Never> = network.showSyncProgress()
         defer { progress.cancel() }
@@ -36,13 +37,17 @@ struct WaitCommand: AsyncParsableCommand {
         }
         let diagnosis: Diagnosis = await network.diagnosis()
         guard diagnosis.branches == nil else {
-            throw TestnetError.operation(
-                "the nodes do not agree on one chain", reason: network.pastable(diagnosis.text))
+            Console.complain("Error: the nodes do not agree on one chain: \(network.pastable(diagnosis.text))\n")
+            return .no
         }
-        guard !json else { return sayJSON(BarrierReceipt(position, absent: absent).json) }
+        guard !json else {
+            sayJSON(BarrierReceipt(position, absent: absent).json)
+            return .yes
+        }
         say(
             "every node and service has reached block \(position.height)"
                 + (absent.isEmpty ? "" : ", except \(absent.text)"))
         if !diagnosis.isLive { say(network.pastable(diagnosis.text)) }
+        return .yes
     }
 }

@@ -1,11 +1,19 @@
 import Incidents
-import Primitives
+package import Primitives
 
 // "Nothing was found" counts only if an honest node has validated the blocks in question.
+extension Observations {
+    /// The nodes that have validated the chain up to `height` in the era of `act`. An honest node shows no other blocks.
+    package func witnesses(of height: Height, after act: Act, except culprits: [String]) -> [String] {
+        let view: StepView = .init(self, era: era(atStep: act.step))
+        return nodes.map(\.name).filter {
+            !culprits.contains($0) && view.blocks(of: $0).contains { $0.height >= height }
+        }
+    }
+}
+
 extension Comparison {
     /// Why no honest node vouches for the blocks that were sealed up to `end`. Nil if one does.
-    ///
-    /// An honest node shows only blocks that it has validated.
     func missingWitness(for act: Observations.Act, until end: Duration) -> String? {
         let view: StepView = view(of: act)
         let sealed: [Height] = seen.nodes.flatMap { view.blocks(of: $0.name) }.filter { $0.at <= end }.map(\.height)
@@ -16,9 +24,7 @@ extension Comparison {
             highest = min(highest, max(flag.height, 1) - 1)
         }
         guard highest >= lowest else { return nil }
-        let isValidated: Bool = names(in: .everyHonestNode).contains {
-            view.blocks(of: $0).contains { $0.height >= highest }
-        }
+        let isValidated: Bool = !seen.witnesses(of: highest, after: act, except: culprits).isEmpty
         return isValidated ? nil : "no honest node has validated block \(highest)"
     }
 
@@ -41,9 +47,7 @@ extension Comparison {
                 )
             }
             guard rule == "none" else { return nil }
-            let isPassed: Bool = names(in: .everyHonestNode).contains { name in
-                view(of: act).blocks(of: name).contains { $0.height >= act.height ?? 0 }
-            }
+            let isPassed: Bool = !seen.witnesses(of: act.height ?? 0, after: act, except: culprits).isEmpty
             return isPassed
                 ? nil
                 : ("the fault file expects none, but no honest node has validated block \(act.height ?? 0)", false)

@@ -43,8 +43,10 @@ public struct FaultAnswer: Sendable {
     private let stopped: [String]
     private let isRequirementMet: Bool
     private let unmatchedRules: [String]
-    /// Whether the fault file expects that nobody is accused.
-    private let expectsNothing: Bool
+    private let judgment: Judgment?
+    private let mayBeHarmless: Bool
+    /// Whether the required nodes have validated its height.
+    private let isWitnessed: Bool
     private let hasOccurred: Bool
     private let patience: Duration
     /// Nil unless an invalid block was sealed, and `askForForgery` has had an answer.
@@ -74,13 +76,9 @@ public struct FaultAnswer: Sendable {
         convicted = seen.guilty(in: ownFlags + earlier)
         (accused, convictedEarlier) = (seen.guilty(in: ownFlags), seen.guilty(in: earlier))
         unmatchedRules = act.map(seen.unmatchedRules) ?? []
-        (expectsNothing, hasOccurred) = (
-            trial.order.custom?.expectedRule == "none"
-                || (trial.isRandom || trial.order.custom?.mayBeHarmless == true)
-                    && trial.order.custom?.expectedRule == nil
-                    && outcome?.isHarmless == true,
-            act?.isConfirmed == true && !isStuck && !isInterrupted
-        )
+        (self.judgment, mayBeHarmless) = (judgment, trial.mayBeHarmless)
+        isWitnessed = trial.isWitnessed(seen, rangers: rangers)
+        hasOccurred = act?.isConfirmed == true && !isStuck && !isInterrupted
         var firsts: [Finding.Detection] = []
         for detection in assessment.findings.flatMap(\.detections).sorted(by: { $0.after < $1.after })
         where !firsts.contains(where: { $0.by == detection.by }) {
@@ -119,11 +117,12 @@ public struct FaultAnswer: Sendable {
         isRequirementMet && assessment.wrongAccusations.isEmpty && assessment.unreadProofs.isEmpty
     }
 
-    public var isAsExpected: Bool {
-        unmatchedRules.isEmpty
-            && (expectsNothing
-                ? hasOccurred && detections.isEmpty && ownFlags.isEmpty && assessment.wrongAccusations.isEmpty
-                : isNoticed)
+    /// Nil if that could not be checked.
+    public var isAsExpected: Bool? {
+        guard unmatchedRules.isEmpty, assessment.wrongAccusations.isEmpty else { return false }
+        guard assessment.unreadProofs.isEmpty, !isInterrupted else { return nil }
+        return judgment?.isAsExpected(
+            isDetected: isRequirementMet, isWitnessed: isWitnessed, mayBeHarmless: mayBeHarmless)
     }
 
     /// A node gives the signers longer. `faults show` waits for that.
@@ -151,10 +150,17 @@ public struct FaultAnswer: Sendable {
             )
         }
         if hasOccurred, height != scheduled.height { lines.append("It occurred at block \(height).") }
-        if expectsNothing, isAsExpected, verdict != .harmless || scheduled.level == .conduct {
-            return ["As expected, nobody was accused within \(patience.text)."]
+        if let judgment, judgment.hasOccurred, judgment.forbidsProof(mayBeHarmless: mayBeHarmless), !isInterrupted {
+            if !judgment.proofs.isEmpty {
+                lines.append("The fault file expects that nobody is accused.")
+            } else if !isWitnessed {
+                let who: String =
+                    requirement == .any ? "no honest node has" : "the rangers that --require names have not"
+                return lines + ["Not checked: nobody was accused, but \(who) validated block \(height)."]
+            } else if isAsExpected == true, verdict != .harmless || scheduled.level == .conduct {
+                return ["As expected, nobody was accused within \(patience.text)."]
+            }
         }
-        if expectsNothing, !detections.isEmpty { lines.append("The fault file expects that nobody is accused.") }
         if detections.isEmpty {
             lines += silence(in: network)
         } else {
@@ -242,7 +248,7 @@ public struct FaultAnswer: Sendable {
             "fault": .string(fault.rawValue), "name": .string(name), "level": .string(scheduled.level.rawValue),
             "height": .integer(Int64(clamping: height)), "round": .integer(Int64(clamping: scheduled.round)),
             "noticed": .bool(isNoticed), "interrupted": .bool(isInterrupted),
-            "asExpected": .bool(isAsExpected), "unmatchedRules": .array(unmatchedRules.map { .string($0) }),
+            "asExpected": .bool(isAsExpected == true), "unmatchedRules": .array(unmatchedRules.map { .string($0) }),
             "require": .string(requirement.rawValue),
             "detectedBy": .array(
                 detections.map { ["node": .string($0.by), "after": .integer($0.after.milliseconds)] }),

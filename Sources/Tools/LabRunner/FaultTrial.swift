@@ -46,6 +46,16 @@ public struct FaultTrial: Sendable {
     private static let readingDeadline = Duration.seconds(3)
     private static let lookInterval = Duration.milliseconds(20)
 
+    var mayBeHarmless: Bool { isRandom || order.custom?.mayBeHarmless == true }
+
+    /// Whether the nodes that the requirement names have validated the height of the fault.
+    func isWitnessed(_ seen: Observations, rangers: [String]) -> Bool {
+        guard let act = seen.act(of: 0) else { return false }
+        return requirement.isMet(
+            by: seen.witnesses(of: act.height ?? 0, after: act, except: act.culprits),
+            rangers: rangers.filter { !act.culprits.contains($0) })
+    }
+
     private var needsCounts: Bool {
         order.fault.row.signs.contains { if case .score = $0 { true } else { false } }
     }
@@ -152,7 +162,11 @@ public struct FaultTrial: Sendable {
                 scenario.level != .availability && findings.contains { !$0.detections.isEmpty && $0.flags.isEmpty }
                 && !needsCounts && seen.nodes.allSatisfy { !$0.isRanger || !observers[0].contains($0.name) }
                 && order.fault.row.observers != .everyNode
-            guard !isRejected, findings.contains(where: \.isOpen) else { return true }
+            // A sign of the fault may come before the accusation that its file forbids.
+            let awaitsAccusation: Bool =
+                order.custom?.expectedRule == "none" && seen.flags.isEmpty
+                && seen.act(of: 0)?.effect.map { seen.now < $0 + patience } == true
+            guard awaitsAccusation || !isRejected && findings.contains(where: \.isOpen) else { return true }
             let isDown = !seen.nodes.contains { network.exists($0.name) }
             if seen.act(of: 0)?.effect == nil {
                 // Censorship occurs only if the account sends something.
@@ -167,6 +181,14 @@ public struct FaultTrial: Sendable {
             if order.censorship != nil { return true }
             guard !isStuck, let outcome = seen.trialOutcome else { return isStuck }
             return seen.nodes.allSatisfy { !outcome.awaitsReport(of: $0.address) || !network.exists($0.name) }
+        }
+        let rangers: [String] = network.record.rangers.map(\.name)
+        await wait(notebook, atMost: Self.readingDeadline) { seen in
+            guard let judgment = seen.act(of: 0).flatMap({ seen.judgment(of: $0) }), judgment.hasOccurred else {
+                return true
+            }
+            return judgment.isAsExpected(
+                isDetected: true, isWitnessed: isWitnessed(seen, rangers: rangers), mayBeHarmless: mayBeHarmless) != nil
         }
         // A culprit that has reported late may have begun another attempt, whose time is not over.
         guard !isStuck, !Task.isCancelled, notebook.observations.missedAttemptCount > attempts else { return isStuck }

@@ -178,6 +178,14 @@ public struct FaultLab: Sendable {
                 && Set(fault.guilty).isSuperset(of: other.fault.guilty)
         }
 
+        /// The same flag, which counts as injected if another node says so. A culprit knows more than a bystander.
+        package func marked(by others: [Flag]) -> Flag {
+            guard others.contains(where: { $0.fault.isInjected == true && $0.covers(self) }) else { return self }
+            var report: FaultReport = fault
+            report.isInjected = true
+            return Flag(ranger: ranger, fault: report)
+        }
+
         /// A round change can name only one of two commits, so after a double commit it also proves amnesia.
         package func follows(from cause: Flag) -> Bool {
             fault.rule == Contradiction.amnesia.rawValue && cause.covers(self)
@@ -235,7 +243,10 @@ public struct FaultLab: Sendable {
         }.flatMap(\.self)
         let own: [Flag] = try await together(observers) { node throws(TestnetError) in try await flags(of: node) }
             .flatMap(\.self)
-        return own + others.filter { other in !own.contains { $0.covers(other) } }
+        let injected: [Flag] = (own + others).filter { $0.fault.isInjected == true }
+        return (own + others.filter { other in !own.contains { $0.covers(other) } }).map {
+            $0.fault.isInjected == true ? $0 : $0.marked(by: injected)
+        }
     }
 
     private func flags(of node: NodeRecord) async throws(TestnetError) -> [Flag] {

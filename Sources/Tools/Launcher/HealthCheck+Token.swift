@@ -18,7 +18,7 @@ extension HealthCheck {
         if current == nil, inUse.count > 1 {
             findings.append(
                 HealthFinding(
-                    .tokenDiffers, .notice, subject: HealthFinding.subject(chain: network.record.chainID),
+                    .tokenDiffers, .warning, subject: HealthFinding.subject(chain: network.record.chainID),
                     "the nodes run with \(inUse.count) different values of rpcToken",
                     advice: "Restart them with their current configuration."))
         }
@@ -40,11 +40,11 @@ extension HealthCheck {
         let (name, advice): (String, String) = (node.name, "Restart it with the token in its configuration.")
         if fingerprint.isEmpty {
             return HealthFinding(
-                .tokenMissing, .notice, subject: name, "the node runs without the network's rpcToken", advice: advice)
+                .tokenMissing, .warning, subject: name, "the node runs without the network's rpcToken", advice: advice)
         }
         guard let current, fingerprint != current else { return nil }
         return HealthFinding(
-            .tokenDiffers, .notice, subject: name, "the node does not run with the current rpcToken", advice: advice)
+            .tokenDiffers, .warning, subject: name, "the node does not run with the current rpcToken", advice: advice)
     }
 }
 

@@ -233,6 +233,9 @@ public struct NetworkRollback: Sendable {
             throw network.unavailable()
         }
         let chain: ChainClient = network.chainClient(of: guide, timeout: Self.deadline)
+        Submissions.label(
+            "\(height)", advice: "See in \(network.command("status")) whether the chain continues from block \(height)."
+        )
         do throws(ChainError) {
             let discarded: [Hash32] = keepsTransactions ? try await transactions(above: height, in: diagnosis) : []
             let absent: [Absence]
@@ -240,6 +243,7 @@ public struct NetworkRollback: Sendable {
                 absent = try await chain.rollBack(
                     to: height, without: guilty.map(\.address), keepsTransactions: keepsTransactions)
             } catch {
+                if case .rejected(let rejection) = error, rejection.data != "incomplete" { Submissions.retractAll() }
                 absent = try await awaitSlowRollback(after: error, through: guide)
             }
             // If blocks come by themselves, the next one shows that the council works.

@@ -133,9 +133,9 @@ class Nodes(Case):
     def test_commands_fail_without_an_answer(self):
         self.network.run("delay", "rn1", "3s")
         self.nodes[0].pay()
-        self.assertEqual(self.network.exit_code("wait", "--timeout", "200ms"), 1)
+        self.assertEqual(self.network.exit_code("wait", "--timeout", "200ms"), 2)
         self.network.run("down")
-        self.assertEqual([self.network.exit_code(name) for name in ("recover", "wait", "heal")], [1, 1, 1])
+        self.assertEqual([self.network.exit_code(name) for name in ("recover", "wait", "heal")], [1, 2, 1])
 
 
 class Order(unittest.TestCase):
@@ -175,7 +175,7 @@ class Services(Case):
         gateway.stdout.readline()
         self.assertEqual(network.wait(), {})
         gateway.send_signal(signal.SIGSTOP)
-        self.assertEqual(network.exit_code("wait", "--timeout", "3s"), 1)
+        self.assertEqual(network.exit_code("wait", "--timeout", "3s"), 2)
         gateway.kill()
         gateway.wait()
         self.assertEqual(network.wait(), {"the gateway": "stopped"})

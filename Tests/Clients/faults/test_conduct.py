@@ -104,14 +104,19 @@ class Observations(Case):
 
     def test_censorship_survives_a_restart_and_ends_when_it_is_cancelled(self):
         self.start(validators=2, blockTime="200ms")
-        self.assertEqual(self.inject("censorship", "--account", DEV0, wait="1ms", code=1)["verdict"], "armed")
+        self.assertEqual(self.inject("censorship", "--account", DEV0, wait="1ms", code=2)["verdict"], "armed")
         self.restart()
         sent = self.cn1.pay()
         wait_until("both reports", lambda: all(one["observed"] for one in self.ranger("ranger_conduct")))
         self.assertEqual({one["observed"][0]["transaction"] for one in self.ranger("ranger_conduct")}, {sent})
+        self.assertEqual(self.network.health(), ("degraded", {"validator.censoring cn1", "validator.censoring cn2"}))
         self.assertIsNone(self.cn1("eth_getTransactionReceipt", sent))
         self.assertEqual(self.network.json("inject", "--cancel")["cancelled"], 1)
         wait_until("the receipt", lambda: self.cn1("eth_getTransactionReceipt", sent))
+        self.network.wait()
+        self.assertEqual(self.network.health(), ("healthy", set()))
+        # Without a transaction, the omissions above are all that the ranger has.
+        self.assertNotEqual(self.inject("censorship", "--account", DEV0, wait="1s", code=2)["verdict"], "observed")
 
 
 class EveryFault(Case):
@@ -120,7 +125,7 @@ class EveryFault(Case):
     def result(self, *words, wait):
         process = self.network.start("inject", *words, "--wait", wait, "--json")
         output, errors = process.communicate()
-        self.assertIn(process.returncode, (0, 1), errors)
+        self.assertIn(process.returncode, (0, 1, 2), errors)
         answer = json.loads(output)
         print(*words, answer["verdict"], process.returncode, answer["didNotHappen"] or "", flush=True)
         self.network.run("inject", "--cancel")

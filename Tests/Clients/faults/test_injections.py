@@ -173,7 +173,7 @@ class Occurrence(Case):
         self.network.run("stop", honest)
         process = self.network.start("recover")
         _, errors = process.communicate()
-        self.assertEqual((process.returncode, re.findall(r"`[^`\n]* start (cn\d)", errors)), (1, [honest]))
+        self.assertEqual((process.returncode, re.findall(r"`[^`\n]* start (cn\d)", errors)), (2, [honest]))
         self.network.run("start", honest)
         self.mine(1)
         self.assertEqual(self.network.json("explain", self.head())["committee"], [honest])

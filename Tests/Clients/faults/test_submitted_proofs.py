@@ -55,6 +55,41 @@ def invented_fault(node, stamp):
     return "0x" + bytes(rlp.encode([2, 0, signed(b"a" * 32), signed(b"b" * 32), record])).hex()
 
 
+class UndoneFaults(unittest.TestCase):
+    def verdicts(self, cause):
+        """The exit codes of `--expect none` after a rollback, and then after the chain was replaced."""
+        network = self.enterContext(Network(validators=1, rangers=1))
+        network.run("snapshot", "save", "start")
+        cause(network)
+        codes = []
+        for words in (("rollback", 0), ("snapshot", "restore", "start")):
+            network.run(*words)
+            codes.append(network.exit_code("faults", "--expect", "none"))
+        return codes
+
+    def test_an_injected_one_is_excused(self):
+        self.assertEqual(self.verdicts(lambda network: network.run("inject", "hidden-mint", "--wait", "60s")), [0, 0])
+
+    def test_any_other_counts(self):
+        def submit(network):
+            proof = unseen_fault(network)["proof"]
+            network.clients[0]("evm_mine")
+            network.clients[-1]("ranger_submitFault", proof)
+            wait_until("the halt", lambda: all(node("council_status")["stopped"] for node in network.clients))
+
+        self.assertEqual(self.verdicts(submit), [1, 1])
+
+
+class ChildChains(unittest.TestCase):
+    def test_their_faults_count(self):
+        network = self.enterContext(Network(validators=1, rangers=1, blockTime="300ms"))
+        network.run("up", "--child", "shop", "--validators", 4, "--rangers", 1, "--block-time", "500ms", "--base-port", 0)
+        network.run("faults", "--expect", "none")
+        network.run("inject", "wrong-state-root", "--level", "proposal", "--child", "shop", "--wait", "60s")
+        self.assertEqual({fault["child"] for fault in network.json("faults", "--expect", "none", code=1)}, {"shop"})
+        network.run("faults", "--expect", "wrong-state-root")
+
+
 class InventedEras(unittest.TestCase):
     def test_verify_fault_says_that_the_council_is_the_proofs_own(self):
         network = self.enterContext(Network(validators=1, rangers=0))

@@ -238,7 +238,8 @@ class Readers(unittest.TestCase):
         self.expect("failing", f"chain.fault {CHAIN}", "validator.cutOff cn2", "ranger.cutOff rn2")
         self.assertEqual(self.remedies()["chain.fault"], "heal")
         for place in ((), self.by_url):
-            for words in (["wait"], ["recover"], ["faults", "--expect", "none"]):
+            self.assertEqual(network.exit_code("wait", *place), 1)
+            for words in (["recover"], ["faults", "--expect", "none"]):
                 self.assertNotEqual(network.exit_code(*words, *place), 0, (words, place))
         self.assertEqual([block(rpc[name])["hash"] for name in ("rn1", "rn2")], [one["blockHash"] for one in receipts])
 

@@ -83,24 +83,23 @@ class Access(WithNetwork):
 
 class Evidence(WithNetwork):
     def verdicts(self, *place):
-        """The exit codes of `--expect none` if undone faults count and by default, and of expecting the fault."""
-        checks = [("none", "--undone", "count"), ("none",), ("double-commit", "--undone", "count")]
-        return [self.network.exit_code("faults", "--expect", *words, *place) for words in checks]
+        """The exit codes of expecting no fault, and of expecting a double commit."""
+        return [self.network.exit_code("faults", "--expect", name, *place) for name in ("none", "double-commit")]
 
     def expect_kept(self, replace):
         network = self.start(like="anvil", validators=4)
         network.run("snapshot", "save", "start")
         dump = self.rpc("anvil_dumpState")
         replace(dump)
-        self.assertEqual(self.verdicts(), [0, 0, 1])
+        self.assertEqual(self.verdicts(), [0, 1])
         network.run("inject", "double-commit", "--wait", "20s", "--require", "every-ranger")
         proven = {fault["id"]: fault["guiltyNames"] for fault in network.json("faults")}
-        self.assertEqual(self.verdicts(), [1, 1, 0])
+        self.assertEqual(self.verdicts(), [1, 0])
         network.run("kill", "rn1")
         replace(dump)
         network.run("up")
         for place in ((), ("--rpc-url", network.url)):
-            self.assertEqual(self.verdicts(*place), [1, 0, 0])
+            self.assertEqual(self.verdicts(*place), [0, 0])
             kept = network.json("faults", *place)
             self.assertEqual({fault["id"]: fault["guiltyNames"] for fault in kept if fault["undone"] and fault["replaced"]}, proven)
             self.assertIn(kept[0]["guiltyNames"][0], network.run("faults", "show", kept[0]["id"][:10], *place))
@@ -122,7 +121,7 @@ class Evidence(WithNetwork):
             entry = json.loads(file.read_text())
             entry["fault"]["guilty"] = [next(address for address in network.names if address not in entry["fault"]["guilty"])]
             file.write_text(json.dumps(entry))
-        self.assertEqual(self.verdicts("--rpc-url", network.url), [2, 2, 2])
+        self.assertEqual(self.verdicts("--rpc-url", network.url), [2, 2])
 
     def test_a_fault_that_the_snapshot_has_too_is_listed_once(self):
         network = self.start(like="anvil", validators=4)

@@ -119,10 +119,10 @@ class OtherRelease(unittest.TestCase):
         self.rpc = Client(self.network.url)
         self.version = self.network.run("--version").strip().partition("+")[0]
 
-    def refusal(self, *words):
+    def refusal(self, *words, code=1):
         process = self.network.start(*words)
         errors = process.communicate()[1]
-        self.assertEqual(process.returncode, 1, words)
+        self.assertEqual(process.returncode, code, words)
         return errors
 
     def test_only_down_reset_and_logs_work_while_it_runs(self):
@@ -160,6 +160,6 @@ class OtherRelease(unittest.TestCase):
         server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), OldNode))
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.shutdown)
-        errors = self.refusal("wait", "--rpc-url", f"http://127.0.0.1:{server.server_port}")
+        errors = self.refusal("wait", "--rpc-url", f"http://127.0.0.1:{server.server_port}", code=2)
         self.assertEqual([part for part in ("0.4.0", self.version) if part not in errors], [], errors)
         self.network.run("wait", "--rpc-url", self.network.url)

@@ -150,11 +150,11 @@ class PeerAccess(unittest.TestCase):
     def test_status_names_the_nodes_without_the_current_token(self):
         network = self.network
 
-        def findings(*options):
-            health = network.json("status", "--check", *options)[0]["health"]
+        def findings(*options, code=1):
+            health = network.json("status", "--check", *options, code=code)[0]["health"]
             return {f"{one['code']} {one['subject']}" for one in health["findings"] if one["code"].startswith("token.")}
 
-        self.assertEqual(findings(), set())
+        self.assertEqual(findings(code=0), set())
         restart_with(network, "rn1", remove=["rpcToken"])
         self.assertEqual([findings(), findings("--rpc-url", network.url)], [{"token.missing rn1"}] * 2)
         restart_with(network, "rn1", rpcToken=TOKEN * 2)
@@ -163,4 +163,4 @@ class PeerAccess(unittest.TestCase):
         self.assertEqual(findings(), {"token.differs cn1"})
         self.assertEqual(findings("--rpc-url", network.url), {f"token.differs chain {int(self.validator('eth_chainId'), 16)}"})
         network.run("restart", "cn1")
-        self.assertEqual(findings(), set())
+        self.assertEqual(findings(code=0), set())

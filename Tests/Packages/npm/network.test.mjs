@@ -66,7 +66,7 @@ describe("a network with the default options", () => {
     const mined = network.rpc("evm_mine");
     try {
       while ((await network.rpc("eth_blockNumber")) === height) await sleep(20);
-      await assert.rejects(network.wait({ timeout: 100 }), { exitCode: 1, stderr: /rn2/ });
+      await assert.rejects(network.wait({ timeout: 100 }), { exitCode: 2, stderr: /rn2/ });
     } finally {
       await network.run("heal");
       await mined;

@@ -266,7 +266,7 @@ def inject(stage, dice, faults, *level):
     stage.witness.listen()
     if "this ranger has no peers" in found.stderr:
         raise LeftOut("the ranger is still banned for its previous false report")
-    if found.returncode not in (0, 1) or not found.stdout:
+    if found.returncode not in (0, 1, 2) or not found.stdout:
         raise Trouble(f"inject {fault} exited with code {found.returncode}: {found.stderr.strip()}")
     answer = json.loads(found.stdout)
     if answer["didNotHappen"]:

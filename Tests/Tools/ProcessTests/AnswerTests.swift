@@ -75,13 +75,10 @@ extension Processes {
                 let snapshot = try await network.call(network.node("cn1"), "evm_snapshot")
                 try #require(try await run(network, "inject", "double-commit", "--wait", "10s").succeeded)
                 try #require(try await network.call(network.node("cn1"), "evm_revert", snapshot) == true)
-                try await check([
-                    (["none"], 0), (["double-commit"], 0), (["double-commit", "--undone", "ignore"], 1),
-                    (["none", "--undone", "count"], 1),
-                ])
+                try await check([(["none"], 0), (["double-commit"], 0)])
                 try #require(try await run(network, "inject", "wrong-state-root", "--wait", "10s").succeeded)
                 try #require(try await run(network, "recover", "--keep-validators").succeeded)
-                try await check([(["none"], 1), (["wrong-state-root", "--undone", "ignore"], 0)])
+                try await check([(["none"], 1), (["wrong-state-root"], 0)])
             }
         }
 
@@ -104,7 +101,7 @@ extension Processes {
         }
 
         @Test
-        func `is no where the fault is called off, or the network ends first`() async throws {
+        func `is unknown where the fault is called off, or the network ends first`() async throws {
             try await TestNetwork.run(blockTime: .realTime) { network in
                 // Each order repeats the one before, whose cancellation must not be taken for its result.
                 let far = ["inject", "double-commit", "--height", "200", "--wait", "10s"]
@@ -117,7 +114,7 @@ extension Processes {
                 let calledOff = try await order()
                 #expect(try await run(network, "inject", "--cancel").output == "cancelled 1 fault\n")
                 let no = try await calledOff.end(within: .seconds(20))
-                #expect(no.status == 1 && no.output.contains("the injection was cancelled"), "\(no.testDescription)")
+                #expect(no.status == 2 && no.output.contains("the injection was cancelled"), "\(no.testDescription)")
 
                 let interrupted = try await order()
                 kill(interrupted.process.processIdentifier, SIGINT)
@@ -128,7 +125,7 @@ extension Processes {
                 let stopped = try await order()
                 _ = try await network.network.down()
                 let never = try await stopped.end(within: .seconds(20))
-                #expect(never.status == 1 && never.output.contains("did not occur"), "\(never.testDescription)")
+                #expect(never.status == 2 && never.output.contains("did not occur"), "\(never.testDescription)")
             }
         }
 

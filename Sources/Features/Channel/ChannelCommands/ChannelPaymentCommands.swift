@@ -33,7 +33,6 @@ extension ServiceOptions {
         let fleet = try await fleet()
         let partner = try await ends.request(call, in: fleet)
         let channel = try await fleet.waitUntilFunded(ends.node, partner)
-        try await fleet.requireSoundChain()
         guard channel.state == .open else {
             throw TestnetError.operation(
                 "the channel is \(channel.state.rawValue)", reason: "see its deposit in `channel status`")
@@ -101,7 +100,6 @@ struct ChannelWithdrawCommand: ActionCommand {
         }
         let channel = try await fleet.waitUntilFunded(ends.node, partner)
         try await fleet.waitUntilUnwrapped(ends.node)
-        try await fleet.requireSoundChain()
         options.print(channel.json, or: "\(ends.node) withdrew \(amount.peb.formattedKLAY)")
     }
 }
@@ -137,7 +135,6 @@ struct ChannelCloseCommand: ActionCommand {
             channel = try await fleet.waitUntilSettled(ends.node, partner)
         }
         try await fleet.waitUntilUnwrapped(ends.node)
-        try await fleet.requireSoundChain()
         options.print(
             channel.json,
             or:

@@ -132,7 +132,6 @@ struct TaskPostCommand: ActionCommand, CheckCommand {
                     nil
                 )
             }
-        try await ChainClient.requireSoundChain(at: chain.place.nodes())
         guard let result = task.result else {
             Console.complain("\(problem ?? "no result within \(timeout.text)"): \(task.summary())\n")
             guard task.hasExpired else { return Verdict(.unknown, document: task.json) }

@@ -37,7 +37,6 @@ struct TaskDisputeCommand: CheckCommand, FormattedCommand, ActionCommand {
         let (task, problem) = try await workers.run(on: posted, at: chain.place, timeout: timeout, format: .hex) {
             say($0.summary())
         }
-        try await ChainClient.requireSoundChain(at: chain.place.nodes())
         guard let result = task.result else {
             return failure(
                 task.hasExpired ? .no : .unknown, "\(problem ?? "no result within \(timeout.text)"): \(task.summary())")

@@ -175,7 +175,6 @@ struct ReserveClient: Sendable {
     /// - Parameter sender: By default the dealer.
     func send(_ call: ContractCall, from sender: AccountKey? = nil) async throws {
         try await chain.send(call, from: sender ?? dealer)
-        try await ChainClient.requireSoundChain(at: chain.addresses)
     }
 
     /// A Klaytn transaction that the sender signs, and whose whole fee the fee payer bears.
@@ -208,7 +207,7 @@ struct ReserveClient: Sendable {
                     throw TestnetError.operation(
                         "the transfer has reverted", reason: "see transaction \(transaction.hash)")
                 }
-                return try await ChainClient.requireSoundChain(at: chain.addresses)
+                return
             }
             await notice.waitForChange()
         }

@@ -63,11 +63,12 @@ extension Diagnosis {
         let missing: [String] = survey.isRosterCopy ? unlistedMembers.map(\.hex) : []
         let outdated: String? =
             missing.isEmpty ? nil : "the roster is out of date, and lacks \(missing.enumeration) of the council"
+        let rangers: [Survey.Node] = survey.nodes.filter(\.isRanger)
+        let rangerCheck: HealthCheck = check(HealthCheck.rangers, inconclusive: gap(in: rangers))
         return [
             check(HealthCheck.chain, inconclusive: gap(in: survey.nodes)),
             check(HealthCheck.nodes, inconclusive: gap(in: survey.nodes) ?? outdated),
-            check(HealthCheck.rangers, inconclusive: gap(in: survey.nodes.filter(\.isRanger))),
-        ]
+        ] + (rangers.isEmpty && rangerCheck.findings.isEmpty && rangerCheck.inconclusive == nil ? [] : [rangerCheck])
     }
 
     /// Why these nodes could not all be checked, unless a problem says so.

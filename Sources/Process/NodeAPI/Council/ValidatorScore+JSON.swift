@@ -38,6 +38,8 @@ extension ConductObservation: JSONDocument {
         fields.optional("account", \.account, .address, "The censored sender.")
         fields.optional("transaction", \.transaction, .hash, "Its latest omitted transaction.")
         fields.optional("waitedMilliseconds", \.waitedMilliseconds, .quantity, "The longest wait of one of them.")
+        fields.sparse("latest", \.latestHeights, .array(.quantity), "The heights of the latest three omissions.")
+        fields.sparse("pending", \.isPending, .bool, "Whether blocks are still leaving that transaction out.")
         fields.optional("reason", \.reason, .string, "Why the pool has refused it, as the validator says.")
         fields.derived("text", .string) { $0.text }
     }

@@ -9,6 +9,8 @@ package struct FaultReport: JSONDocument, Hashable {
     package var isDrill, isUndone, isDiscarded, isSealed: Bool?
     /// Set only for a fault of a replaced chain.
     package var isReplaced: Bool?
+    /// Set only if true.
+    package var isInjected: Bool?
     package var id: Hash32 = .zero
     package var summary: String = ""
     package var kind: FaultProof.Kind = .pair
@@ -38,6 +40,8 @@ package struct FaultReport: JSONDocument, Hashable {
             fields.optional("discarded", \.isDiscarded, .bool, "Whether its height has been discarded.")
             fields.optional(
                 "replaced", \.isReplaced, .bool, "Whether a load, a reset or a restore has replaced its chain.")
+            fields.optional(
+                "injected", \.isInjected, .bool, "Whether the node knew of an injection that has ordered it.")
             fields.optional("sealed", \.isSealed, .bool)
             fields.required("id", \.id, .hash)
             fields.defaulted("summary", \.summary, .string)
@@ -69,6 +73,7 @@ extension FaultReport {
             era: fault.era, round: fault.round, block: fault.block, guilty: fault.guilty, expected: fault.expected,
             found: fault.found, firstSeenMilliseconds: record.firstSeenMilliseconds,
             proofSize: UInt64(record.proof.count))
+        if record.isInjected { isInjected = true }
     }
 }
 

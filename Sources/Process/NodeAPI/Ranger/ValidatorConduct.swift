@@ -55,7 +55,8 @@ package struct ValidatorConduct: JSONDocument {
                     case .refusal: (.validatorRefusing, "Compare the limits of its pool with those of the rangers.")
                     }
                 return HealthFinding(
-                    code, .notice, subject: name, "the validator \(observation.text) (observed, not proven)",
+                    code, observation.isPending ? .warning : .notice, subject: name,
+                    "the validator \(observation.text) (observed, not proven)",
                     advice: advice)
             }
     }

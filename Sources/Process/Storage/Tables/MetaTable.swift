@@ -86,7 +86,7 @@ final class MetaTable {
 
     /// What is stored beside a proof, because it is not part of the proof's bytes.
     enum FaultAttachment: String, CaseIterable {
-        case history, authority
+        case history, authority, injection
 
         fileprivate func key(_ fault: Hash32) -> String { "fault_\(rawValue)_\(fault.hex)" }
     }

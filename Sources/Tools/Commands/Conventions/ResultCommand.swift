@@ -21,19 +21,10 @@ package protocol ResultCommand: FormattedCommand {
 
 extension ResultCommand {
     package func verdict() async throws -> Verdict { Verdict(.yes, document: try await result()) }
-
-    /// The fields and `success`, which also decides the exit code.
-    package func verdict(_ hasSucceeded: Bool, _ fields: [String: JSONValue]) throws(Verdict) -> JSONValue {
-        let verdict: Verdict = .init(isTrue: hasSucceeded, fields)
-        guard hasSucceeded, let document = verdict.document else {
-            if format.json, let document = verdict.document { sayJSON(document) }
-            throw verdict
-        }
-        return document
-    }
 }
 
 /// Prints `document` over several lines.
 package func sayJSON(_ document: JSONValue) {
+    guard !ActionOutput.hold(document) else { return }
     Console.print(document: String(decoding: document.json(pretty: true).dropLast(), as: UTF8.self))
 }

@@ -98,7 +98,7 @@ struct FollowedFolder {
         private var unverified: String? { record.unverified }
 
         /// For `status --check`.
-        var exitCode: Int32 { !findings.isEmpty ? 1 : unverified != nil || hindrance != nil ? 2 : 0 }
+        var verdict: Verdict { !findings.isEmpty ? .no : unverified != nil || hindrance != nil ? .unknown : .yes }
 
         var lines: [String] {
             let progress =

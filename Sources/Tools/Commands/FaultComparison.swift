@@ -1,0 +1,63 @@
+import FaultCatalog
+import FaultProofs
+import Launcher
+import NodeAPI
+import Primitives
+
+/// Whether the faults that are known are those that a test expects.
+struct FaultComparison {
+    /// The faults of one chain, and the ids of those that need not be expected. Only a descendant has a name.
+    typealias Chain = (child: String?, flags: [FaultLab.Flag], excused: Set<Hash32>)
+
+    /// Faults without a proof.
+    let missing: [String]
+    /// Proofs that belong to none of the faults, each once.
+    let surplus: [String]
+    /// The expected faults in words.
+    private let expected: [String]
+
+    init(_ wanted: [ExpectedFault], _ chains: [Chain]) {
+        let all: [FaultLab.Flag] = chains.flatMap(\.flags)
+        let undone: Set<Hash32> = Set(all.filter(\.isUndone).map(\.id))
+        let standing: [FaultLab.Flag] = all.filter { !undone.contains($0.id) }
+        expected = wanted.map { $0.name + (standing.contains(where: $0.fits) ? "" : " (undone by a rollback)") }
+        missing = wanted.filter { !all.contains(where: $0.fits) }.map(\.name)
+        surplus =
+            chains.flatMap { child, flags, excused -> [String] in
+                let allowed: [FaultLab.Flag] = flags.filter { flag in
+                    excused.contains(flag.id) || wanted.contains { $0.fits(flag) }
+                }
+                let ids: Set<Hash32> = Set(allowed.map(\.id))
+                return flags.filter { flag in !ids.contains(flag.id) && !allowed.contains(where: flag.follows) }.map {
+                    flag in
+                    "\(flag.fault.kind.name) \(flag.fault.rule) at height \(flag.height)\(child.map { " of \($0)" } ?? "")"
+                        + (undone.contains(flag.id) ? " (undone, but not injected)" : "")
+                }
+            }.distinct
+    }
+
+    var isMet: Bool { missing.isEmpty && surplus.isEmpty }
+
+    /// Whether waiting for more faults cannot change the verdict.
+    var isFinal: Bool { missing.isEmpty || !surplus.isEmpty }
+
+    var text: String {
+        guard !isMet else {
+            return "As expected: \(expected.isEmpty ? "no fault" : expected.joined(separator: ", "))."
+        }
+        let parts = [("missing", missing), ("not expected", surplus)].filter { !$0.1.isEmpty }
+        return "Not as expected: " + parts.map { "\($0.0): \($0.1.joined(separator: ", "))" }.joined(separator: "; ")
+            + "."
+    }
+}
+
+/// A fault or a rule that `--expect` names.
+struct ExpectedFault {
+    let name: String
+    let proofs: [FaultRow.ProofSort]
+
+    /// Whether the flag may come of this fault.
+    fileprivate func fits(_ flag: FaultLab.Flag) -> Bool {
+        proofs.contains { $0.fits(kind: flag.fault.kind.name, rule: flag.fault.rule) }
+    }
+}
