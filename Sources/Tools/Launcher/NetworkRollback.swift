@@ -168,6 +168,12 @@ public struct NetworkRollback: Sendable {
                 "cannot tell whether the chain is valid",
                 reason: "\(ranger) has checked only \(validated) of \(head) blocks; run \(network.command("wait"))")
         }
+        if let ranger = diagnosis.survey.nodes.first(where: { $0.isRanger && $0.status != nil }) {
+            throw .operation(
+                "cannot tell whether the chain is valid",
+                reason: "\(ranger.name) has not checked the blocks of the present era; see \(network.command("status"))"
+            )
+        }
         let silent: [String] = diagnosis.survey.nodes.filter { node in
             node.status == nil && !lost.contains { $0.name == node.name } && (lost.isEmpty || node.process != .lost)
         }.map(\.name)
