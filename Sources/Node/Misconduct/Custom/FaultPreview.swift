@@ -66,8 +66,10 @@ public struct DryRun: Sendable {
                 SignedVote(vote: proposal, validator: vote.validator, signature: vote.signature))
             let proof: FaultProof? = proveInvalid(
                 block, by: accusation, after: request.ancestry, reading: chain.ledger, on: chain.spec)
+            // An unknown parent proves nothing. The proof is about the mixHash, which does not follow from it.
+            let rule: BlockRule = proof != nil && fault.rule == .parentHash ? .fixedFields : fault.rule
             return FaultPreview(
-                block: block, verdict: proof == nil ? .unprovable : .provable, rule: fault.rule,
+                block: block, verdict: proof == nil ? .unprovable : .provable, rule: rule,
                 reason: fault.description)
         }
     }
