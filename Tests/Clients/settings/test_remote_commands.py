@@ -48,7 +48,7 @@ class OneChain(unittest.TestCase):
             self.assertEqual(remote.json("fund", 1, 1)["address"], network.json("fund", 1, 1)["address"])
             self.assertEqual(remote.json("mine")["height"] + 2, remote.json("mine", 2)["height"])
             for words in (["fund", 30, 1], ["vote", "block.gaslimit", 70_000_000], LOAD):
-                self.assertEqual(remote.exit_code(*words), 1)
+                self.assertEqual(remote.exit_code(*words), 2 if words is LOAD else 1)
                 with patch.dict(os.environ, FIRETOWER_MNEMONIC=MNEMONIC):
                     remote.run(*words)
 
