@@ -56,7 +56,7 @@ extension Node {
     private static var roundsToldMax: UInt64 { 63 }
 
     /// What this node says of one sealed height.
-    public func verdict(of height: Height) -> Verdict? {
+    public func verdict(of height: Height) -> BlockVerdict? {
         ranger.verdict(of: height, validatedHead: tail.height)
     }
 

@@ -2,7 +2,7 @@ public import Chain
 public import Primitives
 
 /// What a ranger has found out about one sealed block.
-public enum Verdict: Sendable, Hashable {
+public enum BlockVerdict: Sendable, Hashable {
     case valid
     /// Proven wrong; the hash names the fault proof.
     case invalid(fault: Hash32)
@@ -53,7 +53,7 @@ public struct RangerState: Sendable {
         sealed(SealedHeader(block.block.header, hash: block.block.hash, certificate: block.certificate), at: now)
     }
 
-    public func verdict(of height: Height, validatedHead: Height) -> Verdict? {
+    public func verdict(of height: Height, validatedHead: Height) -> BlockVerdict? {
         guard let frozen, height >= frozen.height else { return height <= validatedHead ? .valid : nil }
         if frozen.cause == .fork { return .forked(fault: frozen.fault) }
         return height == frozen.height ? .invalid(fault: frozen.fault) : .unknown
