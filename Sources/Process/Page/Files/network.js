@@ -232,10 +232,16 @@ function noteHeight(height, seenAt) {
   if (height > network.latest.height || !network.latest.seenAt) network.latest = { height, seenAt };
 }
 
-/** Whether the node's blocks count. @param {NetworkNode} node */
+/**
+ * Whether the node's blocks count.
+ * @param {NetworkNode} node
+ */
 export const isInPresentEra = (node) => (network.eraId ? node.status?.eraId === network.eraId : node.url === connection.url);
 
-/** Takes the era, the head and the fault from a health report. @param {any} chain Its field of that name. */
+/**
+ * Takes the era, the head and the fault from a health report.
+ * @param {any} chain Its field of that name.
+ */
 export function noteChain(chain) {
   // The router of shards passes on the root's report, which has other heights.
   if (!chain?.eraId || network.isProxy) return;
