@@ -44,10 +44,10 @@ struct `The features of a manifest` {
         #expect(genesis.accounts.contains(Self.account))
     }
 
-    @Test func `leave the rules at version 10 if none is enabled`() throws {
+    @Test func `leave only the recovery key in the rules if none is enabled`() throws {
         var settings: [String: JSONValue] = ["ledger": false]
         for amendment in ChainFeature.amendments { settings[amendment.name] = false }
-        #expect(try genesis(manifest(.object(settings))).rules.version == 10)
+        #expect(try genesis(manifest(.object(settings))).rules.features.map(\.name) == [FeatureEntry.recoveryKeyName])
     }
 
     @Test func `have named parameters`() throws {

@@ -93,7 +93,7 @@ extension Processes {
             let prepared = try await NodeProgram.run("prepare", "--manifest", file, "--dir", place.path)
             try #require(prepared.succeeded, "\(prepared.testDescription)")
             let genesis = try String(contentsOfFile: place.genesisPath, encoding: .utf8)
-            let earlier = genesis.replacing(#/"overrides"\s*:\s*\{[^}]*\}/#, with: "").replacing(
+            let earlier = genesis.replacing(#/"(overrides|recoveryKey)"\s*:\s*\{[^}]*\},?/#, with: "").replacing(
                 #/"(fixedBaseFee|councilVotes|parameterVotes|development)"\s*:\s*true,?/#, with: "")
             try #require(earlier != genesis)
             try earlier.write(toFile: place.genesisPath, atomically: true, encoding: .utf8)
