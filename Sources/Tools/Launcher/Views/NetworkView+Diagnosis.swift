@@ -79,6 +79,7 @@ extension LocalNetwork {
     ) async throws(TestnetError) -> Value {
         let reporter: Task<Void, Never> = Task {
             var reported: (head: Height?, findings: [NetworkFinding])?
+            // The interval paces the output. No result depends on it.
             while await Poll(every: Self.reportInterval).next() {
                 let diagnosis: Diagnosis = await diagnosis()
                 guard reported?.head != diagnosis.head || reported?.findings != diagnosis.findings, !Task.isCancelled
