@@ -121,7 +121,7 @@ public final class ChainClient: Sendable {
 
     /// The same, followed by the results of reads from that very node. Another node may not show the effect yet.
     public func requestOnce(_ call: RawRequest, thenRead reads: [RawRequest]) async throws(ChainError) -> [JSONValue] {
-        let node = await nodes.furthestAhead()
+        let node = try await nodes.furthestAhead()
         Submissions.involve(addresses)
         let isNew: Bool = Submissions.record(
             call.method, advice: "See in `firetower status` whether \(call.method) takes effect.")
@@ -144,7 +144,7 @@ public final class ChainClient: Sendable {
     func withFailover<Value>(
         _ attempt: (RPCClient, Bool) async throws(ChainError) -> Value
     ) async throws(ChainError) -> Value {
-        var node = await nodes.checked()
+        var node = try await nodes.checked()
         var (failed, silence): ([RPCAddress], ChainError?) = ([], nil)
         while true {
             do throws(ChainError) {

@@ -43,10 +43,12 @@ package struct NodeProbe: Sendable {
         let results: [JSONValue] = answers.map { (try? $0.get()) ?? .null }
         do throws(RPCClientError) {
             chainID = try client.read(results[0], as: id)
+            // During a recovery the calls may see different eras. Only the status says which one has the fault.
+            let report: WatchReport? = results[3].isNull ? nil : try client.read(results[3], as: status)
+            let faultEra: UInt64? = report?.stopped == nil ? nil : report?.era
+            let era: UInt64 = try client.read(results[2], as: recovery)?.recovery.era ?? 0
             health = NodeHealth(
-                era: try client.read(results[2], as: recovery)?.recovery.era ?? 0,
-                height: try client.read(results[1], as: height),
-                hasProvenFault: results[3].isNull ? false : try client.read(results[3], as: status).stopped != nil)
+                era: faultEra ?? era, height: try client.read(results[1], as: height), hasProvenFault: faultEra != nil)
         } catch {
             throw ProviderError(error)
         }

@@ -79,7 +79,20 @@ package final class NodeSelector: Sendable {
     }
 
     /// The node for the next request. From time to time, this checks that the current one is up and follows the chain.
-    func checked() async -> RPCClient {
+    func checked() async throws(ChainError) -> RPCClient { try await trusted(checkedIfDue()) }
+
+    /// Replaces a node that may be a signer of a proven fault, and fails if only such nodes respond.
+    private func trusted(_ node: RPCClient) async throws(ChainError) -> RPCClient {
+        let isDistrusted: Bool = state.withLock { state in
+            state.nodes.firstIndex { $0.client === node }.map(state.choice.isDistrusted) ?? false
+        }
+        guard isDistrusted else { return node }
+        // The node itself is probed too, because it may have followed a recovery.
+        guard let other = await replacement(for: []) else { throw .unavailable(reason: NodeChoice.distrustReason) }
+        return other
+    }
+
+    private func checkedIfDue() async -> RPCClient {
         let (index, isDue) = state.withLock {
             ($0.choice.current, $0.nodes.count > 1 && $0.detector.beginCheck(at: now))
         }
@@ -96,10 +109,10 @@ package final class NodeSelector: Sendable {
     }
 
     /// The node that is furthest ahead at this moment, for a request that cannot be repeated at another.
-    func furthestAhead() async -> RPCClient {
+    func furthestAhead() async throws(ChainError) -> RPCClient {
         let all: [Int] = [withChoice(\.current)] + candidates(besides: [current.address])
         await probe(all)
-        return choose(among: all) ?? current
+        return try await trusted(choose(among: all) ?? current)
     }
 
     /// The current node is probed last, so that a block between the probes does not make it look behind.

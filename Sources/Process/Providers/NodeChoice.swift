@@ -13,13 +13,30 @@ package struct NodeChoice: Sendable {
         fileprivate var genesis: Hash32?
         /// Whether the latest probe that it answered has shown another chain id.
         fileprivate var isRejected: Bool = false
+        /// The era of the latest probe that it answered.
+        fileprivate var era: UInt64 = 0
+        /// Where it has last halted at a proven fault. This is kept while the node is down, and after the recovery.
+        fileprivate var fault: NodeHealth?
         /// It has asked to be left alone until then.
         package fileprivate(set) var restsUntil: Duration = .zero
 
         package init(isPreferred: Bool = false, isHosted: Bool = false) {
             (self.isPreferred, self.isHosted) = (isPreferred, isHosted)
         }
+
+        fileprivate mutating func note(_ health: NodeHealth) {
+            (era, isRejected) = (health.era, false)
+            if health.hasProvenFault {
+                fault = health
+            } else if let known = fault, health.era <= known.era, health.height > known.height {
+                // It has passed the fault's height without a recovery, so the network was replaced.
+                fault = nil
+            }
+        }
     }
+
+    package static let distrustReason: String =
+        "the chain has a proven fault, and no node that has halted at it or recovered from it responds"
 
     package var members: [Member]
     package private(set) var current: Int
@@ -54,14 +71,33 @@ package struct NodeChoice: Sendable {
         return own == served || own == .zero || served == .zero
     }
 
+    /// The latest era in which a member has halted at a proven fault, even if that member is down now.
+    package var faultEra: UInt64? { members.indices.filter(hasSameChain).compactMap { members[$0].fault?.era }.max() }
+
+    /// Whether a fault was proven, and no member has shown a later era.
+    package var awaitsRecovery: Bool {
+        guard let era = faultEra else { return false }
+        return !members.indices.contains { hasSameChain($0) && members[$0].era > era }
+    }
+
+    /// Whether the member may serve forged state. The signers of a proven fault continue while honest nodes halt, so a
+    /// member that was not seen to halt is used again only in a later era.
+    package func isDistrusted(_ index: Int) -> Bool {
+        guard let era = faultEra else { return false }
+        return members[index].era <= era && members[index].fault?.era != era
+    }
+
     /// Takes the result of a probe that began when `observations` was `before`.
     package mutating func record(_ health: NodeHealth?, genesis: Hash32? = nil, of index: Int, before: UInt64) {
         // The first member that responds decides which chain is served.
         if genesis != nil, members[current].genesis == nil { current = index }
         // The network behind the address was reset.
-        if index == current, let genesis, members[index].genesis.map({ $0 != genesis }) == true { seen = nil }
+        if let genesis, members[index].genesis.map({ $0 != genesis }) == true {
+            members[index].fault = nil
+            if index == current { seen = nil }
+        }
         (members[index].health, members[index].genesis) = (health, genesis ?? members[index].genesis)
-        if health != nil { members[index].isRejected = false }
+        if let health { members[index].note(health) }
         guard keepsChain, index == current, !hasFailed, let health else { return }
         confirmed = health
         let isRollback: Bool = observations == before && !members[index].isHosted
@@ -93,7 +129,8 @@ package struct NodeChoice: Sendable {
     /// Why the current member should be left, after a probe of all. Nil to stay.
     package mutating func review(at now: Duration) -> String? {
         guard let own = members[current].health else { return "it does not respond" }
-        let others: [NodeHealth] = members.indices.filter(hasSameChain).compactMap { members[$0].health }
+        guard !isDistrusted(current) else { return "another node has stopped at a proven fault" }
+        let others: [NodeHealth] = usable(among: Array(members.indices)).compactMap { members[$0].health }
         let isStalled: Bool = detector.isStalled(own, at: now)
         guard let better = NodeHealth.best(of: others, toReplace: own).map({ others[$0] }) else {
             // The time without blocks on an idle chain is no stall, even if another node gets the next block first.
@@ -104,11 +141,13 @@ package struct NodeChoice: Sendable {
         return isStalled ? "it has stalled at block \(own.height)" : nil
     }
 
+    private func usable(among indices: [Int]) -> [Int] { indices.filter { hasSameChain($0) && !isDistrusted($0) } }
+
     /// Changes to the first of these members that is far enough, by their latest probes. Returns false if none is.
     ///
     /// - Parameter waitsForPreferred: Whether it rather takes none than leave out a preferred member that lags.
     package mutating func choose(among indices: [Int], at now: Duration, waitsForPreferred: Bool = false) -> Bool {
-        let found: [(index: Int, health: NodeHealth)] = indices.filter(hasSameChain).compactMap { index in
+        let found: [(index: Int, health: NodeHealth)] = usable(among: indices).compactMap { index in
             // The last probe of one that throttles may be from before a reorganization.
             members[index].health.flatMap { index == current || members[index].restsUntil <= now ? (index, $0) : nil }
         }

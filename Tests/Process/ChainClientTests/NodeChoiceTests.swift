@@ -27,6 +27,42 @@ struct NodeChoiceTests {
         #expect(NodeHealth.best(of: [node(6, era: 1)], toReplace: stopped) == 0, "unless the chain has recovered")
     }
 
+    /// Member 0 is honest, and member 1 is a signer that continues. The honest one goes down after a probe.
+    func choiceWithoutHonestNode(sawFault: Bool, keepsChain: Bool = true) -> NodeChoice {
+        var choice = NodeChoice([.init(), .init()], keepsChain: keepsChain)
+        choice.record(node(5, hasProvenFault: sawFault), of: 0, before: 0)
+        choice.record(node(90), of: 1, before: 0)
+        _ = choice.choose(among: [0], at: .zero)
+        choice.fail(0)
+        return choice
+    }
+
+    @Test(arguments: [true, false], [true, false])
+    func `a proven fault outlasts the nodes that have reported it`(sawFault: Bool, keepsChain: Bool) {
+        var choice = choiceWithoutHonestNode(sawFault: sawFault, keepsChain: keepsChain)
+        let failsOver = choice.choose(among: [0, 1], at: .zero)
+        #expect(failsOver == !sawFault)
+        #expect(choice.awaitsRecovery == sawFault)
+    }
+
+    @Test func `a signer is used again only once it has followed the recovery`() {
+        var choice = choiceWithoutHonestNode(sawFault: true)
+        choice.record(node(6, era: 1), of: 0, before: 0)
+        choice.fail(0)
+        #expect(choice.isDistrusted(1) && !choice.awaitsRecovery)
+        choice.record(node(6, era: 1), of: 1, before: 0)
+        let failsOver = choice.choose(among: [0, 1], at: .zero)
+        #expect(failsOver && choice.current == 1)
+    }
+
+    @Test func `a fault is forgotten with its network, but not while its reporter syncs again`() {
+        var choice = choiceWithoutHonestNode(sawFault: true)
+        choice.record(node(2), of: 0, before: 0)
+        #expect(choice.isDistrusted(1) && !choice.isDistrusted(0))
+        choice.record(node(6), of: 0, before: 0)
+        #expect(!choice.isDistrusted(1))
+    }
+
     enum Step { case response, failure, rejection }
 
     @Test(

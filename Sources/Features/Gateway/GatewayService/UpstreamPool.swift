@@ -269,7 +269,7 @@ final class UpstreamPool {
 
     func hasProvenFault() async -> Bool {
         await nodes.probe(Array(upstreams.indices))
-        return choice.members.contains { $0.health?.hasProvenFault == true }
+        return choice.awaitsRecovery || choice.members.contains { $0.health?.hasProvenFault == true }
     }
 
     /// Why clients should not use the gateway now.

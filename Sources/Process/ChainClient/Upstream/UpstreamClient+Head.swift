@@ -15,7 +15,9 @@ extension UpstreamClient {
     private var isChoosing: Bool { state.withLock { $0.isChoosing } }
 
     package var noUpstream: String {
-        "no upstream node responds" + (choice.seen.map { " and has block \($0.height), which clients have seen" } ?? "")
+        guard !choice.awaitsRecovery else { return NodeChoice.distrustReason }
+        return "no upstream node responds"
+            + (choice.seen.map { " and has block \($0.height), which clients have seen" } ?? "")
     }
 
     /// Probes the nodes, and leaves the current one if it has failed, stalled or built on a proven bad block.
