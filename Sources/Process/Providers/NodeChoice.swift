@@ -98,6 +98,7 @@ package struct NodeChoice: Sendable {
         }
         (members[index].health, members[index].genesis) = (health, genesis ?? members[index].genesis)
         if let health { members[index].note(health) }
+        if keepsChain, isDistrusted(current) { hasFailed = true }
         guard keepsChain, index == current, !hasFailed, let health else { return }
         confirmed = health
         let isRollback: Bool = observations == before && !members[index].isHosted
@@ -129,7 +130,6 @@ package struct NodeChoice: Sendable {
     /// Why the current member should be left, after a probe of all. Nil to stay.
     package mutating func review(at now: Duration) -> String? {
         guard let own = members[current].health else { return "it does not respond" }
-        guard !isDistrusted(current) else { return "another node has stopped at a proven fault" }
         let others: [NodeHealth] = usable(among: Array(members.indices)).compactMap { members[$0].health }
         let isStalled: Bool = detector.isStalled(own, at: now)
         guard let better = NodeHealth.best(of: others, toReplace: own).map({ others[$0] }) else {

@@ -45,6 +45,15 @@ struct NodeChoiceTests {
         #expect(choice.awaitsRecovery == sawFault)
     }
 
+    @Test(arguments: [true, false])
+    func `the node in use is left at the probe that shows a fault`(hasProvenFault: Bool) {
+        var choice = NodeChoice([.init(), .init()], keepsChain: true)
+        choice.record(node(90), of: 0, before: 0)
+        _ = choice.choose(among: [0, 1], at: .zero)
+        choice.record(node(5, hasProvenFault: hasProvenFault), of: 1, before: 0)
+        #expect(choice.hasFailed == hasProvenFault)
+    }
+
     @Test func `a signer is used again only once it has followed the recovery`() {
         var choice = choiceWithoutHonestNode(sawFault: true)
         choice.record(node(6, era: 1), of: 0, before: 0)

@@ -25,6 +25,9 @@ extension UpstreamClient {
         guard hasSeveral else { return }
         let index: Int? = current
         await probe(Array(upstreams.indices))
+        if let index, choice.isDistrusted(index) {
+            return options.log("leaving \(upstreams[index].name): another node has stopped at a proven fault")
+        }
         guard let index, index == current, let reason = nodes.withChoice({ $0.review(at: nodes.now) }) else { return }
         abandon(index, because: reason)
     }
