@@ -17,6 +17,7 @@ struct ChaosCommand: VerdictCommand {
             """)
 
     @OptionGroup var faults: ProviderFaultOptions
+    @OptionGroup var validation: ValidatedByOptions
     @OptionGroup var entry: EntryPointOptions
     @OptionGroup(title: "Fork") var fork: ForkOptions
     @Option(help: ArgumentHelp("Run so many seeds, from --seed on, until one fails.", valueName: "count"))
@@ -40,11 +41,14 @@ struct ChaosCommand: VerdictCommand {
         guard !command.isEmpty else { throw ValidationError("expected a command after --, such as: -- pytest") }
         try checkOption(seeds, 1...Self.seedsMax, "seeds")
         let (rules, first) = (try faults.rules(), faults.chosenSeed())
+        let threshold: Int? = try validation.threshold(with: entry)
         StopSignals.includeHangUp()
         return await untilInterrupted { [self] () async -> Verdict in
             do {
                 let options: [String] = up.flatMap { $0.split(separator: " ") }.map { String($0) } + fork.arguments
-                let code: Int32 = try await run(ChaosRun(command, upOptions: options, entry: entry), rules, from: first)
+                let runner: ChaosRun = try await ChaosRun(
+                    command, upOptions: options, entry: entry, validatedBy: threshold)
+                let code: Int32 = try await run(runner, rules, from: first)
                 return code == 0 ? .yes : Verdict(.passedOn(code))
             } catch {
                 guard !Task.isCancelled else { return .interrupted }

@@ -24,13 +24,14 @@ struct ChaosRun: Sendable {
     private let command: [String]
     private let upOptions: [String]
     private let entry: EntryPointOptions
+    private let validatedBy: Int?
     private let executable: String
     private let network: TemporaryNetwork
     /// Makes later runs fork the same block as the first, although the origin moves on.
     private let pinOptions: Memo<Int, [String]> = Memo(generationMax: 1)
 
-    init(_ command: [String], upOptions: [String], entry: EntryPointOptions) async throws {
-        self.entry = entry
+    init(_ command: [String], upOptions: [String], entry: EntryPointOptions, validatedBy: Int?) async throws {
+        (self.entry, self.validatedBy) = (entry, validatedBy)
         // A lag and finality are measured in blocks, so blocks must come by themselves.
         let hasOwnTime: Bool = upOptions.contains { ["--manifest", "--like"].contains(where: $0.hasPrefix) }
         (self.command, self.upOptions) = (command, (hasOwnTime ? [] : ["--block-time", "200ms"]) + upOptions)
@@ -64,8 +65,9 @@ struct ChaosRun: Sendable {
             tellUser("forked block \(number)")
         }
         let served: EntryPoint? = try entry.chosen(in: LocalNetwork(network.folder))
-        let settings = try Gateway.Settings(
+        var settings: Gateway.Settings = try Gateway.Settings(
             for: LocalNetwork(network.folder), through: served, listen: Endpoint(host: "127.0.0.1", port: 0))
+        settings.validatedBy = validatedBy
         let gateway = Gateway(settings, rules: rules, seed: seed) { line in
             if showsOutput, line.hasPrefix("cannot") { tellUser(line) }
         }

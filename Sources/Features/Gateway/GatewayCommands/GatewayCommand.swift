@@ -48,6 +48,7 @@ struct GatewayRunCommand: AsyncParsableCommand {
         help: ArgumentHelp(
             "How often to look for new blocks (default: 50ms, and 1s for an https upstream).", valueName: "time"))
     var poll: String?
+    @OptionGroup var validation: ValidatedByOptions
     @OptionGroup var entry: EntryPointOptions
     @OptionGroup var folder: FolderOptions
 
@@ -79,6 +80,7 @@ struct GatewayRunCommand: AsyncParsableCommand {
 
     private func settings() throws -> Gateway.Settings {
         try checkOption(port, 0...65_535, "port")
+        let threshold: Int? = try validation.threshold(with: entry)
         guard upstream.count <= Self.upstreamsMax else {
             throw ValidationError("--upstream: expected at most \(Self.upstreamsMax)")
         }
@@ -110,6 +112,7 @@ struct GatewayRunCommand: AsyncParsableCommand {
                 for: folder.network(), through: entry.chosen(in: folder.network()), listen: listen)
             : Gateway.Settings(upstreams: given, listen: listen)
         (settings.hostNames, settings.origins) = (settings.hostNames + allowHost, settings.origins + allowOrigin)
+        settings.validatedBy = threshold
         // It guards the gateway only: an upstream may be a third party.
         if !given.isEmpty { settings.token = try RPCToken.fromEnvironment() }
         if addresses.contains(where: \.isSecure) { settings.pollInterval = Self.remotePollInterval }

@@ -95,6 +95,24 @@ struct EntryPointOptions: ParsableArguments {
     }
 }
 
+/// Whether a gateway waits for rangers.
+struct ValidatedByOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Serve only blocks that this many rangers have validated with the same hash.", valueName: "count"))
+    var validatedBy: Int?
+
+    private static let thresholdMax: Int = 256
+
+    func threshold(with entry: EntryPointOptions) throws -> Int? {
+        try checkOption(validatedBy, 1...Self.thresholdMax, "validated-by")
+        guard validatedBy == nil || !entry.router else {
+            throw ValidationError("--router conflicts with --validated-by")
+        }
+        return validatedBy
+    }
+}
+
 extension Gateway.Settings {
     /// - Parameter entry: The upstream to use in place of the network's nodes.
     init(for network: LocalNetwork, through entry: EntryPoint?, listen: Endpoint) throws {
@@ -112,6 +130,7 @@ extension Gateway.Settings {
             file: network.folder.configPath(of: network.record.nodes[0].name))
         (hostNames, origins) = (node.rpcHostNames, node.rpcOrigins)
         self.token = token
+        rangers = entry == nil ? Array(0..<network.record.rangers.count) : []
         self.network = System.absolute(network.folder.path)
     }
 }

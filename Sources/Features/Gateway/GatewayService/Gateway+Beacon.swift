@@ -21,10 +21,15 @@ extension Gateway {
         return await respond(to: GatewayRequest(GatewayCall(json, beacon: beacon))).answer(overWebSocket: false)
     }
 
-    /// - Parameter call: A fault may have replaced its block.
-    func forward(_ beacon: BeaconRequest, for call: GatewayCall) async throws(RPCError) -> GatewayReply {
+    /// - Parameters:
+    ///   - call: A fault may have replaced its block.
+    ///   - index: The only upstream to ask. Nil to fail over.
+    func forward(_ beacon: BeaconRequest, for call: GatewayCall, from index: Int? = nil) async throws(RPCError)
+        -> GatewayReply
+    {
         let response: RPCClient.Relayed
-        do { response = try await upstreams.client.relay(getting: beacon.target(block: call[0]?.string)) } catch {
+        let target: String = beacon.target(block: call[0]?.string)
+        do { response = try await upstreams.client.relay(getting: target, from: index) } catch {
             throw .internalError(error.description)
         }
         let document: JSONValue? = try? JSONParser.parse(response.body)

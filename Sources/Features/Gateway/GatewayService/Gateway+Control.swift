@@ -44,7 +44,9 @@ extension Gateway {
     private func report(on request: PositionRequest?) async throws(RPCError) -> PositionReport {
         let report: PositionReport = try await upstreams.report(on: request ?? PositionRequest())
         // Its own reorganization waits for this response, and updates the feed afterwards.
-        if report.progress == .reached, !chain.isReorganizing { try await feed.update() }
+        guard report.progress == .reached, !chain.isReorganizing else { return report }
+        await validated?.updateAll()
+        try await feed.update()
         return report
     }
 

@@ -15,7 +15,7 @@ extension Gateway {
     func passThrough(_ request: GatewayRequest, completion: @escaping @Sendable (GatewayReply) -> Void) -> Bool {
         func isPlainRead(_ call: GatewayCall) -> Bool {
             call.isRepeatable && !call.sendsTransaction && !(upstreams.hasSeveral && call.showsHeight)
-                && !GatewayFeed.serves(call, in: request) && !LaggingView.asksForFinality(call)
+                && !GatewayFeed.serves(call, in: request) && !LaggingView.asksForFinality(call) && !isRestricted(call)
         }
         func finish(_ reply: GatewayReply) {
             chain.requestCount -= 1
@@ -38,7 +38,7 @@ extension Gateway {
     }
 
     /// Passes a request on unchanged, and makes sure that no single node's death loses its transactions.
-    func forward(_ request: GatewayRequest) async throws(RPCError) -> GatewayReply {
+    func forwardUnchanged(_ request: GatewayRequest) async throws(RPCError) -> GatewayReply {
         if let call = request.calls.first, let beacon = call.beacon { return try await forward(beacon, for: call) }
         var (reply, isRepeated) = try await upstreams.post(request)
         guard upstreams.hasSeveral || isRepeated, request.calls.contains(where: \.mustSurviveFailover) else {

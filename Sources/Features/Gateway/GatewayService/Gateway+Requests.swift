@@ -82,7 +82,7 @@ extension Gateway {
         let needsOwnAnswer: Bool =
             decisions.contains { Self.changesResults($0.rule.fault) }
             || (asksForFinality && schedule.finalityLag(at: age) > 0)
-            || request.calls.contains { GatewayFeed.serves($0, in: request) }
+            || request.calls.contains { GatewayFeed.serves($0, in: request) || isRestricted($0) }
             || (schedule.has(.nullReceipt) && request.calls.contains(where: \.traits.hasReceipts))
         // The node refuses a batch that is too large.
         guard needsOwnAnswer, request.calls.count <= RPCLimits().batchMax else {

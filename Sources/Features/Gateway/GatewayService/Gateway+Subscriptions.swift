@@ -49,6 +49,11 @@ extension Gateway {
         )
         let isFollowed: Bool =
             ["newHeads", "logs"].contains(name) || (name == "newPendingTransactions" && call[1] != .bool(true))
+        // The upstream's own notifications do not wait for the rangers.
+        guard validated == nil || (call.name == "eth_subscribe" && (isFollowed || name == "newPendingTransactions"))
+        else {
+            throw ValidatedAccess.refusal(of: "the subscription \(name)")
+        }
         let topic: Topic? =
             call.name == "eth_subscribe" && isFollowed ? try ethTopic(arguments, of: family, limits: RPCLimits()) : nil
         if let topic { try await feed.update(joining: topic) }

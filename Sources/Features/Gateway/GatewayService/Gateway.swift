@@ -26,6 +26,10 @@ package actor Gateway {
         package var pollInterval: Duration = .milliseconds(50)
         /// The directory of the network, if it has one.
         package var network: String?
+        /// How many rangers must have validated a block before clients see it. Nil to serve each block at once.
+        package var validatedBy: Int?
+        /// The positions of the rangers among the upstreams. Nil if the upstreams have to be asked.
+        package var rangers: [Int]?
 
         package init(upstreams: [Upstream], listen: Endpoint) { (self.upstreams, self.listen) = (upstreams, listen) }
     }
@@ -33,6 +37,8 @@ package actor Gateway {
     let settings: Settings
     let upstreams: UpstreamPool
     let feed: GatewayFeed
+    /// Set by `listen`, if the settings have `validatedBy`.
+    private(set) var validated: ValidatedChain?
     var schedule: FaultSchedule
     var chain = ChainFaultState()
     var seenReceipts = RecentHashes()
@@ -73,9 +79,15 @@ package actor Gateway {
         (schedule, feed) = (FaultSchedule(rules, seed: seed), GatewayFeed(upstreams, on: loop))
     }
 
-    /// Listens, and returns its URL. It fails if no node responds, or if the nodes cannot have the chain faults.
+    /// Listens, and returns its URL. It fails if no node responds, if there are too few rangers, or if the nodes cannot
+    /// have the chain faults.
     package func listen() async throws -> String {
         try await upstreams.start()
+        if let threshold = settings.validatedBy {
+            validated = try await ValidatedChain(upstreams, rangers: settings.rangers, threshold: threshold, log: log)
+            feed.validated = validated
+            await validated?.updateAll()
+        }
         try await requireSupport(for: schedule.rules)
         let server: RPCServer = try await RPCServer.start(
             ServerOptions(
@@ -96,7 +108,12 @@ package actor Gateway {
 
     private func readiness() async -> (head: UInt64, reasons: [String]) {
         let (head, reasons): (UInt64, [String]) = await upstreams.readiness()
-        return (head, reasons + feed.problems)
+        guard let validated else { return (head, reasons + feed.problems) }
+        await validated.updateAll()
+        guard let block = validated.head else {
+            return (0, reasons + [validated.problem ?? "no block is validated yet"])
+        }
+        return (block.height, reasons + feed.problems + (validated.problem.map { [$0] } ?? []))
     }
 
     /// Follows the nodes and the chain until the task is cancelled, and then closes all connections.
@@ -104,6 +121,7 @@ package actor Gateway {
         await withDiscardingTaskGroup { group in
             group.addTask { await self.checkUpstreams() }
             group.addTask { await self.followChain() }
+            for ranger in validated?.rangers.indices ?? 0..<0 { group.addTask { await self.follow(ranger: ranger) } }
         }
         await server.take()?.stop()
         feed.notify = { _, _ in }
@@ -116,9 +134,13 @@ package actor Gateway {
         } while await Poll(every: max(settings.pollInterval, Self.checkIntervalMin)).next()
     }
 
+    private func follow(ranger: Int) async { await validated?.follow(ranger) }
+
     private func followChain() async {
         var problem: RPCError?
+        var seen: UInt64?
         repeat {
+            seen = validated?.changes.count
             do throws(RPCError) {
                 await disturbChain()
                 try await betweenReorgs { () throws(RPCError) in
@@ -130,7 +152,14 @@ package actor Gateway {
                 if error != problem, !Task.isCancelled { log("cannot follow the chain: \(error.message)") }
                 problem = error
             }
-        } while await Poll(every: settings.pollInterval).next()
+        } while await waitForNextRound(after: seen)
+    }
+
+    /// Pending transactions and the faults have no event, but a new validated head ends the wait at once.
+    private func waitForNextRound(after seen: UInt64?) async -> Bool {
+        guard let validated, let seen else { return await Poll(every: settings.pollInterval).next() }
+        await validated.changes.wait(beyond: seen, atMost: settings.pollInterval)
+        return !Task.isCancelled
     }
 
     /// The time since the rules were set.

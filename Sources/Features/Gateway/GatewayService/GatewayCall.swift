@@ -36,6 +36,14 @@ struct GatewayCall: Sendable {
         }
     }
 
+    /// One of the gateway's own calls.
+    init(_ request: RawRequest) {
+        let json: JSONValue = [
+            "jsonrpc": "2.0", "id": 1, "method": .string(request.method), "params": .array(request.parameters),
+        ]
+        self.init(json, beacon: nil)
+    }
+
     /// These decide only retries. The token protects every unknown method.
     private static func assumedTraits(of unknown: String) -> MethodTraits {
         MethodTraits(unrepeatablePrefixes.contains(where: unknown.hasPrefix) ? .control : .read)

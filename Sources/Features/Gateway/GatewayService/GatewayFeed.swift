@@ -22,11 +22,15 @@ final class GatewayFeed {
     /// Both are set once the gateway listens.
     var sink: NotificationSink?
     var notify: (Subscription<Subject>, JSONValue) -> Void = { _, _ in }
+    /// If it is set, the chain ends at its head.
+    var validated: ValidatedChain?
     /// Since when listeners have been waiting for blocks or logs, and why.
     private var delay: (since: ContinuousClock.Instant, reason: String)?
     private let upstreams: UpstreamPool
     private let loop: any EventLoop
     private var tracker: Tracker = Tracker()
+    /// Kept so that a round without a new validated block needs no request.
+    private var validatedHead: Tracker.Block?
     private var relays: [UInt256: (upstream: Int, stream: WebSocketStream)] = [:]
     /// The node's filter for pending transactions.
     private var pendingFilter: JSONValue?
@@ -127,8 +131,8 @@ final class GatewayFeed {
     }
 
     private func followChain(wantsLogs: Bool) async throws(RPCError) {
-        let head: Tracker.Block = try await fetchBlock(.latest)
-        tracker.see(head: head, mayShrink: !upstreams.isHosted)
+        let head: Tracker.Block = try await fetchHead()
+        tracker.see(head: head, mayShrink: validated != nil || !upstreams.isHosted)
         while let step = tracker.next(wantsLogs: wantsLogs) {
             switch step {
             case .fetchBlock(let hash):
@@ -151,16 +155,32 @@ final class GatewayFeed {
     }
 
     private func logs(of block: Tracker.Block) async throws(RPCError) -> [(log: Log, content: JSONValue)] {
-        let found: [JSONValue] = try await upstreams.logs(
-            ofBlock: block.hash, transactions: block.transactions, bloom: block.bloom)
+        let found: [JSONValue]
+        if let validated {
+            let filter: JSONValue = ["blockHash": .string(block.hash.hex)]
+            found = try await validated.result(of: RawRequest(EthAPI.logs.name, filter)).array ?? []
+        } else {
+            found = try await upstreams.logs(ofBlock: block.hash, transactions: block.transactions, bloom: block.bloom)
+        }
         do { return try found.map { (try ChainLog(json: $0).log, $0) } } catch {
             throw await upstreams.lagging("block \(block.height) has an invalid log: \(error)")
         }
     }
 
+    private func fetchHead() async throws(RPCError) -> Tracker.Block {
+        guard let validated else { return try await fetchBlock(.latest) }
+        let hash: Hash32 = try await validated.requireHead().hash
+        if let validatedHead, validatedHead.hash == hash { return validatedHead }
+        let block: Tracker.Block = try await fetchBlock(.hash(hash))
+        validatedHead = block
+        return block
+    }
+
     /// Null comes from a server that lags, or follows a rollback. The next round starts from the head again.
     private func fetchBlock(_ block: BlockReference) async throws(RPCError) -> Tracker.Block {
-        let found: JSONValue = try await upstreams.call(EthAPI.block(block).raw)
+        let request: RawRequest = EthAPI.block(block).raw
+        let found: JSONValue =
+            if let validated { try await validated.result(of: request) } else { try await upstreams.call(request) }
         guard !found.isNull else { throw RPCError(code: RPCError.busy.code, message: "a block is gone") }
         return try Self.block(found)
     }

@@ -47,6 +47,10 @@ struct GatewayReply: Sendable {
 }
 
 extension GatewayReply {
+    init(_ outcome: Result<JSONValue, RPCError>, to call: GatewayCall) {
+        self.init(status: 200, body: call.response(outcome).encoded)
+    }
+
     /// Nil if the upstream has not responded.
     init?(_ attempt: UpstreamAttempt) {
         guard case .success(let (status, body, retryAfter)) = attempt.outcome else { return nil }

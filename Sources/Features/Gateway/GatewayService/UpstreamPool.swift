@@ -100,12 +100,34 @@ final class UpstreamPool {
         if mayExceedLimit(attempt, of: request), let reply = await replyInParts(to: request) { return (reply, false) }
         if let reply = GatewayReply(attempt) { return (reply, attempt.isRepeated) }
         guard isRepeatable else { throw .responseTooLarge }
+        return (try await largeReply(to: request, from: attempt.index), attempt.isRepeated)
+    }
+
+    private func largeReply(to request: GatewayRequest, from index: Int) async throws(RPCError) -> GatewayReply {
         guard let place = large.places.enter() else { throw .busy }
-        guard var reply = GatewayReply(await large.client.send(request.body, to: attempt.index)) else {
+        guard var reply = GatewayReply(await large.client.send(request.body, to: index)) else {
             throw .responseTooLarge
         }
         reply.place = place
-        return (reply, attempt.isRepeated)
+        return reply
+    }
+
+    /// One attempt at a read, without failover.
+    func post(_ request: GatewayRequest, to index: Int) async throws(RPCError) -> GatewayReply {
+        let attempt: UpstreamAttempt = await client.send(request.body, to: index)
+        if let reply = GatewayReply(attempt) { return reply }
+        guard case .failure(.answerTooLarge) = attempt.outcome else {
+            throw .internalError("\(upstreams[index].name) has not responded")
+        }
+        return try await largeReply(to: request, from: index)
+    }
+
+    func result(of request: RawRequest, from index: Int) async throws(RPCError) -> JSONValue {
+        let response: JSONValue? = try await post(GatewayRequest(GatewayCall(request)), to: index).responses.first
+        guard let result = response?["result"] else {
+            throw response?.error ?? .internalError("\(upstreams[index].name) has not answered \(request.method)")
+        }
+        return result
     }
 
     /// Nil if `post` has to continue.
@@ -179,9 +201,7 @@ final class UpstreamPool {
 
     private func outcome(of request: RawRequest) async throws(RPCError) -> Result<JSONValue, RPCError> {
         let method: String = request.method
-        let call = GatewayCall([
-            "jsonrpc": "2.0", "id": 1, "method": .string(method), "params": .array(request.parameters),
-        ])
+        let call: GatewayCall = GatewayCall(request)
         let reply: GatewayReply = try await post(GatewayRequest(call)).reply
         let response: JSONValue? = reply.responses.first
         if let result = response?["result"] {

@@ -133,9 +133,11 @@ extension UpstreamClient {
     }
 
     /// Sends a GET, with failover. Status 503 is a result: it reports missing data, and no failure of the upstream.
-    package func relay(getting target: String) async throws(ProviderError) -> RPCClient.Relayed {
+    ///
+    /// - Parameter only: An upstream to ask once, without failover.
+    package func relay(getting target: String, from only: Int? = nil) async throws(ProviderError) -> RPCClient.Relayed {
         var (answered, problem): (RPCClient.Relayed?, String) = (nil, "")
-        try await failingOver { index in
+        func attempt(at index: Int) async -> AttemptFailure? {
             guard !upstreams[index].address.isWebSocket else {
                 problem = "\(upstreams[index].name) is a WebSocket, and this request needs an HTTP upstream"
                 return nil
@@ -152,6 +154,7 @@ extension UpstreamClient {
                 return AttemptFailure(reason: error.description, isDown: true)
             }
         }
+        if let only { _ = await attempt(at: only) } else { try await failingOver { await attempt(at: $0) } }
         guard let answered else { throw ProviderError(.temporary, problem) }
         return answered
     }

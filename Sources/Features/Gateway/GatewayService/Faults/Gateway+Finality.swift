@@ -7,7 +7,7 @@ import RPCServer
 extension Gateway {
     /// The chain without a lag of its head, with the meaning that `safe` and `finalized` have for this call.
     func view(for call: GatewayCall) async throws(RPCError) -> LaggingView {
-        let (actual, tags): (Height, [String]) = (try await upstreams.height(), LaggingView.finalityTags(of: call))
+        let (actual, tags): (Height, [String]) = (try await servedHeight(), LaggingView.finalityTags(of: call))
         guard let final = finalizedHeight(at: actual) else {
             var heights: [String: Height] = [:]
             for tag in tags { heights[tag] = try await lookUpHeight("eth_getBlockByNumber", .string(tag), false) }

@@ -23,7 +23,7 @@ extension Gateway {
         try await feed.update()
         var decisions: [FaultDecision] = decisions.filter { call.traits.isCovered(by: $0.rule.fault) == true }
         guard !decisions.isEmpty else { return try feed.filters.takeQueue(of: id) }
-        let head: Height = try await upstreams.height()
+        let head: Height = try await servedHeight()
         let (topic, changes): (Topic, [JSONValue]) = try feed.filters.queue(of: id)
         var depths: [Height] = changes.map { Self.depth(of: $0, below: head) }
         if case .heads = topic {
@@ -56,7 +56,7 @@ extension Gateway {
     /// Treats each subscription with queued notifications like a filter that is polled now.
     func releaseNotifications() async throws(RPCError) {
         guard !held.isEmpty else { return }
-        let head: Height = try await upstreams.height()
+        let head: Height = try await servedHeight()
         let queues: [UInt256: HeldNotifications] = exchange(&held, with: [:])
         for subscription in feed.subscriptions.all {
             guard let queue = queues[subscription.id], case let name = subscription.topic.name else { continue }

@@ -1,4 +1,5 @@
 import JSON
+import NodeAPI
 import Primitives
 import RPCServer
 
@@ -123,7 +124,9 @@ struct LaggingView {
         switch (call.traits.absence, call.traits.anchor) {
         case (.null, _): .success(.null)
         case (.pendingTransaction, _):
-            .success(result.setting(["blockHash": .null, "blockNumber": .null, "transactionIndex": .null]))
+            .success(
+                result.setting(["blockHash": .null, "blockNumber": .null, "transactionIndex": .null])
+                    .setting(result["blockTimestamp"] == nil ? [:] : ["blockTimestamp": .null]))
         case (.error, .range): .failure(.server("unknown block"))
         case (.error, .transaction): .failure(.server("transaction not found"))
         case (.error, _): .failure(.headerNotFound)
@@ -134,5 +137,48 @@ struct LaggingView {
     func trimming(page: JSONValue) -> JSONValue {
         func known(_ field: String) -> JSONValue { .array(page[field]?.array?.filter { $0.height ?? 0 <= head } ?? []) }
         return page.setting(["txs": known("txs"), "receipts": known("receipts")])
+    }
+}
+
+// The view of `--validated-by`. A fault may leave to the node what it does not understand, but this view must not.
+extension LaggingView {
+    /// The methods whose second parameter is a later block than their first.
+    private static let comparisons: Set<String> = [
+        "debug_getModifiedAccountsByNumber", "debug_getModifiedAccountsByHash",
+    ]
+
+    /// The upstream may get further blocks at any time, so the view is always behind.
+    init(pinnedAt head: Height, tags: [String: Height]) {
+        self.init(actual: .max, finality: .upstream(tags), lag: .max - head)
+    }
+
+    /// Like `rewrite`, but a call that is forwarded names each block by a number up to the head, or by hash.
+    func pin(_ given: GatewayCall) -> Rewrite {
+        var call: GatewayCall = given
+        if case .parameter(let index, _) = call.traits.anchor {
+            while call.parameters.count < index { call = call.replacing(call.parameters.count, with: .null) }
+        }
+        let isRange: Bool = call.traits.anchor == .range
+        let isUnderstood: Bool =
+            isRange
+            ? range(of: call) != nil || (call.traits.content == .logs && call[0]?["blockHash"].map(Self.isHash) == true)
+            : Self.blockHash(of: call) != nil || Self.blocks(of: call).allSatisfy { height(of: $0) != nil }
+        guard isUnderstood else { return .answer(.failure(.invalidParameters("invalid block or block range"))) }
+        if let last = Self.comparedBlock(of: call), !Self.isHash(last) {
+            guard let height = height(of: last), height <= head else { return .answer(Self.hiding(.null, of: call)) }
+            if last.unsigned == nil { call = call.replacing(1, with: .quantity(height)) }
+        }
+        return rewrite(call)
+    }
+
+    private static func comparedBlock(of call: GatewayCall) -> JSONValue? {
+        comparisons.contains(call.name) && call[1]?.isNull == false ? call[1] : nil
+    }
+
+    /// The calls that find the heights of the blocks and transactions that this one names by hash.
+    static func lookUps(before call: GatewayCall) -> [RawRequest] {
+        guard call.traits.anchor != .transaction else { return [RawRequest(EthAPI.transaction.name, call[0] ?? .null)] }
+        let hashes: [JSONValue] = [blockHash(of: call), comparedBlock(of: call)].compactMap { $0 }.filter(isHash)
+        return hashes.map { RawRequest(EthAPI.blockByHash.name, $0, false) }
     }
 }
