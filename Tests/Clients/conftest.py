@@ -22,7 +22,7 @@ def pytest_addoption(parser):
     add = parser.getgroup("firetower", "Firetower's client tests").addoption
     add("--program", help="the program under test (default: $FIRETOWER_NODE, or else .build/scripts/debug/node)")
     add("--kills", type=int, help="channels, plasma: random kills (default: 10); storage: kills during a flush")
-    add("--seed", type=int, help="evm, python_ranger, storage: the seed of the workload")
+    add("--seed", type=int, help="evm, gateway, python_ranger, storage: the seed of the workload")
     add("--seeds", type=int, help="channels: random runs against Raiden's contracts (default: 5)")
     add("--count", type=int, help="evm: executed transactions for each hardfork (default: 300)")
     add("--operations", type=int, help="reserve: random operations (default: 20000)")
