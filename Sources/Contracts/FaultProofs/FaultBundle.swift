@@ -17,6 +17,7 @@ public struct FaultBundle: Sendable {
 
     /// The first item of a bundle, without its version. That of a bare proof is a number, which is never as long.
     private static let formatPrefix: String = "firetower/fault-bundle/"
+    private static let knownFormats: String = formatPrefix + "1 or 2"
     /// Version 2 adds the authority. A bundle without one keeps version 1, which every verifier reads.
     private static let (plainFormat, authorizedFormat): (Bytes, Bytes) = (
         Bytes((formatPrefix + "1").utf8), Bytes((formatPrefix + "2").utf8)
@@ -81,7 +82,7 @@ extension FaultBundle: RLPEncodable, RLPDecodable {
         var list = try decoder.list()
         let format: Bytes = try list.bytes(max: 64)
         guard [Self.plainFormat, Self.authorizedFormat].contains(format) else {
-            throw .invalidValue(at: start, "expected a bundle of the format \(Self.formatPrefix)1 or 2")
+            throw .invalidValue(at: start, "expected a bundle of the format \(Self.knownFormats)")
         }
         // A proof is bounded by itself, in whatever it is wrapped.
         let encoded = try list.rawItem()
