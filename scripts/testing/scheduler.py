@@ -227,7 +227,6 @@ class Scheduler:
             job.process.wait()
 
     def _print_summary(self) -> None:
-        print("".join(f"{line}\n" for line in self._causes), end="")
         width = max(len(name) for name in ["part", *self._results])
         print(f"\n{'part':{width}}  start  seconds    CPU  recorded  result")
         for name, result in sorted(self._results.items(), key=lambda item: item[1].started):
@@ -236,6 +235,8 @@ class Scheduler:
                 f"{name:{width}}  {result.started:5.0f}  {result.seconds:7.0f}  {result.cpu_seconds:5.0f}",
                 f"{cost.cpu_seconds:9.0f}" if cost else " " * 9, f" {result.outcome.value}  {result.note}".rstrip())
         print(f"{'total':{width}}  {'':5}  {self._now():7.0f}  {children_cpu_seconds():5.0f}\n")
+        # After the table, which is longer than the end of the output that a CI service keeps.
+        print("".join(f"{line}\n" for line in self._causes), end="")
         skipped = f", {self._count(Outcome.SKIPPED)} skipped" if self._count(Outcome.SKIPPED) else ""
         unfinished = len(self._parts) - len(self._results)
         rest = f", {unfinished} not run" if unfinished else ""
