@@ -20,12 +20,12 @@ struct FaultComparison {
         let all: [FaultLab.Flag] = chains.flatMap(\.flags)
         let undone: Set<Hash32> = Set(all.filter(\.isUndone).map(\.id))
         let standing: [FaultLab.Flag] = all.filter { !undone.contains($0.id) }
-        expected = wanted.map { $0.name + (standing.contains(where: $0.fits) ? "" : " (undone by a rollback)") }
-        missing = wanted.filter { !all.contains(where: $0.fits) }.map(\.name)
+        expected = wanted.map { $0.name + ($0.isProven(by: standing) ? "" : " (undone by a rollback)") }
+        missing = wanted.filter { !$0.isProven(by: all) }.map(\.name)
         surplus =
             chains.flatMap { child, flags, excused -> [String] in
                 let allowed: [FaultLab.Flag] = flags.filter { flag in
-                    excused.contains(flag.id) || wanted.contains { $0.fits(flag) }
+                    excused.contains(flag.id) || wanted.contains { $0.explains(flag, among: flags) }
                 }
                 let ids: Set<Hash32> = Set(allowed.map(\.id))
                 return flags.filter { flag in !ids.contains(flag.id) && !allowed.contains(where: flag.follows) }.map {
@@ -56,8 +56,23 @@ struct ExpectedFault {
     let name: String
     let proofs: [FaultRow.ProofSort]
 
-    /// Whether the flag may come of this fault.
-    fileprivate func fits(_ flag: FaultLab.Flag) -> Bool {
+    private var isFork: Bool { FaultKind(rawValue: name) == .fork }
+
+    /// Conflicting votes come with a fork, but do not prove one.
+    fileprivate func isProven(by flags: [FaultLab.Flag]) -> Bool {
+        flags.contains { fits($0) && (!isFork || $0.fault.kind == .fork) }
+    }
+
+    /// Whether the flag may come of this fault. A fork explains only the votes of its own era, from its height on.
+    fileprivate func explains(_ flag: FaultLab.Flag, among flags: [FaultLab.Flag]) -> Bool {
+        fits(flag)
+            && (!isFork
+                || flags.contains {
+                    $0.fault.kind == .fork && $0.fault.era == flag.fault.era && $0.height <= flag.height
+                })
+    }
+
+    private func fits(_ flag: FaultLab.Flag) -> Bool {
         proofs.contains { $0.fits(kind: flag.fault.kind.name, rule: flag.fault.rule) }
     }
 }
