@@ -41,6 +41,8 @@ struct Ballot: Sendable {
         }
         try await requireSoundChain()
         let keys = try keys()
+        // The receipt of one member's vote does not show whether the decision was made.
+        Submissions.label(decision.subject, advice: decision.advice(status: network.command("status")))
         var (patience, notice) = (Patience(deadline, from: .now), WaitNotice(chain))
         var voters: [TransactionSender] = []
         var lastVote = Height(0)
@@ -221,6 +223,23 @@ struct Ballot: Sendable {
 }
 
 extension CouncilDecision {
+    fileprivate var subject: String {
+        switch self {
+        case .add(let key, _): key.address.checksummed
+        case .remove(let node): node.checksummed
+        case .set(let parameter, _, _): parameter.name
+        case .partner(let change): change.service.checksummed
+        }
+    }
+
+    /// How to learn whether it is in force.
+    fileprivate func advice(status: String) -> String {
+        switch self {
+        case .add, .remove: "See in \(status) whether \(subject) is in the council."
+        case .set, .partner: "Repeat the command to learn it: a decision that is in force is not made again."
+        }
+    }
+
     /// What is said where it does not come about.
     fileprivate var complaint: String {
         switch self {

@@ -36,6 +36,8 @@ public struct Membership: Sendable {
         Submissions.label(node.name, advice: advice)
         try await start(node)
         try await council(network).equip(node)
+        // The vote has a label of its own, but the user must learn of the new node.
+        defer { Submissions.label(node.name, advice: advice) }
         if role == .council { try await council(network).voteIn(node) }
         return node
     }
