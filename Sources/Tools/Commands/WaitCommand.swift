@@ -12,7 +12,7 @@ struct WaitCommand: CheckCommand {
         discussion: """
             Afterwards they all show every block, cheat code and rollback that any node had when the command began. \
             Stopped, paused, partitioned and banned ones are named. The exit code is 1 if nodes have different \
-            blocks at one height, and 2 if another one is late.
+            blocks at one height or have halted at an invalid one, and 2 if another one is late.
             """)
 
     @Option(
@@ -36,7 +36,7 @@ struct WaitCommand: CheckCommand {
             try await network.barrier(includingServices: true, awaiting: nil, timeout: timeout)
         }
         let diagnosis: Diagnosis = await network.diagnosis()
-        guard diagnosis.branches == nil else {
+        guard diagnosis.fault == nil else {
             Console.complain("Error: the nodes do not agree on one chain: \(network.pastable(diagnosis.text))\n")
             return .no
         }
