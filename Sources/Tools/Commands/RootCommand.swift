@@ -161,8 +161,7 @@ package struct RootCommand: AsyncParsableCommand {
         case .yes: 0
         case .no: 1
         case .unknown: 2
-        // 128 plus the number of SIGINT.
-        case .interrupted: 130
+        case .interrupted: 128 + StopSignals.last
         case .passedOn(let code): code
         }
     }

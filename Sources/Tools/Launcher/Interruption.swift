@@ -10,6 +10,11 @@ public final class StopSignals: Sendable {
     private static let names = [SIGINT: "interrupted", SIGTERM: "terminated"]
     private static let listeners = Mutex<[StopSignals]>([])
 
+    private static let latest: Atomic<Int32> = .init(SIGINT)
+
+    /// The number of the signal that was heard last.
+    package static var last: Int32 { latest.load(ordering: .acquiring) }
+
     private let heard: AsyncStream<String>
     private let end: AsyncStream<String>.Continuation
 
@@ -55,6 +60,7 @@ public final class StopSignals: Sendable {
         reader.setEventHandler {
             var number: UInt8 = 0
             guard unsafe read(output, &number, 1) == 1, let name = names[Int32(number)] else { return }
+            latest.store(Int32(number), ordering: .releasing)
             for listener in listeners.withLock({ $0 }) { listener.end.yield(name) }
         }
         reader.resume()
