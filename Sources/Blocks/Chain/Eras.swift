@@ -66,11 +66,12 @@ public struct Eras: Hashable, Sendable {
     /// - Parameter decidedAt: In milliseconds since 1970.
     public func next(
         from height: Height, _ block: Hash32, _ council: Council, decidedAt: UInt64, keepsTransactions: Bool,
-        invalidHeight: Height? = nil
+        invalidHeight: Height? = nil, commonHeight: Height? = nil
     ) -> RecoveryRecord {
         RecoveryRecord(
             era: (latest?.era ?? 0) + 1, height: height, block: block, council: council, decidedAt: decidedAt,
-            keepsTransactions: keepsTransactions, previous: identity.genesis, invalidHeight: invalidHeight)
+            keepsTransactions: keepsTransactions, previous: identity.genesis, invalidHeight: invalidHeight,
+            commonHeight: commonHeight)
     }
 
     /// The chain goes on by `decision`: what was decided about later blocks is forgotten with them.
@@ -98,9 +99,10 @@ public struct Eras: Hashable, Sendable {
         let shared = known < begun.count ? min(head, begun[known].decision.recovery.height) : head
         guard known < others.begun.count else { return shared }
         for decision in others.begun[...known].reversed().lazy.map(\.decision.recovery) {
-            // Below the head of a node that is behind nothing has to go.
-            if decision.height > shared { return shared }
+            // A node that is behind keeps its blocks, unless they may be on the other branch of a fork.
+            if decision.height > shared { return min(shared, decision.commonHeight ?? shared) }
             if try hash(decision.height) == decision.block { return decision.height }
+            if let common = decision.commonHeight { return common }
         }
         return 0
     }

@@ -14,7 +14,8 @@ public struct RecoveryRecord: Hashable, Sendable {
     public let block: Hash32
     /// Who seals from the next height on.
     public let council: Council
-    /// `decidedAt` and either `rootEra` or `invalidHeight` in one word, because the released chain rules fix the record's encoding.
+    /// `decidedAt` and one of `rootEra`, `invalidHeight` and `commonHeight` in one word, because the released chain rules
+    /// fix the record's encoding.
     private let stamp: UInt64
     /// Whether transactions of the blocks that are left out wait for a block again.
     public let keepsTransactions: Bool
@@ -26,18 +27,25 @@ public struct RecoveryRecord: Hashable, Sendable {
     private static let timeBits: UInt64 = 44
     private static let timeMask: UInt64 = 1 << timeBits - 1
     private static let detailMax: UInt64 = (detailFlag - 1) >> timeBits
+    /// If transactions are kept, the detail is a distance in blocks. With this bit it leads down to a fork.
+    private static let forkFlag: UInt64 = distanceMax + 1
+    private static let distanceMax: UInt64 = detailMax >> 1
 
     /// - Parameters:
     ///   - rootEra: Only for a record that keeps no transactions.
     ///   - invalidHeight: It counts only for a record that keeps them.
+    ///   - commonHeight: The same. It takes the place of `invalidHeight`.
     public init(
         era: UInt64, height: Height, block: Hash32, council: Council, decidedAt: UInt64, keepsTransactions: Bool,
-        previous: Hash32, rootEra: UInt64? = nil, invalidHeight: Height? = nil
+        previous: Hash32, rootEra: UInt64? = nil, invalidHeight: Height? = nil, commonHeight: Height? = nil
     ) {
         precondition(rootEra == nil || !keepsTransactions, "kept transactions would deliver the discarded messages")
         (self.era, self.height, self.block, self.council) = (era, height, block, council)
         (self.keepsTransactions, self.previous) = (keepsTransactions, previous)
-        guard let detail = keepsTransactions ? invalidHeight.map({ max($0, height + 1) - height }) : rootEra else {
+        let distance: UInt64? =
+            commonHeight.map { Self.forkFlag | min(height - $0, Self.distanceMax) }
+            ?? invalidHeight.map { min(max($0, height + 1) - height, Self.distanceMax) }
+        guard let detail = keepsTransactions ? distance : rootEra else {
             stamp = decidedAt
             return
         }
@@ -51,7 +59,22 @@ public struct RecoveryRecord: Hashable, Sendable {
     public var rootEra: UInt64? { keepsTransactions ? nil : detail }
 
     /// Of the first discarded block that is not known to be valid. Nil if none was invalid, or if nothing is kept.
-    public var invalidHeight: Height? { keepsTransactions ? detail.map { height + min($0, .max - height) } : nil }
+    public var invalidHeight: Height? {
+        guard keepsTransactions, let detail, detail < Self.forkFlag else { return nil }
+        return height + min(detail, .max - height)
+    }
+
+    /// If `block` is on one branch of a fork: a height that all branches have in common. It is the last one, or 0 for a
+    /// very long branch.
+    public var commonHeight: Height? {
+        guard keepsTransactions, let detail, detail >= Self.forkFlag else { return nil }
+        let distance: UInt64 = detail - Self.forkFlag
+        return distance == Self.distanceMax ? 0 : height - min(distance, height)
+    }
+
+    /// Whether the discarded blocks are built again in their order, with their cheat codes. After a fork, a node may have
+    /// discarded blocks that it is about to fetch again, so their transactions only return to the pool.
+    public var repeatsBlocks: Bool { keepsTransactions && commonHeight == nil }
 
     private var detail: UInt64? { stamp < Self.detailFlag ? nil : (stamp - Self.detailFlag) >> Self.timeBits }
 

@@ -33,9 +33,8 @@ public struct ForgedState: Sendable, Hashable {
 
     public init(confirming all: [StateDifference], skipping skipped: [Int]) {
         (outcome, count) = (.confirmed, all.count)
-        (differences, self.skipped) = (
-            Array(all.prefix(Self.differencesMax)), Array(skipped.prefix(Self.differencesMax))
-        )
+        differences = Array(all.sorted { $0.weight > $1.weight }.prefix(Self.differencesMax))
+        self.skipped = Array(skipped.prefix(Self.differencesMax))
     }
 
     /// One sentence.

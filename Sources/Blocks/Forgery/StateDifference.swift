@@ -46,6 +46,15 @@ public struct StateDifference: Sendable, Hashable {
         return (reported == nil || fields.isEmpty ? [existence].compactMap(\.self) : []) + fields
     }
 
+    /// Code and storage come first, then balances by their difference. Fees and nonces only follow from a forgery.
+    var weight: (Int, UInt256) {
+        switch field {
+        case .code, .storage, .originStorage: (2, 0)
+        case .balance: (1, max(correct, reported) - min(correct, reported))
+        case .existence, .nonce: (0, 0)
+        }
+    }
+
     /// Such as "the balance of 0x…".
     public var subject: String { "\(slot.map { "slot \($0)" } ?? "the \(field.rawValue)") of \(account)" }
 

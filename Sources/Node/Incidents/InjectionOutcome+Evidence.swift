@@ -19,13 +19,15 @@ extension InjectionOutcome {
     /// Whether it is the very proof that the table of faults or the fault file expects.
     func isExpected(_ proof: ProofSummary) -> Bool {
         guard reachesLevel(proof), let kind = injection.kind else { return false }
+        if isTooFew, injection.level == .fork { return proof.kind == .pair }
         return kind == .custom
             ? proof.rule == injection.expectedRule
             : kind.proofs.contains { $0.fits(kind: proof.kind.name, rule: proof.rule) }
     }
 
     func reachesLevel(_ proof: ProofSummary) -> Bool {
-        injection.level == .fork ? proof.kind == .fork : injection.level != .sealed || proof.isSealed
+        if isTooFew { return true }
+        return injection.level == .fork ? proof.kind == .fork : injection.level != .sealed || proof.isSealed
     }
 
     /// Another injection can make the same validator vote twice on an invalid proposal of its own.
@@ -70,7 +72,7 @@ extension InjectionOutcome {
     private var expectedSigns: [FaultSign.Kind] {
         guard let kind = injection.kind, injection.expectedRule ?? "none" == "none" else { return [] }
         // Honest validators reject a block without its blob, but that does not show that it is sealed.
-        return kind.row.signs.filter { $0 != .notice(.proposalRefused) || injection.level != .availability }
+        return kind.row.signs.filter { $0 != .notice(.proposalRefused) || injection.level != .availability || isTooFew }
     }
 
     /// A sign is no proof, so it does not count against a culprit that says why the fault did not occur.

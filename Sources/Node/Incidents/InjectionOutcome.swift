@@ -107,6 +107,12 @@ public struct InjectionOutcome: Sendable, Hashable {
             .distinct
     }
 
+    /// How many colluders the fault needs. Nil for a level without colluders.
+    public var needed: Int? { turn.lazy.compactMap(\.needed).first }
+
+    /// Whether too few colluders have tried it.
+    public var isTooFew: Bool { culprits.count < needed ?? 0 }
+
     /// The chosen culprits that have had no part in a fault that others have begun, and never will.
     func idleCulprits(isHalted: (Address) -> Bool) -> [Address] {
         guard turn.contains(where: \.hasMisbehaved) else { return [] }

@@ -35,6 +35,8 @@ public struct InjectionRecord: Sendable, Hashable {
     public var status: Status
     /// The nodes that misbehave, the initiator first. Nil until this node knows the committee of the height.
     public var culprits: [Address]?
+    /// How many colluders the fault needs. Nil for a level without colluders, and until the committee is known.
+    public var needed: Int?
     /// The proposers that stay silent so that its round is reached.
     public var silenced: [Address] = []
     /// For an edited block: the round in which this node has seen its height sealed.

@@ -49,10 +49,14 @@ package struct InjectionSummary: Sendable {
             case .armed: "armed"
             case .cancelled, .missed: "did not occur (\(reason ?? verdict.rawValue))"
             case .observed: "observed by \(detectors.enumeration), without a proof"
+            case .occurred where judgment.outcome.isTooFew: "attempted by too few colluders"
             case .occurred, .undetected: "occurred, without a proof"
             case .unavailable: "blob unavailable to \(nodesLackingBlobs.enumeration)"
             case .harmless:
                 injection.level == .conduct ? "harmless: nothing invalid was sent" : "harmless: the block is valid"
+            case .failed:
+                "failed: \(judgment.outcome.needed ?? 0) colluders are needed"
+                    + (rules.isEmpty ? "" : "; the attempt is proven (\(rules))")
             case .proven: "proven (\(rules))"
             case .provenOtherwise: "proven (\(rules)), but not as expected"
             }

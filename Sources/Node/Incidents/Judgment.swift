@@ -17,6 +17,8 @@ public enum InjectionVerdict: String, Sendable, CaseIterable {
     case proven
     /// It is proven, but not by the rule that its file expects.
     case provenOtherwise
+    /// Too few colluders have tried it, and the chain has continued. They may be convicted all the same.
+    case failed
 }
 
 /// All that nodes report, whichever injection it is about.
@@ -78,8 +80,17 @@ public struct Judgment: Sendable {
         let isDetected: Bool = !proofs.isEmpty || !signs.isEmpty || !nodesLackingBlobs.isEmpty
         let isHarmless: Bool = outcome.isHarmless || outcome.wasAccepted
         miss = isDetected || isHarmless && outcome.miss == nil ? nil : outcome.miss ?? Self.lapse(of: outcome, evidence)
+        // The number of colluders only says what to expect. A sealed proof would show that they have succeeded.
+        let isAttempt: Bool =
+            outcome.isTooFew && !occurrences.isEmpty && !isHarmless && !proofs.contains(where: \.proof.isSealed)
+        let hasPassed: Bool =
+            isAttempt && (outcome.isDiscarded || evidence.heads.values.max() ?? 0 >= outcome.injection.height)
         verdict =
-            if !proofs.isEmpty {
+            if hasPassed {
+                .failed
+            } else if isAttempt {
+                .occurred
+            } else if !proofs.isEmpty {
                 proofs.contains { $0.proof.rule == outcome.injection.expectedRule ?? $0.proof.rule }
                     ? .proven : .provenOtherwise
             } else if isDetected {

@@ -173,6 +173,7 @@ extension ByzantineNode {
         else { return nil }
         let author = stage.committee.proposer(height: stage.height, round: part.order.round)
         if case .proposedFresh(let round) = bound, round != part.order.round { return nil }
+        if part.cast?.isTooFew == true, bound != .proposedFresh(part.order.round) { return nil }
         guard
             bound == .proposedFresh(part.order.round) || block.header.beneficiary == author.rewardAddress
                 || stage.spoiled.contains(block.hash)

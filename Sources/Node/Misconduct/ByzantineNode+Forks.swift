@@ -27,7 +27,9 @@ extension ByzantineNode {
         let isFirst = cast.firstHalf.contains(address)
         let (own, other) = isFirst ? (cast.firstHalf, cast.secondHalf) : (cast.secondHalf, cast.firstHalf)
         guard own.contains(address) else { return }
-        parted = PartedHalf(height: order.height, round: order.round, friends: own + cast.liars, strangers: other)
+        parted = PartedHalf(
+            height: order.height, lastRound: cast.lastRound(from: order.round), friends: own + cast.liars,
+            strangers: other)
     }
 
     /// Ends a fork that is done, or that has come to nothing.
@@ -36,19 +38,22 @@ extension ByzantineNode {
         let (head, consensus) = (node.tail.height, node.consensus)
         if let parted,
             head >= parted.height
-                || (consensus.height == parted.height && consensus.round > parted.round + StagedFork.roundsMax)
+                || (consensus.height == parted.height && consensus.round > parted.lastRound)
         {
             self.parted = nil
         }
         guard let fork else { return }
         let isSealed = head >= fork.height
         if isSealed { forgetFirst() }
-        if isSealed, fork.cast.secondHalf.allSatisfy(fork.sealedBy.contains) {
+        if isSealed { showSecond() }
+        if isSealed, self.fork?.isComplete(for: address) == true {
             self.fork = nil
+        } else if isSealed, fork.cast.isTooFew {
+            giveUpFork("the block was sealed before it had voted for a second one")
         } else if head >= fork.height + StagedFork.patience {
             giveUpFork("the second group of honest validators sealed no block within \(StagedFork.patience) blocks")
         } else if !isSealed, consensus.height == fork.height,
-            consensus.round > fork.order.round + StagedFork.roundsMax
+            consensus.round > fork.cast.lastRound(from: fork.order.round)
         {
             giveUpFork("the first group of honest validators sealed no block in round \(fork.order.round)")
         }
@@ -59,7 +64,9 @@ extension ByzantineNode {
         guard let fork else { return }
         self.fork = nil
         // Denying a commit is provable without a second block, so that validator is not honest.
-        settle(fork.order, fork.hasForgotten ? .applied(height: fork.height, round: fork.secondRound) : .missed(why))
+        // So is a commit before a quorum has prepared, which too few colluders must go back on.
+        let hasMisbehaved: Bool = fork.hasForgotten || fork.cast.isTooFew && fork.hasCommittedFirst
+        settle(fork.order, hasMisbehaved ? .applied(height: fork.height, round: fork.secondRound) : .missed(why))
     }
 
     // MARK: The first block
@@ -121,6 +128,7 @@ extension ByzantineNode {
     private mutating func proposeSecond(_ block: Block, because reasons: Justification) {
         guard let fork, !fork.hasProposedSecond else { return }
         self.fork?.hasProposedSecond = true
+        self.fork?.second = block
         propose(block, round: fork.secondRound, because: reasons, to: fork.othersInOnIt)
         pledgeToSecond(block.hash, round: fork.secondRound)
     }
@@ -130,12 +138,35 @@ extension ByzantineNode {
         guard let fork, !fork.hasPledged, block != fork.first else { return }
         self.fork?.hasPledged = true
         vote(.prepare(height: fork.height, round: round, block: block), to: fork.cast.secondHalf)
-        vote(.commit(height: fork.height, round: round, block: block), to: fork.cast.secondHalf)
+        let commit: Vote = .commit(height: fork.height, round: round, block: block)
+        vote(commit, to: fork.cast.secondHalf.isEmpty ? [fork.secondProposer] : fork.cast.secondHalf)
+        _ = collectSeal(signed(commit))
         let follows = fork.first ?? node.tail.hash
         remark(
             "forked at height \(fork.height): also voted for \(block.short) in round \(round); following \(follows.short)"
         )
         settle(fork.order, .applied(height: fork.height, round: round))
+    }
+
+    /// Returns whether the vote is a commit for a second block that no honest validator is left to seal.
+    private mutating func collectSeal(_ signed: SignedVote) -> Bool {
+        guard let fork, fork.cast.secondHalf.isEmpty, let second = fork.second,
+            signed.vote == .commit(height: fork.height, round: fork.secondRound, block: second.hash)
+        else { return false }
+        if !fork.secondSeals.contains(where: { $0.validator == signed.validator }) {
+            self.fork?.secondSeals.append(Seal(validator: signed.validator, signature: signed.signature))
+        }
+        return true
+    }
+
+    private mutating func showSecond() {
+        guard let fork, !fork.hasShownSecond, let second = fork.second, fork.secondSeals.count >= fork.committee.quorum
+        else { return }
+        self.fork?.hasShownSecond = true
+        let certificate: CommitCertificate = .init(
+            height: fork.height, round: fork.secondRound, block: second.hash,
+            seals: fork.secondSeals.sorted { $0.validator < $1.validator })
+        send(.blocks([CertifiedBlock(block: second, certificate: certificate)]), to: rangerNumbers)
     }
 
     // MARK: Between the halves
@@ -157,10 +188,19 @@ extension ByzantineNode {
         if let announcement = message.announcement { return isNoNews(announcement, from: number) }
         guard let signed = message.signedVote else { return false }
         let vote = signed.vote
-        if let parted { return vote.height >= parted.height && parted.strangers.contains(signed.validator) }
+        if let parted {
+            let isLater: Bool = vote.height == parted.height && vote.round > parted.lastRound
+            return vote.height >= parted.height && !isLater && parted.strangers.contains(signed.validator)
+        }
         guard let fork, vote.height >= fork.height else { return false }
         guard vote.height == fork.height else { return fork.isKeptApart(signed.validator) }
-        guard isGenuine(signed, in: fork) else { return false }
+        guard isGenuine(signed, in: fork), vote.round <= fork.cast.lastRound(from: fork.order.round) else {
+            return false
+        }
+        if collectSeal(signed) {
+            reviewFork()
+            return true
+        }
         switch message {
         case .roundChange(let change):
             if fork.isAcrossRounds, vote.round == fork.secondRound, fork.cast.liars.contains(signed.validator) {

@@ -51,7 +51,10 @@ extension ByzantineNode {
     private mutating func noteSpoiled(_ vote: Vote) {
         guard let stage, stage.height == vote.height, stage.spoiled.contains(vote.block) else { return }
         self.stage?.hasProposedSpoiled = true
-        for part in stage.parts where part.order.level == .proposal && part.order.round == vote.round {
+        for part in stage.parts where part.order.round == vote.round {
+            guard part.order.level == .proposal || part.order.level.needsQuorum && part.cast?.isTooFew == true else {
+                continue
+            }
             settle(part.order, .applied(height: vote.height, round: vote.round))
         }
     }

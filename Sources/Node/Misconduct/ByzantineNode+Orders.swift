@@ -109,7 +109,7 @@ extension ByzantineNode {
             guard let cast else { continue }
             if !cast.liars.contains(address) {
                 settle(order, .bystander)
-            } else if order.level == .sealed {
+            } else if order.level == .sealed, !cast.isTooFew {
                 laxHeight = height
             } else if order.fault == .silentValidator {
                 silentHeights = silentHeights.suffix(OrderBook.turnsMax) + [height]
@@ -141,8 +141,8 @@ extension ByzantineNode {
         let culprits: [Address] = fixed.culprits(in: stage.committee) { member in
             member == address ? node.name : node.peers.first { $0.address == member }?.hello?.name ?? ""
         }
-        let silenced: [Address] = InjectionCast(fixed, in: stage.committee)?.silent ?? []
-        orders.update(fixed) { ($0.culprits, $0.silenced) = (culprits, silenced) }
+        let cast: InjectionCast? = .init(fixed, in: stage.committee)
+        orders.update(fixed) { ($0.culprits, $0.silenced, $0.needed) = (culprits, cast?.silent ?? [], cast?.needed) }
         if order.repeats, orders.take(next, in: era) { orders.keep(next) }
         return fixed
     }
@@ -164,7 +164,7 @@ extension ByzantineNode {
         guard let stage, stage.height == node.consensus.height, stage.ignoredTimeouts < Stage.ignoredTimeoutsMax,
             stage.parts.contains(where: {
                 $0.order.level.needsQuorum && $0.order.round == node.consensus.round && orders.isWaiting($0.order)
-                    && $0.cast?.liars.contains(address) == true
+                    && $0.cast?.liars.contains(address) == true && $0.cast?.isTooFew == false
             })
         else { return false }
         self.stage?.ignoredTimeouts += 1
@@ -182,6 +182,7 @@ extension ByzantineNode {
         return orders.orders(at: change.vote.vote.height).contains { order in
             order.level.needsQuorum && order.round + 1 == change.vote.vote.round && orders.isWaiting(order)
                 && orders.report(of: order)?.culprits?.contains(change.vote.validator) != true
+                && order.colluders?.count ?? .max >= committee.quorum
         }
     }
 
@@ -267,7 +268,9 @@ extension ByzantineNode {
             if case .applied(_, let round) = outcome {
                 contradict(block.hash, in: round, for: part.order)
                 // A chosen signer signs even if a quorum was faster.
-                if part.order.level == .sealed, !block.certificate.signers.contains(address) {
+                if part.order.level == .sealed, part.cast?.isTooFew == false,
+                    !block.certificate.signers.contains(address)
+                {
                     vote(.commit(height: block.number, round: round, block: block.hash), to: nil)
                 }
             }
@@ -291,6 +294,10 @@ extension ByzantineNode {
             return .missed("the committee of height \(order.height) has no validator that can cause this fault")
         }
         guard cast.liars.contains(address) else { return .bystander }
+        // Its block has lost, but this colluder has voted for it.
+        if cast.isTooFew, orders.report(of: order)?.blocks.isEmpty == false, stage?.spoiled.isEmpty == false {
+            return .applied(height: order.height, round: order.round)
+        }
         let isDone =
             switch order.fault {
             case .silentValidator: stage?.hasWithheldVote == true

@@ -39,6 +39,7 @@ extension ByzantineNode {
             (record.name, record.silenced, record.sealedRound) = (
                 injection.custom?.name, report.silenced, report.sealedRound
             )
+            record.needed = report.needed
             (record.account, record.censors) = (injection.censorship?.account, injection.censorship?.censors ?? [])
             return record
         }

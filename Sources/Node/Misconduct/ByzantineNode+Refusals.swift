@@ -1,5 +1,5 @@
 import Chain
-import FaultCatalog
+public import FaultCatalog
 import Node
 public import Primitives
 
@@ -10,7 +10,8 @@ extension ByzantineNode {
 
     /// Why `injection` would come to nothing, or nil.
     public func refusal(of injection: Injection) -> String? {
-        refusalOfForm(injection) ?? refusalOfTime(injection) ?? refusalOfPeople(injection) ?? refusalOfClash(injection)
+        refusalOfForm(injection) ?? refusalOfTime(injection) ?? refusalOfColluders(injection) ?? refusalOfPeople(
+            injection) ?? refusalOfClash(injection)
     }
 
     private func refusalOfForm(_ order: Injection) -> String? {
@@ -82,6 +83,23 @@ extension ByzantineNode {
         return nil
     }
 
+    private func refusalOfColluders(_ order: Injection) -> String? {
+        guard let colluders = order.colluders else { return nil }
+        if let problem = order.level.problemWithColluders(of: order.custom) { return problem }
+        let (council, size): (Council, Int) = (
+            node.council(at: order.height), node.committee(at: order.height, parent: node.tail.hash).count
+        )
+        if let outsider = colluders.members.first(where: { council.member($0) == nil }) {
+            return "the colluder \(outsider.short) is not a validator of the council"
+        }
+        guard (1...size).contains(colluders.count) else {
+            return "the committee has \(size.counted("validator")), so there cannot be \(colluders.count) colluders"
+        }
+        guard case .named(let members) = colluders else { return nil }
+        if members.distinct.count < members.count { return "a colluder is listed more than once" }
+        return order.actor.map(members.contains) == true ? nil : "the selected node must be one of the colluders"
+    }
+
     private func refusalOfPeople(_ order: Injection) -> String? {
         let (fault, members) = (order.fault, node.council(at: order.height).members)
         let isMember = order.actor.map { actor in members.contains { $0.address == actor } }
@@ -137,5 +155,11 @@ extension ByzantineNode {
 }
 
 extension FaultLevel {
+    /// Why a fault of this level, with this file, cannot be given colluders. Nil if it can.
+    public func problemWithColluders(of file: FaultDefinition?) -> String? {
+        guard takesColluders else { return "only the levels sealed, availability and fork take colluders, not \(name)" }
+        return file?.signers.isEmpty == false ? "a fault file with signers has chosen its colluders already" : nil
+    }
+
     fileprivate var nameAndCode: String { "\(name) (\(rawValue))" }
 }

@@ -72,7 +72,7 @@ public struct Habit: Sendable {
 extension Message {
     package var hasVotes: Bool {
         switch self {
-        case .proposal, .vote, .votes, .roundChange, .sealed, .blocks: true
+        case .proposal, .vote, .votes, .roundChange, .sealed, .blocks, .headers: true
         default: false
         }
     }

@@ -7,6 +7,9 @@ extension Injection {
     func obstacle(in committee: Committee) -> String? {
         if let actor, !committee.contains(actor) { return "\(actor.short) is not in the committee of height \(height)" }
         let away: [Address] = absent.filter(committee.contains)
+        if let missing = colluders?.members.first(where: { !committee.contains($0) || away.contains($0) }) {
+            return "the colluder \(missing.short) cannot take part at height \(height)"
+        }
         let present: Int = committee.count - away.count
         let needed: Int =
             fault == .silentValidator
@@ -30,6 +33,11 @@ extension Injection {
         let proposer: Address = committee.proposer(height: height, round: round).address
         if fault == .wrongProposer, cast.liars.first == proposer {
             return "height \(height) is the turn of \(proposer.short), so its proposal would be valid"
+        }
+        if fault == .crossRoundFork, colluders != nil, cast.liars.count > 1,
+            case let next = committee.proposer(height: height, round: round + 1).address, cast.liars[1] != next
+        {
+            return "\(next.short) proposes in round \(round + 1) of height \(height), and is no colluder"
         }
         guard let actor, fault.isByProposer, actor != proposer else { return nil }
         return "height \(height) is not the turn of \(actor.short)"

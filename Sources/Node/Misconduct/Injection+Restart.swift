@@ -11,6 +11,7 @@ extension Injection {
     /// Stands among the settings of a custom fault, where no path is empty. Files of earlier releases lack it.
     fileprivate static let scheduleKey: String = ""
     fileprivate static let censorshipKey: String = "censorship"
+    fileprivate static let colludersKey: String = "colluders"
 }
 
 extension Injection: RLPEncodable, RLPDecodable {
@@ -30,6 +31,11 @@ extension Injection: RLPEncodable, RLPDecodable {
                 list.append(Bytes(Self.censorshipKey.utf8))
                 list.append(censorship.account)
                 list.append(list: censorship.censors)
+            }
+            if let colluders {
+                list.append(Bytes(Self.colludersKey.utf8))
+                list.append(UInt64(colluders.count))
+                list.append(list: colluders.members)
             }
             for (path, value) in (custom?.settings ?? [:]).sorted(by: { $0.key < $1.key }) {
                 list.append(Bytes(path.utf8))
@@ -53,6 +59,13 @@ extension Injection: RLPEncodable, RLPDecodable {
             if path == Self.censorshipKey {
                 censorship = try CensorshipTarget(
                     account: list.address(), censors: list.array(of: Address.self, max: Council.memberMax))
+                continue
+            }
+            if path == Self.colludersKey {
+                let (count, named): (UInt64, [Address]) = try (
+                    list.uint64(), list.array(of: Address.self, max: Council.memberMax)
+                )
+                colluders = named.isEmpty ? .count(Int(clamping: count)) : .named(named)
                 continue
             }
             guard path == Self.scheduleKey else {

@@ -18,6 +18,8 @@ public struct Injection: Sendable, Hashable {
     public let seed: UInt64
     public var custom: FaultDefinition?
     public var censorship: CensorshipTarget?
+    /// Nil for as many as the fault needs. If they are named, `actor` is one of them.
+    public var colluders: Colluders<Address>?
     /// Chosen by the client, and the same at every node. Zero if it has not chosen one.
     public var id: UInt64 = 0
     /// The validators that do not get the injection, because they are stopped, paused or cut off.
@@ -88,6 +90,7 @@ public struct InjectionReport: Sendable, Hashable {
     var era: UInt64 = 0
     var missCause: InjectionRecord.MissCause = .timing
     var culprits: [Address]?
+    var needed: Int?
     var blocks: [Hash32] = []
     var isHarmless: Bool = false
     var silenced: [Address] = []

@@ -6,7 +6,7 @@ public import Primitives
 public struct InjectionCast: Sendable, Hashable {
     /// Those who depart from the protocol, the first of them first.
     ///
-    /// At level S exactly a quorum: its proposer and whoever follows in rotation. In a fork as few as can make one.
+    /// By default as few as the fault needs: the proposer, and those that follow in rotation.
     public let liars: [Address]
     /// Honest validators, in rotation behind the liars; in a fork those who are shown the first block.
     public let firstHalf: [Address]
@@ -15,6 +15,11 @@ public struct InjectionCast: Sendable, Hashable {
     /// Proposers of the rounds before the fault's, who keep silent to bring its round about. Not in `liars`: nothing
     /// that they do can be proven against anybody.
     public let silent: [Address]
+    /// How many colluders the fault needs. Nil for a level without colluders.
+    public let needed: Int?
+
+    /// Whether the colluders are too few. They try anyway, and vote honestly from the next round on.
+    public var isTooFew: Bool { liars.count < needed ?? 0 }
 
     /// nil where nobody can play it: the fault is a ranger's, or the committee is too small.
     public init?(_ injection: Injection, in committee: Committee) {
@@ -34,16 +39,21 @@ public struct InjectionCast: Sendable, Hashable {
         // Where the one who is named is not the one whose turn it is, the others still follow in rotation.
         let chosen: [Address] = turns.filter { member in
             member != first
-                && injection.custom?.signers.contains { $0.selects("", member, for: injection, in: committee) } == true
+                && (injection.colluders?.members.contains(member) == true
+                    || injection.custom?.signers.contains { $0.selects("", member, for: injection, in: committee) }
+                        == true)
         }
         let order = [first] + chosen + turns.filter { $0 != first && !chosen.contains($0) }
-        guard var count = Self.liarCount(injection, in: committee, present: turns.count), count <= turns.count else {
-            return nil
-        }
-        if injection.level == .sealed { count = max(count, chosen.count + 1) }
-        liars = Array(order.prefix(count))
+        guard injection.colluders?.members.allSatisfy(turns.contains) != false,
+            let least = Self.liarCount(injection, in: committee, present: turns.count),
+            case let count = injection.colluders?.count
+                ?? (injection.level == .sealed ? max(least, chosen.count + 1) : least),
+            count <= turns.count
+        else { return nil }
+        (liars, needed) = (Array(order.prefix(count)), injection.level.takesColluders ? least : nil)
         let honest = Array(order.dropFirst(count))
-        let half = injection.level == .fork ? honest.count / 2 : honest.count
+        // Too few colluders show the first block to the larger half, so that the chain continues with that one.
+        let half = injection.level == .fork ? (honest.count + (count < least ? 1 : 0)) / 2 : honest.count
         firstHalf = Array(honest.prefix(half))
         secondHalf = Array(honest.dropFirst(half))
         silent =
@@ -60,8 +70,9 @@ public struct InjectionCast: Sendable, Hashable {
         case .proposal, .gossip, .conduct: return 1
         case .network, .process, .client: return nil
         case .fork:
-            // Each half must make up a quorum together with the liars, who are fewer than one.
-            return (committee.faultTolerance + 1..<max(committee.quorum, committee.faultTolerance + 1)).first {
+            // Each half must make up a quorum together with the liars. By default, those are fewer than one.
+            let end: Int = committee.quorum + (injection.colluders == nil ? 0 : 1)
+            return (committee.faultTolerance + 1..<max(end, committee.faultTolerance + 1)).first {
                 $0 + (present - $0) / 2 >= committee.quorum
             }
         }

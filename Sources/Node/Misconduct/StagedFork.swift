@@ -23,6 +23,10 @@ struct StagedFork: Sendable {
     /// Of the second half, those who have sealed.
     var sealedBy: [Address] = []
 
+    /// Without a second half, its proposer collects the colluders' commits for the second block, and shows it to the rangers.
+    var secondSeals: [Seal] = []
+    var hasShownSecond: Bool = false
+
     /// A fork that the second half has not sealed this many blocks later is given up.
     static let patience: Height = 8
     /// Rounds that the first half may take beyond its own.
@@ -32,8 +36,14 @@ struct StagedFork: Sendable {
     var isAcrossRounds: Bool { order.fault == .crossRoundFork }
     var secondRound: UInt64 { isAcrossRounds ? order.round + 1 : order.round }
     /// Whoever proposes the second block: in the same round the one that proposed the first.
-    var secondProposer: Address { cast.liars[isAcrossRounds ? 1 : 0] }
+    var secondProposer: Address { cast.liars[isAcrossRounds && cast.liars.count > 1 ? 1 : 0] }
     var othersInOnIt: [Address] { cast.secondHalf + cast.liars }
+
+    /// Whether this colluder has nothing left to do for the second block.
+    func isComplete(for colluder: Address) -> Bool {
+        guard cast.secondHalf.isEmpty || cast.isTooFew else { return cast.secondHalf.allSatisfy(sealedBy.contains) }
+        return hasPledged && (cast.isTooFew || hasShownSecond || colluder != secondProposer)
+    }
 
     /// Whether this validator must not hear of the first branch for now.
     func isKeptApart(_ validator: Address) -> Bool {
@@ -47,8 +57,14 @@ struct StagedFork: Sendable {
 /// often reach the other half before that has its own. Their nodes do nothing else than they would behind cut links.
 struct PartedHalf: Sendable {
     let height: Height
-    let round: UInt64
+    /// The partition ends with this round.
+    let lastRound: UInt64
     /// Their own half, and the liars.
     let friends: [Address]
     let strangers: [Address]
+}
+
+extension InjectionCast {
+    /// The last round of a fork that begins in `round`.
+    func lastRound(from round: UInt64) -> UInt64 { round + (isTooFew ? 0 : StagedFork.roundsMax) }
 }

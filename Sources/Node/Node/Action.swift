@@ -41,6 +41,8 @@ public enum Action: Sendable {
     indirect case follow(CertifiedBlock)
     /// Send up to `count` sealed blocks from `from` on.
     case serveBlocks(from: Height, count: UInt64, to: PeerNumber)
+    /// Read the sealed headers at these heights, after the blocks that were appended so far; answer with `.headersRead`.
+    indirect case readHeaders(HeaderQuery)
     /// Check a fault proof; answer with `.verified`.
     ///
     /// - Parameter history: To be used in place of the councils that this node knows.

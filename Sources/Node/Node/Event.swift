@@ -37,6 +37,8 @@ public enum Event: Sendable {
     case durable([VoteRecord])
     case signed(SignedVote)
     indirect case verified(FaultProof, from: PeerNumber?, ProofOutcome)
+    /// One for each height of the query. Nil if the chain on disk does not reach it.
+    indirect case headersRead(HeaderQuery, [CertifiedHeader?])
     indirect case examined(Proposal, ExaminationResult)
     /// nil: nobody can be convicted of what is wrong with the block.
     indirect case proved(block: Hash32, FaultProof?)

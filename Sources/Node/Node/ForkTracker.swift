@@ -8,6 +8,8 @@ struct ChainFork: Sendable {
     let own: SealedHeader
     let other: SealedHeader
     let foundAt: Duration
+    /// The peers whose later certificates were compared with this node's.
+    var askedPeers: [PeerNumber] = []
 
     var height: Height { own.height }
 }
@@ -19,16 +21,10 @@ struct ForkTracker: Sendable {
     /// Peers that are asked for their side at the same time.
     static let searchesMax = 8
 
-    private struct Search: Sendable {
-        let peer: PeerNumber
-        let from: Height
-        let deadline: Duration
-    }
-
     /// Oldest first.
     private var forks: [ChainFork] = []
     /// At most one for each peer.
-    private var searches: [Search] = []
+    private(set) var searches: [ForkSearch] = []
     /// A forked height whose proof may improve with what the current event has brought.
     private var heightToRevise: Height?
 
@@ -58,27 +54,23 @@ struct ForkTracker: Sendable {
 
     // MARK: Searches
 
-    /// Opens a search for the peer's blocks up to `height`: as many as fit into one answer, and none below `lowest`.
-    ///
-    /// - Returns: The first height to request; nil if this peer, or too many peers, are being asked already.
-    mutating func beginSearch(at peer: PeerNumber, lowest: Height, through height: Height, now: Duration) -> Height? {
-        precondition(lowest <= height, "a search covers at least one block")
-        searches.removeAll { $0.deadline <= now }
-        guard searches.count < Self.searchesMax, !searches.contains(where: { $0.peer == peer }) else { return nil }
-        let reach = Height(Message.blocksMax) - 1
-        let from = height - lowest > reach ? height - reach : lowest
-        searches.append(Search(peer: peer, from: from, deadline: now + SyncState.patience))
-        return from
+    /// False if this peer, or too many peers, are being asked already.
+    func maySearch(at peer: PeerNumber) -> Bool { searches.count < Self.searchesMax && search(at: peer) == nil }
+
+    func search(at peer: PeerNumber) -> ForkSearch? { searches.first { $0.peer == peer } }
+
+    mutating func keep(_ search: ForkSearch) { searches.append(search) }
+
+    mutating func takeExpiredSearches(at now: Duration) -> [ForkSearch] {
+        defer { searches.removeAll { $0.deadline <= now } }
+        return searches.filter { $0.deadline <= now }
     }
 
-    /// Closes the peer's search if these blocks answer it, and returns whether they do.
-    ///
-    /// - Parameter firstHeight: Of the blocks that the peer sent; nil if it sent none.
-    mutating func endSearch(at peer: PeerNumber, firstHeight: Height?) -> Bool {
-        guard let index = searches.firstIndex(where: { $0.peer == peer }),
-            firstHeight == nil || firstHeight == searches[index].from
+    /// Returns whether the peer is asked about the fork at this height for the first time.
+    mutating func beginAsking(_ peer: PeerNumber, about height: Height) -> Bool {
+        guard let index = forks.firstIndex(where: { $0.height == height }), !forks[index].askedPeers.contains(peer)
         else { return false }
-        searches.remove(at: index)
+        forks[index].askedPeers = forks[index].askedPeers.suffix(NetworkSize.peersMax) + [peer]
         return true
     }
 

@@ -21,6 +21,10 @@ public indirect enum Message: Sendable, Hashable {
     case getCertificate(Height)
     case getBlocks(from: Height, count: UInt64)
     case blocks([CertifiedBlock])
+    /// Finds where two branches part. Answered by `headers`.
+    case getHeaders([Height])
+    /// Of the blocks at those heights, up to the first that the sender lacks. A run of blocks has one header.
+    case headers([CertifiedHeader])
     case fault(FaultProof)
     case getPeers
     /// Where other nodes listen, as host:port.
@@ -56,6 +60,7 @@ public indirect enum Message: Sendable, Hashable {
 
     public static let transactionsMax = 4_096
     public static let blocksMax = 64
+    public static let headersMax: Int = 32
     public static let peersMax = 64
     public static let endpointBytesMax = 64
     /// The justification of one proposal is two votes a member of the council.
@@ -139,6 +144,8 @@ extension Message {
         case .position: 25
         case .snapshotHold: 26
         case .injectionRetry: 27
+        case .getHeaders: 28
+        case .headers: 29
         }
     }
 
@@ -164,6 +171,8 @@ extension Message {
             list.append(from)
             list.append(count)
         case .blocks(let blocks): list.append(list: blocks)
+        case .getHeaders(let heights): list.list { inner in for height in heights { inner.append(height) } }
+        case .headers(let headers): list.append(list: headers)
         case .fault(let proof): list.append(proof)
         case .getPeers, .getDecisions, .tokenRequired: break
         case .peers(let endpoints):
@@ -258,8 +267,17 @@ extension Message {
         case 25: .position(try list.bytes(max: positionBytesMax))
         case 26: .snapshotHold(height: try list.uint64(), era: try list.uint64())
         case 27: .injectionRetry(id: try list.uint64(), height: try list.uint64())
+        case 28: .getHeaders(try heights(from: &list))
+        case 29: .headers(try list.array(of: CertifiedHeader.self, max: headersMax))
         default: nil
         }
+    }
+
+    private static func heights(from list: inout RLPDecoder) throws -> [Height] {
+        var (inner, heights): (RLPDecoder, [Height]) = (try list.list(), [])
+        while !inner.isAtEnd, heights.count < headersMax { heights.append(try inner.uint64()) }
+        try inner.finish()
+        return heights
     }
 
     private static func envelopes(from list: inout RLPDecoder) throws -> [Bytes] {

@@ -26,7 +26,7 @@ extension Node {
     private func isOpen(_ message: Message) -> Bool {
         switch message {
         // Requests to read.
-        case .getCertificate, .getBlocks, .getPeers, .getAccessList, .getDecisions, .evidence(.request),
+        case .getCertificate, .getBlocks, .getHeaders, .getPeers, .getAccessList, .getDecisions, .evidence(.request),
             .sidecars(.request), .admission(.request):
             true
         // What the sender says about itself.
@@ -34,7 +34,7 @@ extension Node {
             .sidecars(.absent):
             true
         // Signatures or hashes authenticate the content. A rollback needs those of a decider or a quorum.
-        case .sealed, .blocks, .votes, .fault, .decisions, .evidence(.proof), .sidecars(.response): true
+        case .sealed, .blocks, .headers, .votes, .fault, .decisions, .evidence(.proof), .sidecars(.response): true
         // Their handlers accept them only from validators, with or without a token.
         case .proposal, .vote, .roundChange, .evidence(.attestation), .evidence(.unannouncedOverride),
             .admission(.report):

@@ -26,22 +26,7 @@ extension Node {
                 return true
             }
         }
-        search(through: certificate.height, at: number)
-        return true
-    }
-
-    /// Asks a peer for its side of the chain, up to `height`.
-    private mutating func search(through height: Height, at number: PeerNumber) {
-        guard let lowest = ranger.seals.headers.first?.height, lowest <= height,
-            let from = forks.beginSearch(at: number, lowest: lowest, through: height, now: now)
-        else { return }
-        send(.getBlocks(from: from, count: height - from + 1), to: [number])
-    }
-
-    /// Whether these blocks answer a search; what they show is taken up then.
-    mutating func answersSearch(_ blocks: [CertifiedBlock], from number: PeerNumber) -> Bool {
-        guard forks.endSearch(at: number, firstHeight: blocks.first?.block.number) else { return false }
-        compare(blocks, from: number)
+        searchForFork(through: certificate.height, at: number)
         return true
     }
 
@@ -60,7 +45,7 @@ extension Node {
 
     /// A block builds on another parent than ours, with all its seals: the sides have parted further down.
     mutating func strayed(_ block: CertifiedBlock, from number: PeerNumber) {
-        search(through: block.block.number - 1, at: number)
+        searchForFork(through: block.block.number - 1, at: number)
     }
 
     /// A header and its seals, which hold. If it is the other side of a block of ours, that is a fork.
@@ -68,17 +53,29 @@ extension Node {
         guard let own = ranger.seals[other.height], own.hash != other.hash,
             !forks.explains(other.hash, at: other.height)
         else { return }
-        let isSibling = own.header.parentHash == other.header.parentHash
-        // The sides have parted further down. If nobody can show where, this height proves the fork.
-        if !isSibling, ranger.seals[other.height - 1] != nil, let number {
-            return search(through: other.height - 1, at: number)
-        }
+        if own.header.parentHash == other.header.parentHash { return found(own, beside: other, from: number) }
+        if let number { searchForFork(through: other.height - 1, at: number) }
+    }
+
+    /// Two sealed blocks have the same parent.
+    mutating func found(_ own: SealedHeader, beside other: SealedHeader, from number: PeerNumber?) {
+        guard !isSettled(own.height) else { return foundSettled(own, beside: other, from: number) }
         let fork = ChainFork(own: own, other: other, foundAt: now)
         forks.add(fork)
         archiveGenuine(own.certificate.votes + other.certificate.votes)
-        ranger.freeze(Standstill(cause: .fork, height: fork.height, block: min(own.hash, other.hash), rule: "fork"))
-        stopIfFrozen()
+        freeze(Standstill(cause: .fork, height: fork.height, block: min(own.hash, other.hash), rule: "fork"))
         reviseFork(at: fork.height)
+        if let number { searchForSigners(of: fork, at: number) }
+    }
+
+    /// The latest recovery record names a block on one of the two branches, so the chain does not halt.
+    private mutating func foundSettled(_ own: SealedHeader, beside other: SealedHeader, from number: PeerNumber?) {
+        if let proof = proveFork(own.certified, other.certified, votes: []) { verifyOwn(proof) }
+        guard let record = eras.latest, tail.height <= record.height, tail.hash != record.block,
+            let peer = number.flatMap({ table[$0] }), peer.head >= record.height
+        else { return }
+        halt(
+            because: "its blocks from \(own.height) on are on a branch that a recovery has discarded: resync this node")
     }
 
     /// How long a fork waits for votes that convict somebody. After that it is shown as it is.
@@ -87,10 +84,7 @@ extension Node {
     /// Proves the fork with all votes of its height that are here by now. Who else is convicted by them is news.
     mutating func reviseFork(at height: Height, isLastChance: Bool = false) {
         for fork in forks.all(at: height) {
-            let proof = proveFork(
-                CertifiedHeader(header: fork.own.header, certificate: fork.own.certificate),
-                CertifiedHeader(header: fork.other.header, certificate: fork.other.certificate),
-                votes: ranger.archive.votes(at: height))
+            let proof = proveFork(fork.own.certified, fork.other.certified, votes: ranger.archive.votes(at: height))
             guard let proof, case .fork(let evidence) = proof.evidence else { continue }
             let isLate = now - fork.foundAt >= Self.forkPatience
             if evidence.convictsSomebody || isLate || isLastChance { verifyOwn(proof) }
@@ -99,9 +93,7 @@ extension Node {
 
     /// Somebody has proven a fork. With what is known here it may convict more.
     mutating func learn(_ evidence: ForkEvidence) {
-        let sides = [evidence.first, evidence.second].map {
-            SealedHeader($0.header, hash: $0.certificate.block, certificate: $0.certificate)
-        }
+        let sides = [evidence.first, evidence.second].map { SealedHeader($0) }
         let height = sides[0].height
         archiveGenuine(sides.flatMap(\.certificate.votes) + evidence.votes)
         forks.scheduleRevision(at: height)

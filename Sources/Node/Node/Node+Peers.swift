@@ -97,6 +97,8 @@ extension Node {
         case .getCertificate(let height): serveCertificate(at: height, to: number)
         case .getBlocks(let from, let count): serve(from: from, count: count, to: number)
         case .blocks(let blocks): receive(blocks, from: number)
+        case .getHeaders(let heights): readHeaders(at: heights, for: number)
+        case .headers(let headers): receive(headers, from: number)
         case .fault(let proof): receive(proof, from: number)
         case .getPeers:
             // In this order: whoever has the answer has been reminded before.
@@ -195,7 +197,7 @@ extension Node {
         }
         remindOfEra()
         reviseRequest()
-        for height in forks.heights { reviseFork(at: height) }
+        maintainForks()
         if !runState.isRollingBack { storeVotes() }
         storeRecords()
         offerProofs(to: table.numbers)

@@ -59,7 +59,7 @@ extension Node {
             let entry: ProofRetention.Entry = entry(for: proof.id, fault, bytes: proof.rlp.count)
             guard
                 let dropped = ranger.desk.accept(
-                    entry, haltsChain: { [eras] in $0.isSealed && $0.recovery == eras.recovery(at: $0.height) })
+                    entry, haltsChain: { [eras] in $0.isSealed && eras.isOpen($0) })
             else { return }
             note(.fault(id: proof.id, fault))
             emit(.record(proof, fault, isOwn: number == nil))

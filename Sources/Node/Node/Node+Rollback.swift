@@ -215,7 +215,7 @@ extension Event {
             .peerListed, .timer(.maintenance):
             true
         case .started, .validated, .built, .durable, .signed, .timer, .decided, .found, .overridden, .replay,
-            .requested,
+            .requested, .headersRead,
             .foundBehind, .rootClockOffset:
             false
         }

@@ -13,7 +13,16 @@ extension Node {
     /// Why this node goes no further, and the last height that it vouches for; nil while it goes on.
     public var standstill: (lastGood: Height, Standstill)? {
         guard isFrozen, let stop = ranger.frozen else { return nil }
-        return (stop.lastGood(head: tail.height), stop)
+        return (
+            stop.lastGood(head: tail.height),
+            stop.cause == .fork ? stop.convicting(doubleVoters(from: stop.height)) : stop
+        )
+    }
+
+    /// The validators that have conflicting votes at this height or above. On two branches, those are their seals.
+    private func doubleVoters(from height: Height) -> [Address] {
+        ranger.desk.retention.entries.map(\.fault).filter { $0.kind == .pair && $0.height >= height && isOfOurEra($0) }
+            .flatMap(\.guilty)
     }
 
     /// Whether this node votes.
@@ -28,7 +37,7 @@ extension Node {
                     fault: frozen.fault))
         }
         for (id, fault) in memory.faults {
-            if let stop = Standstill(id, fault), isOfOurEra(fault), concerns(stop) { ranger.freeze(stop) }
+            if let stop = Standstill(id, fault), eras.isOpen(fault), concerns(stop) { ranger.freeze(stop) }
         }
     }
 
@@ -43,11 +52,17 @@ extension Node {
 
     /// A proof holds: if the chain itself is at fault, this node stops below.
     mutating func heed(_ id: Hash32, _ fault: ProvenFault, of proof: FaultProof, from number: PeerNumber?) {
-        guard let stop = Standstill(id, fault), isOfOurEra(fault) else { return }
+        guard let stop = Standstill(id, fault), eras.isOpen(fault) else { return }
         if let rival = proof.sealedHeader { lookForFork(rival, from: number) }
         if case .fork(let evidence) = proof.evidence { learn(evidence) }
-        guard concerns(stop) else { return }
+        if concerns(stop) { freeze(stop) }
+    }
+
+    /// A node that has already halted serves fewer blocks if this fault is lower.
+    mutating func freeze(_ stop: Standstill) {
+        let before: Height? = standstill?.lastGood
         ranger.freeze(stop)
+        if let before, let (head, lower) = standstill, head < before { note(.stopped(at: head, lower)) }
         stopIfFrozen()
     }
 

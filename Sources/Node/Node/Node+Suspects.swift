@@ -8,7 +8,9 @@ import Ranger
 
 extension Node {
     /// The proposals and proofs that this node is still checking.
-    public var pendingEvidenceCount: Int { suspects.count(through: tail.height) + ranger.desk.verifyingCount }
+    public var pendingEvidenceCount: Int {
+        suspects.count(through: tail.height) + ranger.desk.verifyingCount + forks.searches.count
+    }
 
     mutating func suspect(_ proposal: Proposal, from number: PeerNumber?) {
         let signed: SignedVote = proposal.vote

@@ -81,7 +81,6 @@ extension Node {
     }
 
     mutating func receive(_ blocks: [CertifiedBlock], from number: PeerNumber) {
-        if answersSearch(blocks, from: number) { return }
         compare(blocks, from: number)
         sync.endRequest(answeredBy: number, isEmpty: blocks.isEmpty)
         // It may have lost the connection by now, for what it sent.

@@ -122,6 +122,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .signed(let vote): signed(vote)
         case .verified(let proof, let peer, let outcome): verified(proof, from: peer, outcome)
         case .examined(let proposal, let finding): examined(proposal, finding)
+        case .headersRead(let query, let headers): headersRead(query, headers)
         case .proved(let block, let proof): proved(block, proof)
         case .sidecar(let event): handle(event)
         case .keyClash(let key, let endpoint): keyClashed(key, at: endpoint)

@@ -13,13 +13,19 @@ public struct SealedHeader: Sendable, Hashable {
         self.certificate = certificate
     }
 
+    /// The certificate is not checked.
+    public init(_ certified: CertifiedHeader) {
+        self.init(certified.header, hash: certified.certificate.block, certificate: certified.certificate)
+    }
+
     public var height: Height { header.number }
+    public var certified: CertifiedHeader { CertifiedHeader(header: header, certificate: certificate) }
 }
 
 /// The latest sealed headers, as this node has taken them: what another certificate for one of their heights is held
 /// against, and what the scores of validators are counted from.
 public struct RecentSeals: Sendable {
-    /// A fork further below the head than this is not noticed from an announcement, and scores go back so far.
+    /// Announcements are compared with so many heights, and scores go back so far.
     public static let heightsMax = 256
 
     /// Ascending by height. Runs of derived blocks leave gaps.

@@ -47,6 +47,13 @@ public struct Standstill: Sendable, Hashable {
             guilty: fault.guilty)
     }
 
+    /// The same with further guilty validators.
+    public func convicting(_ others: [Address]) -> Standstill {
+        Standstill(
+            cause: cause, height: height, block: block, rule: rule, fault: fault,
+            guilty: (guilty + others).distinct.sorted())
+    }
+
     /// The highest block that a node whose head is at `head` vouches for, and serves as the latest.
     public func lastGood(head: Height) -> Height { min(head, height == 0 ? 0 : height - 1) }
 

@@ -163,16 +163,12 @@ extension ChainClient {
         try await request(EthAPI.block(.height(height))).map { ($0.transactions, $0.lastHeightOfRun) }
     }
 
-    /// How many of these transactions are pending or in a block.
-    package func countKnown(_ hashes: [Hash32]) async throws(ChainError) -> Int {
-        try await request(hashes.map { EthAPI.transaction($0).raw }).count { !$0.isNull }
-    }
-
     /// Rolls the whole network back, and returns the participants that will follow later.
-    package func rollBack(to height: Height, without removed: [Address], keepsTransactions: Bool)
-        async throws(ChainError) -> [Absence]
-    {
-        let order: RollbackOrder = .init(to: .height(height), without: removed, keepsTransactions: keepsTransactions)
+    package func rollBack(
+        to height: Height, without removed: [Address], keepsTransactions: Bool, keepsBranch: Bool = false
+    ) async throws(ChainError) -> [Absence] {
+        var order: RollbackOrder = .init(to: .height(height), without: removed, keepsTransactions: keepsTransactions)
+        order.keepsBranch = keepsBranch
         return try await requestOnce(RollbackAPI.rollBack(order)).absent
     }
 

@@ -14,7 +14,7 @@ package struct NetworkInquiry: Sendable {
     package typealias Verification = @Sendable ([FaultReport], RPCClient) async throws(ChainError) -> [FaultReport]
     private typealias Answer = (view: HeightView, records: [InjectionRecord], skew: Duration)
 
-    private let surveyor: Surveyor
+    let surveyor: Surveyor
     private let verify: Verification
 
     package init(_ surveyor: Surveyor, verifying verify: @escaping Verification = { reports, _ in reports }) {

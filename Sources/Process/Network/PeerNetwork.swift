@@ -83,8 +83,8 @@ public final class PeerNetwork: Sendable {
     /// - Parameter seed: Together with both addresses it decides what is lost and how long each frame waits.
     /// - Returns: How many live connections a rule is about.
     /// - Precondition: Each rule `isPossible`, and there are at most `linkRulesMax`.
-    public func setLinks(_ rules: [Address: LinkRule], seed: UInt64) -> Int {
-        switchboard.value.setLinks(rules, seed: seed)
+    public func setLinks(_ rules: [Address: LinkRule], avoiding endpoints: Set<Endpoint> = [], seed: UInt64) -> Int {
+        switchboard.value.setLinks(rules, avoiding: endpoints, seed: seed)
     }
 
     /// At most so many rules may be in force at once.

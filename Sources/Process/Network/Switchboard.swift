@@ -23,6 +23,8 @@ final class Switchboard {
     private var toPump: [Connection] = []
     private var counters = NetworkStatistics()
     private var filter = LinkFilter()
+    /// They are not dialed. Two processes with one key can be told apart only by where they listen.
+    private var cutEndpoints: Set<Endpoint> = []
 
     /// Connects that have not come back from the system.
     private var dialCount = 0
@@ -155,6 +157,7 @@ final class Switchboard {
 
     func connect(to endpoint: Endpoint) {
         guard life == .running else { return fail(endpoint, because: .shuttingDown) }
+        guard !cutEndpoints.contains(endpoint) else { return fail(endpoint, because: .cutOnPurpose) }
         let attempts: [Connection] = roster.outbound(to: endpoint)
         if let there = attempts.last, attempts.count >= limits.attemptsMax || !attempts.allSatisfy(isUnanswered) {
             return fail(endpoint, because: .duplicate(of: there.phase == .live ? there.id : nil))
@@ -389,11 +392,13 @@ final class Switchboard {
     /// at once; what was held back on links without a rule leaves at once.
     ///
     /// - Returns: How many live connections a rule is about.
-    func setLinks(_ rules: [Address: LinkRule], seed: UInt64) -> Int {
+    func setLinks(_ rules: [Address: LinkRule], avoiding endpoints: Set<Endpoint>, seed: UInt64) -> Int {
         precondition(rules.count <= LinkFilter.rulesMax && rules.values.allSatisfy(\.isPossible))
         filter.set(rules, seed: seed, own: ownKey.address)
+        cutEndpoints = endpoints
         var disturbed = 0
         for connection in roster.all {
+            if !connection.isInbound, endpoints.contains(connection.remote) { end(connection, because: .cutOnPurpose) }
             guard let address = connection.key?.address else { continue }
             if rules[address] != nil, connection.phase == .live { disturbed += 1 }
             if filter.isCut(address) {

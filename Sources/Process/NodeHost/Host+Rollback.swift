@@ -74,7 +74,8 @@ extension Host {
         stranded = StrandedTransactions(
             blocksLeft: StrandedTransactions.blocksMax, contracts: isKept ? end.contracts.union(stranded.contracts) : []
         )
-        let replay: ReplayQueue = isKept ? end.replay.followed(by: node.replay, node.pendingOverrides) : ReplayQueue()
+        let discarded: ReplayQueue = board.chain.eras.latest?.repeatsBlocks == true ? end.replay : ReplayQueue()
+        let replay: ReplayQueue = isKept ? discarded.followed(by: node.replay, node.pendingOverrides) : ReplayQueue()
         if !replay.isEmpty { store(replay) }
         handle(.rolledBack(end.head, end.councils))
         if isKept { handle(.replay(replay)) }

@@ -42,6 +42,7 @@ actor Host {
     var clockSkew: Duration = .zero
     /// The peers from which injected faults separate this node.
     var cutLinks: [Address] = []
+    var doubledKeys: DoubledKeys = .init()
     var hasLinkFaults: Bool = false
     var linkDisturbances: [ActiveDisturbance] = []
     /// Peers repeat their holds, so one at a time is enough, and the disk's queue stays short.
@@ -224,6 +225,7 @@ actor Host {
         case .append(let block): append(block)
         case .follow(let block): ledger.follow(block) { self.post(.storageFailed($0)) }
         case .serveBlocks(let from, let count, let number): serve(from: from, count: count, to: number)
+        case .readHeaders(let query): readHeaders(query)
         case .verify(let proof, let number, let history): verifyProof(proof, from: number, history: history)
         case .examine(let request): ledger.examine(request) { self.post(.examined(request.proposal, $0)) }
         case .prove(let request): prove(request)
@@ -368,7 +370,9 @@ actor Host {
             id: proof.id, fault: fault, proof: proof.rlp, firstSeenMilliseconds: WallClock.milliseconds)
         record.authority = RecoveryAuthority(
             for: fault.recovery, in: node.eras, councils: node.councils, genesis: board.chain.genesis, scheme: P256())
-        record.isInjected = InjectionOutcome.all(in: injectionRecords).explain(ProofSummary(FaultReport(record)))
+        record.isInjected =
+            doubledKeys.explain(fault)
+            || InjectionOutcome.all(in: injectionRecords).explain(ProofSummary(FaultReport(record)))
         board.add(record)
         board.events.publish(.fault(record))
         ledger.record(record) { self.post(.storageFailed($0)) }

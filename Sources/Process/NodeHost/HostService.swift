@@ -80,7 +80,8 @@ struct HostService: NodeService {
             node.pool.version == known
                 ? nil
                 : (
-                    node.tail.height, node.pool, node.nextBaseFee, node.nextBlock.timestampMilliseconds,
+                    node.standstill?.lastGood ?? node.tail.height, node.pool, node.nextBaseFee,
+                    node.nextBlock.timestampMilliseconds,
                     self.pendingBeneficiary(of: node)
                 )
         }

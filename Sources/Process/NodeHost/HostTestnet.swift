@@ -89,7 +89,7 @@ struct HostTestnet: TestnetService {
 
     func setLinks(_ orders: [LinkOrder], seed: UInt64) async -> Result<Int, FaultRefusal> {
         var rules: [Address: LinkRule] = [:]
-        for order in orders {
+        for order in orders where order.listen == nil {
             rules[order.node] = LinkRule(
                 isCut: order.isCut, delay: .milliseconds(order.delayMilliseconds),
                 jitter: .milliseconds(order.jitterMilliseconds), lossPercent: order.lossPercent)
@@ -98,7 +98,7 @@ struct HostTestnet: TestnetService {
             return .failure(
                 FaultRefusal("invalid link rules: too many links, or a delay, jitter or loss that is out of range"))
         }
-        return .success(await host.setLinks(rules, seed: seed))
+        return .success(await host.setLinks(rules, avoiding: orders.filter { $0.listen != nil }, seed: seed))
     }
 }
 
@@ -123,7 +123,7 @@ extension Injection {
             throw FaultRefusal("only censorship takes an account and censors")
         }
         censorship = request.account.map { CensorshipTarget(account: $0, censors: request.censors) }
-        (id, absent) = (request.id, request.absent)
+        (id, absent, colluders) = (request.id, request.absent, request.colluders)
         setTiming(isFlexible: request.isFlexible, repeats: request.repeats)
     }
 }
@@ -138,8 +138,10 @@ extension ScheduledFault {
 
 extension Host {
 
+    /// - Parameter processes: The cuts for one of two processes that share a key.
     /// - Returns: How many live connections a rule is about.
-    func setLinks(_ rules: [Address: LinkRule], seed: UInt64) -> Int {
+    func setLinks(_ rules: [Address: LinkRule], avoiding processes: [LinkOrder], seed: UInt64) -> Int {
+        doubledKeys.add(processes.map(\.node), in: node.eras.latest?.era ?? 0)
         log.warning("network faults are injected on \(rules.count.counted("link"))")
         hasLinkFaults = !rules.isEmpty
         linkDisturbances = rules.sorted { $0.key < $1.key }.flatMap {
@@ -149,6 +151,6 @@ extension Host {
             countsAsCut(isCut: $1.isCut, delay: $1.delay + $1.jitter, lossPercent: $1.lossPercent)
         }.map(
             \.key)
-        return network?.setLinks(rules, seed: seed) ?? 0
+        return network?.setLinks(rules, avoiding: Set(processes.compactMap(\.listen)), seed: seed) ?? 0
     }
 }

@@ -15,6 +15,11 @@ extension Coordinator {
             .asking(IncidentAPI.explain) { height throws(RPCError) in
                 try await self.inquire { try await $0.explanation(of: height) }
             },
+            .asking(IncidentAPI.conflicts) { _ throws(RPCError) in try await self.inquire { try await $0.conflicts() }
+            },
+            .asking(IncidentAPI.branch) { first, count, accounts throws(RPCError) in
+                try await self.host.branch(from: first, count: count, balancesOf: accounts ?? [])
+            },
             .asking(IncidentAPI.notices) { self.host.board.notices.reports(after: $0 ?? 0) },
         ]
     }

@@ -199,7 +199,7 @@ actor LedgerWorker {
                     StoredFault(record), proof: record.proof, history: record.fault.history,
                     authority: record.authority, isInjected: record.isInjected)
                 let fault: ProvenFault = record.fault
-                if fault.isSealed, fault.recovery == worker.board.chain.eras.recovery(at: fault.height) {
+                if fault.isSealed, worker.board.chain.eras.isOpen(fault) {
                     try worker.store.holdHistory(from: max(fault.height, 1) - 1)
                 }
             }

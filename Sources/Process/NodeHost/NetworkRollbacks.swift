@@ -2,6 +2,7 @@ import Chain
 import Coordination
 import Crypto
 import EthRPC
+import FaultProofs
 import Logging
 import Node
 import NodeAPI
@@ -69,8 +70,29 @@ struct NetworkRollbacks: RollbackService {
         )
     }
 
-    private func plan(_ request: RollbackRequest, isRecovery: Bool) async throws(RPCError) -> RollbackPlan {
-        do { try readers.history.forRollback.check(request.height) } catch { throw .server(error.description) }
+    /// The request with this node's head in place of the last common block.
+    private func keepingBranch(_ request: RollbackRequest) async throws(RPCError) -> RollbackRequest {
+        let (stop, head, eras): (Standstill?, ChainHead, Eras) = await host.moment {
+            ($0.standstill?.1, $0.tail, $0.eras)
+        }.answer
+        guard let stop, stop.cause == .fork, stop.height == request.height + 1, head.height >= stop.height else {
+            throw .server("this node has no branch of a proven fork after block \(request.height)")
+        }
+        let faults: [ProvenFault] = host.board.faults.entries.map(\.record.fault)
+        if let invalid = faults.first(where: { $0.isSealed && $0.kind != .fork && eras.isOpen($0) }) {
+            throw .server("a block at height \(invalid.height) is proven invalid, so recover from the common block")
+        }
+        if let service = try coordinator.dependents(for: .rollback).first?.participant.name {
+            throw .server("\(service) may have acted on the other branch, so recover from the common block")
+        }
+        var kept: RollbackRequest = request
+        (kept.height, kept.block) = (head.height, head.hash)
+        return kept
+    }
+
+    private func plan(_ given: RollbackRequest, isRecovery: Bool) async throws(RPCError) -> RollbackPlan {
+        let request: RollbackRequest = given.keepsBranch ? try await keepingBranch(given) : given
+        do { try readers.history.forRollback.check(given.height) } catch { throw .server(error.description) }
         try requireEndOfRun(at: request.height)
         let proposal: ProposedRollback = ProposedRollback(
             height: request.height, keepsTransactions: request.keepsTransactions,
@@ -107,7 +129,8 @@ struct NetworkRollbacks: RollbackService {
         }
         let record: RecoveryRecord = eras.next(
             from: request.height, request.block, next, decidedAt: request.decidedAt ?? WallClock.milliseconds,
-            keepsTransactions: request.keepsTransactions, invalidHeight: invalidHeight)
+            keepsTransactions: request.keepsTransactions, invalidHeight: invalidHeight,
+            commonHeight: given.keepsBranch ? given.height : nil)
         return RollbackPlan(
             Decision(record, of: eras.genesis, by: [key]), of: eras.genesis, restoring: request.restoring,
             removing: request.without)

@@ -135,8 +135,7 @@ package struct NodeDisk {
         _ store: ChainStore, _ memory: NodeMemory, _ eras: Eras
     ) -> (height: Height, fault: Hash32)? {
         let next = store.head.height + 1
-        let era = eras.recovery(at: next)
-        return memory.faults.first { $0.fault.height == next && $0.fault.isSealed && $0.fault.recovery == era }
+        return memory.faults.first { $0.fault.height == next && $0.fault.isSealed && eras.isOpen($0.fault) }
             .map { (next, $0.id) }
     }
 

@@ -65,6 +65,18 @@ package final class StoreReaderPool: Sendable {
         return Message.encodedBlocks(blocks ?? [])
     }
 
+    /// Nil for each height that the chain lacks, and for all if it cannot be read.
+    func certifiedHeaders(at heights: [Height]) -> [CertifiedHeader?] {
+        readOrReport { view throws(StorageError) in
+            try heights.map { height throws(StorageError) -> CertifiedHeader? in
+                guard let head = try view.head(including: height), let certificate = head.certificate else {
+                    return nil
+                }
+                return CertifiedHeader(header: head.header, certificate: certificate)
+            }
+        } ?? heights.map { _ in nil }
+    }
+
     /// A quarter of a frame: the last block that is added may be a large one, of 8 MiB and its seals.
     static let servedBytesMax = 4 << 20
 

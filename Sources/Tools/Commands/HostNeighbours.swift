@@ -32,7 +32,7 @@ final class HostNeighbours: LaunchedNetwork {
     var methods: [RPCMethod] { service.methods }
     var directory: String? { own.folder?.path }
     var serviceDirectory: String { own.serviceFolder.path }
-    var roster: [RosterEntry] { network.entries }
+    var roster: [RosterEntry] { network.entries(of: Links(network).nodes(seenBy: name)) }
     var hasOwnProcesses: Bool { own.isLaunched }
 
     func lists(_ address: Address) -> Bool { network.record.nodes.contains { $0.address == address } }
@@ -74,7 +74,7 @@ final class HostNeighbours: LaunchedNetwork {
             guard let chain = try? network.descendant(name), let rules = try? chain.rules() else { return nil }
             let directory: String? = (try? own.serviceFolder.child(name).path).flatMap { System.exists($0) ? $0 : nil }
             return LaunchedChain(
-                name: name, directory: directory, rules: rules, roster: chain.entries)
+                name: name, directory: directory, rules: rules, roster: chain.entries(of: chain.record.nodes))
         }
     }
 
@@ -150,8 +150,8 @@ final class HostNeighbours: LaunchedNetwork {
 }
 
 extension NetworkView {
-    fileprivate var entries: [RosterEntry] {
-        record.nodes.map {
+    fileprivate func entries(of nodes: [NodeRecord]) -> [RosterEntry] {
+        nodes.map {
             RosterEntry(
                 LaunchedProcess($0.name, in: local?.folder.path ?? ""), address: $0.address,
                 isRanger: $0.role == .ranger,

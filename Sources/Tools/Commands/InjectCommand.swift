@@ -43,6 +43,12 @@ struct InjectCommand: CheckCommand {
             "For censorship: the number of a development account, or any address.  "
                 + "Without it, account 1 is censored, and --wait sends transfers from it.", valueName: "number"))
     var account: AccountArgument?
+    @Option(
+        help: ArgumentHelp(
+            "For the levels sealed, availability and fork: how many validators take part, or a list such as cn1,cn2 "
+                + "(default: as many as the fault needs). With too few, the verdict is failed.",
+            valueName: "count or names"))
+    var colluders: ColludersArgument?
     @Option(help: "A block number, or +N for the Nth block from now (default: +2).")
     var height: HeightArgument?
     @Option(help: "The fault level, by name or by code (default: the first level that --list shows for the fault).")
@@ -109,6 +115,7 @@ struct InjectCommand: CheckCommand {
             throw ValidationError("--account is only for censorship")
         }
         guard require == nil || wait != nil else { throw ValidationError("--require needs --wait") }
+        guard name != nil || colluders == nil else { throw ValidationError("--colluders requires a fault name") }
         guard name != nil || !repeats else { throw ValidationError("--repeat requires a fault name") }
         guard name != nil || wait == nil else { throw ValidationError("--wait requires a fault name") }
     }
@@ -287,7 +294,12 @@ struct InjectCommand: CheckCommand {
         let (fault, network): (FaultKind, any NetworkView) = try await (known(name), options.open())
         try await network.awaitReplacedPods(of: node?.split(separator: ",").map(String.init) ?? [])
         var order: FaultOrder = try order(of: fault, in: network)
-        if isRandom { order = try await FaultLab(network).buildable(order, keepingLevel: level != nil) }
+        if isRandom { order = try await FaultLab(network).buildable(order, keepingLevel: self.level != nil) }
+        order.colluders = colluders?.chosen
+        let level: FaultLevel = fault.level(requestedAs: order.level ?? fault.levels[0])
+        if colluders != nil, let problem = level.problemWithColluders(of: order.custom) {
+            throw ValidationError("--colluders: \(problem)")
+        }
         return (fault, order, network, try await FaultLookout(for: fault, at: order.level, in: network))
     }
 
@@ -358,6 +370,16 @@ struct RequirementArgument: ExpressibleByArgument {
     init?(argument: String) {
         guard let requirement = DetectionRequirement(rawValue: argument) else { return nil }
         self.requirement = requirement
+    }
+}
+
+/// "2" or "cn1,cn3".
+struct ColludersArgument: ExpressibleByArgument {
+    let chosen: Colluders<String>
+
+    init?(argument: String) {
+        chosen = Int(argument).map { .count($0) } ?? .named(argument.split { $0 == "," || $0 == " " }.map(String.init))
+        guard chosen.count > 0 else { return nil }
     }
 }
 

@@ -1,6 +1,7 @@
 import Chain
 import Configuration
 import Crypto
+import FaultProofs
 import Lab
 import Launcher
 import NativeCalls
@@ -39,6 +40,15 @@ struct NewEra {
         return RestorePoint.node(among: heads).map { current[$0] }
     }
 
+    private func isForked(_ disks: [NodeDisk], beside source: NodeDisk) throws -> Bool {
+        let eras: Eras = source.chain.eras
+        return try disks.filter { $0.chain.eras == eras }.contains { disk in
+            let height: Height = min(disk.store.head.height, source.store.head.height)
+            return try disk.store.view.hash(at: height) != source.store.view.hash(at: height)
+                || disk.memory.faults.contains { $0.fault.kind == .fork && eras.isOpen($0.fault) }
+        }
+    }
+
     /// What `begin` would return.
     func lastBlock() throws -> Height {
         let disks: [NodeDisk] = try openDisks().map(\.disk)
@@ -52,6 +62,11 @@ struct NewEra {
         let disks: [(disk: NodeDisk, key: NodeKey)] = try openDisks()
         guard let last = source(among: disks.map(\.disk)) else { return 0 }
         let (chain, head) = (last.chain, last.store.head)
+        // A record would choose a branch. The nodes halt at the fork instead, and its recovery begins the new era.
+        guard try !isForked(disks.map(\.disk), beside: last) else {
+            for (disk, _) in disks { try disk.store.close() }
+            return head.height
+        }
         let council = last.memory.councils?.council(at: head.height + 1) ?? chain.genesis.council
         // Discarding an invalid block is a recovery, so its fault stays in force. A plain rollback would undo it.
         let invalid: Height? = last.memory.frozen?.height == head.height + 1 ? head.height + 1 : nil

@@ -37,25 +37,28 @@ struct StatusCommand: CheckCommand {
             ? await NetworkHealth.settled(of: network) : await NetworkHealth(of: network, asking: network.surveyor())
         let status: NetworkStatus = health.status
         let services: [ServiceStatus] = try ServiceStatus.all(of: network)
+        let twins: [ServiceStatus] = ServiceStatus.twins(of: network)
         if json {
             var condition: ChainCondition = status.diagnosis.condition
             condition.text = network.pastable(condition.text)
             var fields: [String: JSONValue] = [
                 "chain": condition.json,
                 "health": health.report.json, "services": .array(services.map(\.json)),
-                "childChains": .texts(network.descendantNames),
+                "childChains": .texts(network.descendantNames), "twins": .array(twins.map(\.json)),
             ]
             for hook in Feature.installed.compactMap(\.statusFields) { fields.merge(await hook(network)) { $1 } }
             sayJSON(.array(status.nodes.map { status.json(of: $0).setting(fields) }))
         } else {
             for line in Reports.status(status, of: network) { say(line) }
-            var table: Table = Table("SERVICE", "STATE", "PID", "URL")
-            for one in services {
-                table.add(
-                    one.service.name, one.service.isDisabled ? "disabled" : one.presence.rawValue,
-                    one.processID.map(String.init) ?? "-", one.service.url ?? "-")
+            for (title, rows) in [("TWIN", twins), ("SERVICE", services)] where !rows.isEmpty {
+                var table: Table = Table(title, "STATE", "PID", "URL")
+                for one in rows {
+                    table.add(
+                        one.service.name, one.service.isDisabled ? "disabled" : one.presence.rawValue,
+                        one.processID.map(String.init) ?? "-", one.service.url ?? "-")
+                }
+                for line in [""] + table.lines + [""] { say(line) }
             }
-            if !services.isEmpty { for line in [""] + table.lines + [""] { say(line) } }
             for hook in Feature.installed.compactMap(\.statusLines) {
                 for line in await hook(network) { say(line) }
             }
@@ -65,7 +68,7 @@ struct StatusCommand: CheckCommand {
     }
 }
 
-/// A service's row in `status`.
+/// The row of a service or a twin in `status`.
 private struct ServiceStatus {
     let service: ServiceRecord
     let presence: NodePresence
@@ -83,6 +86,16 @@ private struct ServiceStatus {
         guard let chain = try network.currentRoster()[network.location.child] else { return [] }
         return chain.services.map {
             ServiceStatus(service: $0, presence: chain.presence[$0.name] ?? .unreachable, processID: nil)
+        }
+    }
+
+    static func twins(of network: any NetworkView) -> [ServiceStatus] {
+        guard let launched = network.launched else { return [] }
+        return launched.twins.map { twin in
+            let process: NodeProcess = launched.process(twin)
+            return ServiceStatus(
+                service: ServiceRecord(name: twin.name, url: twin.url, isDisabled: false), presence: process.presence,
+                processID: process.state == .stopped ? nil : process.identity?.id)
         }
     }
 

@@ -3,9 +3,11 @@ import ChainClient
 import Configuration
 import Consensus
 import Coordination
+import Incidents
 import JSON
 import Launcher
 import NodeAPI
+import Primitives
 
 struct PartitionCommand: ResultCommand {
     static let configuration = CommandConfiguration(
@@ -16,10 +18,16 @@ struct PartitionCommand: ResultCommand {
             There can be more than two groups. A node that is in no group keeps all its links and can relay blocks, so \
             include the rangers for a complete partition. The new partition replaces the previous one, and `heal` ends \
             it. It outlasts the restart of a node, but not that of the whole network.
+
+            With --colluders, those validators vote on both sides: each stays with the first group, and its twin, a \
+            second process with the same key, joins the second. If both sides have a quorum, the chain forks.
             """)
 
     @Argument(parsing: .remaining, help: "Groups of comma-separated node names, with / between the groups.")
     var sides: [String]
+    @Option(help: ArgumentHelp("The validators that run on both of two sides, such as cn3,cn4.", valueName: "nodes"))
+    var colluders: String?
+    @OptionGroup var program: ExecutableOptions
     @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
@@ -29,7 +37,16 @@ struct PartitionCommand: ResultCommand {
         }
     }
 
+    private var partition: Partition {
+        Partition(parsed, colluders: colluders?.split { $0 == "," || $0 == " " }.map(String.init) ?? [])
+    }
+
     func validate() throws {
+        if colluders != nil,
+            let problem = partition.colluders.isEmpty ? "expected names such as cn3,cn4" : partition.problem
+        {
+            throw ValidationError("--colluders: \(problem)")
+        }
         guard parsed.count >= 2, parsed.allSatisfy({ !$0.isEmpty }) else {
             throw ValidationError("expected at least two groups, such as cn1,cn2 / cn3,cn4")
         }
@@ -37,12 +54,25 @@ struct PartitionCommand: ResultCommand {
 
     func result() async throws -> JSONValue {
         let network = try await options.open()
-        let cut = try await Links(network).partition(parsed)
-        say("cut: \(cut.map(\.description).joined(separator: " "))")
-        say(
-            "\(network.command("status")) shows which nodes can still seal blocks, and \(network.command("heal")) "
-                + "restores the links")
-        return ["cut": .texts(cut.map(\.description))]
+        let (partition, executable): (Partition, String?) = (partition, colluders == nil ? nil : try program.path())
+        let (cut, twins): ([Links.Edge], [NodeRecord]) = try await interruptible { () throws(TestnetError) in
+            try await Links(network).partition(partition, executable: executable)
+        }
+        if twins.isEmpty {
+            say("cut: \(cut.map(\.description).joined(separator: " "))")
+        } else {
+            say("side 1: \((parsed[0] + partition.colluders).listing)")
+            say("side 2: \((parsed[1] + partition.twins).listing)")
+        }
+        let check: String =
+            twins.isEmpty
+            ? "\(network.command("status")) shows which nodes can still seal blocks"
+            : "\(network.command("conflicts")) compares the two sides"
+        say("\(check), and \(network.command("heal")) restores the links")
+        return [
+            "cut": .texts(cut.map(\.description)),
+            "twins": .array(twins.map { ["name": .string($0.name), "url": .string($0.url)] }),
+        ]
     }
 }
 
@@ -107,7 +137,7 @@ struct DelayCommand: ResultCommand {
 
 struct HealCommand: ResultCommand {
     static let configuration = CommandConfiguration(
-        commandName: "heal", abstract: "Remove all partitions and delays.")
+        commandName: "heal", abstract: "Remove all partitions and delays, and stop the twins of colluders.")
 
     @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions

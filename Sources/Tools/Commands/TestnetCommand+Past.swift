@@ -27,6 +27,11 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
             "Also remove these validators, such as cn3,cn4. This resumes a chain whose quorum is lost for good.",
             valueName: "nodes"))
     var without: [String] = []
+    @Option(
+        help: ArgumentHelp(
+            "After a fork, keep this node's branch instead of returning to the common block.", valueName: "node"),
+        completion: .processes)
+    var prefer: String?
     @Flag(help: "Print what would be done, and change nothing.")
     var dryRun = false
     @OptionGroup var options: NetworkOptions
@@ -36,17 +41,43 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
         let network = try await options.open()
         let way = NetworkRollback(network)
         try way.requireOwnDecision()
-        guard let (height, guilty) = try await plan(way, in: network) else {
+        let preferred: NodeRecord? = try prefer.map(network.record.node)
+        let plan: (Height, [NodeRecord])? = try await plan(way, in: network)
+        var branchHead: Height?
+        if let preferred { branchHead = try way.head(ofBranchAt: preferred, in: await network.diagnosis()) }
+        guard let (common, guilty) = plan else {
             say("nothing to recover from: no node has halted because of a fault")
             let diagnosis: Diagnosis = await network.diagnosis()
             if diagnosis.cause != nil { say(network.pastable(diagnosis.text)) }
             return Verdict(
                 diagnosis.isLive || dryRun ? .yes : .no,
-                document: ["recovered": false, "height": .null, "removed": .array([])])
+                document: ["recovered": false, "height": .null, "removed": .array([]), "dropped": .array([])])
         }
-        let names: String = guilty.map(\.name).listing
+        let (height, names): (Height, String) = (branchHead ?? common, guilty.map(\.name).listing)
         let (rollBack, remove): (String, String) = dryRun ? ("would roll back", "remove") : ("rolling back", "removing")
-        say("\(rollBack) to block \(height)\(guilty.isEmpty ? "" : " and \(remove) \(names) from the council")")
+        let action: String =
+            prefer.map { "\(dryRun ? "would keep" : "keeping") the branch of \($0) up to block \(height)" }
+            ?? "\(rollBack) to block \(height)"
+        say("\(action)\(guilty.isEmpty ? "" : " and \(remove) \(names) from the council")")
+        try warnOfConsequences(removing: guilty, in: network)
+        let removed: JSONValue = .texts(guilty.map(\.name))
+        guard !dryRun else {
+            var dropped: [Hash32] = []
+            if let prefer { dropped = try await way.conflicts().losers(preferring: prefer, through: height) }
+            for hash in dropped { say("transaction \(hash) would lose a double spend") }
+            return Verdict(
+                .yes,
+                document: [
+                    "recovered": false, "height": .integer(height), "removed": removed, "dropped": .texts(dropped),
+                ])
+        }
+        let outcome = try await interruptible { () throws(TestnetError) in
+            try await way.rollBack(from: common, without: guilty, keepsTransactions: true, preferring: preferred)
+        }
+        return try await report(outcome, removing: guilty, in: network)
+    }
+
+    private func warnOfConsequences(removing guilty: [NodeRecord], in network: any NetworkView) throws {
         let away: [String] = network.record.council.filter {
             network.presence(of: $0) != .running && !guilty.contains($0)
         }.map(network.describePresence)
@@ -59,18 +90,17 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
                     + "messages. Withdraw its funds afterwards with \(try network.descendant(name).location.command("reset"))\n"
             )
         }
-        let removed: JSONValue = .texts(guilty.map(\.name))
-        guard !dryRun else {
-            return Verdict(.yes, document: ["recovered": false, "height": .integer(height), "removed": removed])
-        }
-        let outcome = try await interruptible { () throws(TestnetError) in
-            try await way.rollBack(from: height, without: guilty, keepsTransactions: true)
-        }
+    }
+
+    private func report(_ outcome: NetworkRollback.Outcome, removing guilty: [NodeRecord], in network: any NetworkView)
+        async throws -> Verdict
+    {
         say(
             outcome.hasNextBlock
                 ? "block \(outcome.height + 1) reached \(outcome.nodes) after \(outcome.duration.seconds(digits: 2)) s"
                 : outcome.rollbackText)
         outcome.tellOfTransactions()
+        for hash in outcome.dropped { say("transaction \(hash) has lost a double spend") }
         await network.updateDisruptionBudget { say($0) }
         let lost: [NodeRecord] = try network.local?.forgetLost(among: guilty) ?? []
         if !lost.isEmpty { say("took \(lost.map(\.name).enumeration) off the list of nodes, for lack of a directory") }
@@ -79,7 +109,9 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
         for node in known.prefix(known.count > Self.advicesMax ? 1 : Self.advicesMax) {
             say("to add \(node.name) to the council again: \(network.command("add validator \(node.name)"))")
         }
-        let document: JSONValue = .object(outcome.fields.merging(["recovered": true, "removed": removed]) { $1 })
+        let document: JSONValue = JSONValue.object(outcome.fields).setting([
+            "recovered": true, "removed": .texts(guilty.map(\.name)), "dropped": .texts(outcome.dropped),
+        ])
         // On a chain that mines on request, no next block has shown that the council works.
         guard !outcome.hasNextBlock, case let diagnosis = await network.diagnosis(), diagnosis.stall?.canAgree == false
         else { return Verdict(.yes, document: document) }

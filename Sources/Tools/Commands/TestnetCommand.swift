@@ -22,7 +22,8 @@ enum TestnetCommand {
         ] + Feature.commands(in: "Node")
     static let forFaults: [any ParsableCommand.Type] =
         [
-            InjectCommand.self, FaultsCommand.self, ExplainCommand.self, RecoverCommand.self, PartitionCommand.self,
+            InjectCommand.self, FaultsCommand.self, ExplainCommand.self, ConflictsCommand.self, RecoverCommand.self,
+            PartitionCommand.self,
             DelayCommand.self, SkewCommand.self,
             HealCommand.self,
         ] + Feature.commands(in: "Fault")

@@ -89,7 +89,12 @@ struct Comparison {
         let accusations: [String] = seen.unexplainedAccusations.map { flag, accused in
             "\(flag.node) accuses \(seen.name(of: accused) ?? "\(accused)"), which is honest: \(flag.kind) \(flag.rule)"
         }
-        let empty: [String] = seen.flags.filter(\.guilty.isEmpty).map {
+        // A fork across rounds may convict only by the votes at its height or above.
+        let empty: [String] = seen.flags.filter { flag in
+            flag.guilty.isEmpty
+                && !(flag.showsFork
+                    && seen.flags.contains { $0.kind == "PAIR" && $0.era == flag.era && $0.height >= flag.height })
+        }.map {
             "\($0.node) reports a fault with no guilty validator: \($0.kind) \($0.rule)"
         }
         return (accusations + empty).distinct

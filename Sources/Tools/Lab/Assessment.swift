@@ -111,7 +111,7 @@ public struct Finding: Sendable, Hashable {
         guard outcome == .met else { return false }
         return switch expectation.what {
         case .flagged, .detected, .score, .roundChange, .dropped, .refused, .notice, .standstill: true
-        case .nothingFlagged, .progress, .fork, .alive, .feature: false
+        case .nothingFlagged, .failed, .progress, .fork, .alive, .feature: false
         }
     }
 }

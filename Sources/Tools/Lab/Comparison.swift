@@ -1,3 +1,4 @@
+import Incidents
 import Primitives
 
 // One expectation after the other.
@@ -68,6 +69,10 @@ extension Comparison {
             }
             return Answer(.met, [Finding.Detection(by: "lab", after: max(.zero, fork.at - effect))])
         case .detected: return detected(act, from: effect, within: span)
+        case .failed:
+            let verdict: InjectionVerdict? = seen.judgment(of: fault(before: act))?.verdict
+            let reason: String = verdict.map { "the verdict is \($0)" } ?? "no node has a record of an injection"
+            return verdict == .failed ? Answer(.met) : late(reason, from: effect, within: span)
         case .score(let score, let subject, let least):
             return scored(score, subject, least, act, from: effect, within: span)
         case .roundChange:

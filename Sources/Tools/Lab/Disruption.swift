@@ -22,7 +22,8 @@ public enum Disruption: Sendable, Hashable {
     case restart([String])
 
     /// Cuts all links between two of these sides. A node in none of them keeps its links to all.
-    case partition([[String]])
+    /// The colluders run on both sides: see `Partition`.
+    case partition([[String]], colluders: [String] = [])
     /// Every frame over these links comes this much later, in both directions together with as much as `jitter` more.
     case delay(Links, by: Duration, jitter: Duration)
     /// Every frame over these links is lost with this probability, in percent.
@@ -44,14 +45,14 @@ public enum Disruption: Sendable, Hashable {
     case hugeRequest(to: String, bytes: Int, calls: Int, depth: Int)
 
     /// Rolls back to the last good block after a fault, as `firetower recover` does.
-    case recover(keepsValidators: Bool)
+    case recover(keepsValidators: Bool, prefer: String? = nil)
     /// Rolls back to this block and discards the later transactions, as `firetower rewind` and `evm_revert` do.
     /// Nil for the block of the latest snapshot.
     case rewind(to: Height?)
     /// Remembers the latest block, as `evm_snapshot` does.
     case snapshot
     /// Sends a transaction from a development account and waits until it has succeeded. No recipient creates a contract.
-    case send(to: Address?, value: UInt256, data: Bytes)
+    case send(to: Address?, value: UInt256, data: Bytes, from: Int? = nil, node: String? = nil)
     /// Has the council vote, and waits until the result is in force.
     case vote(CouncilMotion)
     case feature(FeatureTerm)
@@ -71,8 +72,6 @@ public enum Disruption: Sendable, Hashable {
         case proposer
         /// Whoever proposes in the round after the fault's.
         case nextProposer
-        /// So many together: the committee's first members in the order of proposers from the fault's round on.
-        case first(Int)
         case node(String)
     }
 
@@ -139,6 +138,8 @@ public enum Disruption: Sendable, Hashable {
         }
     }
 
+    /// The validators that a partition runs on both sides.
+    public var colluders: [String] { if case .partition(_, let colluders) = self { colluders } else { [] } }
     public var motion: CouncilMotion? { if case .vote(let motion) = self { motion } else { nil } }
     public var newcomer: String? { if case .addNew(let name) = motion { name } else { nil } }
 
@@ -151,15 +152,15 @@ public enum Disruption: Sendable, Hashable {
     public var names: [String] {
         switch self {
         case .nothing, .heal, .cancel, .inject(_, _, by: .proposer), .inject(_, _, by: .nextProposer),
-            .inject(_, _, by: .first), .delay(.all, _, _), .lose(.all, _), .recover, .rewind, .snapshot, .send,
-            .feature:
+            .delay(.all, _, _), .lose(.all, _), .rewind, .snapshot, .feature:
             []
+        case .recover(_, let name), .send(_, _, _, _, let name): name.map { [$0] } ?? []
         case .inject(_, _, by: .node(let name)), .skew(let name, _), .tearVoteLog(let name), .twin(of: let name),
             .garbageFrames(to: let name, _), .oversizeFrame(to: let name, _, _), .flood(let name, _, _),
             .hugeRequest(to: let name, _, _, _), .delay(.of(let name), _, _), .lose(.of(let name), _):
             [name]
         case .kill(let names), .start(let names), .pause(let names), .resume(let names), .restart(let names): names
-        case .partition(let sides): sides.flatMap(\.self)
+        case .partition(let sides, let colluders): sides.flatMap(\.self) + colluders
         case .vote(let motion): motion.node.map { [$0] } ?? []
         case .delay(.between(let one, let other), _, _), .lose(.between(let one, let other), _): [one, other]
         }
@@ -182,8 +183,9 @@ extension Disruption: CustomStringConvertible {
         case .pause(let names): "pause \(names.joined(separator: ", "))"
         case .resume(let names): "resume \(names.joined(separator: ", "))"
         case .restart(let names): "restart \(names.joined(separator: ", "))"
-        case .partition(let sides):
+        case .partition(let sides, let colluders):
             "partition " + sides.map { $0.joined(separator: ",") }.joined(separator: " / ")
+                + (colluders.isEmpty ? "" : " with the colluders \(colluders.joined(separator: ", "))")
         case .delay(let links, let delay, let jitter):
             "delay \(links) by \(delay.lab)" + (jitter > .zero ? " and up to \(jitter.lab) more" : "")
         case .lose(let links, let percent): "drop \(percent)% of messages on \(links)"
@@ -199,12 +201,14 @@ extension Disruption: CustomStringConvertible {
         case .flood(let node, let connections, let lasting):
             "flood \(node) over \(connections.counted("connection")) for \(lasting.lab)"
         case .hugeRequest(let node, let bytes, _, _): "send \(node) a request of \(bytes.counted("byte"))"
-        case .recover(let keepsValidators): keepsValidators ? "recover and keep all validators" : "recover"
+        case .recover(let keepsValidators, let preferred):
+            "recover" + (preferred.map { " on the branch of \($0)" } ?? "")
+                + (keepsValidators ? " and keep all validators" : "")
         case .rewind(let height): height.map { "rewind to block \($0)" } ?? "revert to the snapshot"
         case .snapshot: "take a snapshot"
         case .vote(let motion): motion.description
         case .feature(let term): term.summary
-        case .send(let recipient, _, _): recipient.map { "send a transaction to \($0)" } ?? "create a contract"
+        case .send(let recipient, _, _, _, _): recipient.map { "send a transaction to \($0)" } ?? "create a contract"
         }
     }
 }
@@ -227,9 +231,4 @@ extension Duration {
         let tenths = count % 1_000 / 100
         return tenths == 0 ? "\(count / 1_000) s" : "\(count / 1_000).\(tenths) s"
     }
-}
-
-extension Disruption {
-    /// How partitions name the twin of a node.
-    public static func twinName(of node: String) -> String { "twin-\(node)" }
 }

@@ -25,6 +25,8 @@ public struct Expectation: Sendable, Hashable {
         case fork
         /// Every honest ranger has a proof or a sign of the injected fault, as `Judgment` sees it.
         case detected
+        /// Too few colluders have tried the injected fault, and the chain has continued.
+        case failed
         /// Every honest ranger counts at least so many of these against each of the subjects.
         case score(ScoreKind, of: Subject, atLeast: UInt64)
         /// Every honest ranger sees a block that was sealed after round 0: the disruption's, or any after it.
@@ -120,6 +122,7 @@ extension Expectation.What: CustomStringConvertible {
         case .progress(let blocks, let scope): "\(blocks.counted("new block")) on \(scope)"
         case .standstill(let scope): "no new block on \(scope)"
         case .fork: "two blocks at one height"
+        case .failed: "the colluders fail"
         case .detected: "every ranger detects the fault"
         case .notice(.reportRejected, let scope, _): "\(scope) rejected the report and penalised its sender"
         case .score(let score, _, let least): "every ranger counts \(least) \(score.rawValue)"

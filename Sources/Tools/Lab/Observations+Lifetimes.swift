@@ -15,6 +15,8 @@ extension Observations {
         let step: Int
         /// The last block that was kept.
         public let height: Height
+        /// The last block that all nodes have kept. It is lower if the recovery has chosen a branch of a fork.
+        let commonHeight: Height
     }
 
     /// The time during which observations of a node come from one process.
@@ -41,7 +43,7 @@ extension Observations {
     func highest(atStep step: Int, until time: Duration) -> Height {
         let era = era(atStep: step)
         let kept = era == 0 ? 0 : rollbacks[era - 1].height
-        return blocks.lazy.filter { $0.era == era && $0.at <= time }.map(\.height).max() ?? kept
+        return blocks.lazy.filter { $0.era == era && $0.at <= time }.map(\.height).reduce(kept, max)
     }
 
     /// The block of the latest snapshot.

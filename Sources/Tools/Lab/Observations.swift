@@ -250,8 +250,8 @@ extension Observations {
     }
 
     /// Notes that `step` has rolled every node back to block `height`. No discarded block may be told afterwards.
-    public mutating func tellRollback(to height: Height, byStep step: Int) {
-        add(Rollback(step: step, height: height), to: \.rollbacks)
+    public mutating func tellRollback(to height: Height, common: Height? = nil, byStep step: Int) {
+        add(Rollback(step: step, height: height, commonHeight: common ?? height), to: \.rollbacks)
         (heads, conduct) = (heads.mapValues { min($0, height) }, [])
         for node in nodes { add(Start(node: node.name, step: step, at: now), to: \.starts) }
     }

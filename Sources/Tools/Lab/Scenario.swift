@@ -1,4 +1,5 @@
 public import FaultCatalog
+import Incidents
 public import Primitives
 
 /// One run of the lab: a network, what is done to it, and what must be seen.
@@ -41,7 +42,7 @@ public struct Scenario: Sendable, Hashable {
     public static let usualPatience = Duration.seconds(60)
     public static let councilMax = NetworkSize.councilMax
     public static let rangersMax = NetworkSize.rangersMax
-    public static let stepsMax = 32
+    public static let stepsMax = 1_024
     public static let expectationsMax = 32
 
     /// What fills the blocks meanwhile.
@@ -67,6 +68,8 @@ public struct Scenario: Sendable, Hashable {
         public var isFlexible: Bool = false
         /// For censorship: the validators that take part, or none for all. Nil for other steps.
         public var censors: [String]?
+        /// For an injection. Nil for as many as its fault needs.
+        public var colluders: Colluders<String>?
 
         public init(_ moment: Moment, _ disruption: Disruption, expecting expectations: [Expectation]) {
             (self.moment, self.disruption, self.expectations) = (moment, disruption, expectations)
@@ -113,6 +116,11 @@ public struct Scenario: Sendable, Hashable {
             }
         }
         return stopped
+    }
+
+    /// The twins that `duplicate` steps start.
+    public var duplicates: [String] {
+        steps.filter { $0.disruption.kind == .twin }.flatMap(\.disruption.names).map(Partition.twinName)
     }
 
     public var hasCensorship: Bool { steps.contains { $0.censors != nil } }

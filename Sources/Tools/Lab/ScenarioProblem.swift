@@ -1,4 +1,5 @@
 public import FaultCatalog
+import Incidents
 
 /// Why a scenario makes no sense, found before anything is started.
 public enum ScenarioProblem: Error, Sendable, Hashable, CustomStringConvertible {
@@ -56,11 +57,11 @@ extension Scenario {
         guard steps.contains(where: { !$0.expectations.isEmpty }) else { return .noExpectation }
         let names = nodeNames
         for (index, step) in steps.enumerated() {
-            let named = step.disruption.names + step.expectations.flatMap(\.names)
+            let named = step.disruption.names + (step.colluders?.members ?? []) + step.expectations.flatMap(\.names)
             let twins: [String] =
                 step.disruption.kind == .partition
                 ? steps[..<index].filter { $0.disruption.kind == .twin }.flatMap(\.disruption.names).map(
-                    Disruption.twinName) : []
+                    Partition.twinName) : []
             if let stranger = named.first(where: { !names.contains($0) && !twins.contains($0) }) {
                 return .unknownNode(stranger, step: index, known: names)
             }
@@ -70,9 +71,20 @@ extension Scenario {
                 return .impossibleStep(
                     index, reason: "\(name) is a ranger, and only validators join or leave the council")
             }
-            if let reason = rollbackProblem(atStep: index) { return .impossibleStep(index, reason: reason) }
+            if let reason = rollbackProblem(atStep: index) ?? problem(withColludersOf: steps[index]) {
+                return .impossibleStep(index, reason: reason)
+            }
         }
         return nil
+    }
+
+    private func problem(withColludersOf step: Step) -> String? {
+        if let ranger = (step.disruption.colluders + (step.colluders?.members ?? [])).first(where: rangerNames.contains)
+        {
+            return "\(ranger) is a ranger, and only validators can be colluders"
+        }
+        guard case .partition(let sides, let colluders) = step.disruption else { return nil }
+        return Partition(sides, colluders: colluders).problem
     }
 
     private func rollbackProblem(atStep index: Int) -> String? {
@@ -121,7 +133,7 @@ extension Expectation {
         case .score(_, let subject, _): names(subject)
         case .alive(let name, _): [name]
         case .notice(_, let scope, let subject): names(scope) + names(subject)
-        case .flagged, .detected, .nothingFlagged, .fork, .roundChange, .dropped, .refused, .feature: []
+        case .flagged, .detected, .failed, .nothingFlagged, .fork, .roundChange, .dropped, .refused, .feature: []
         }
     }
 }

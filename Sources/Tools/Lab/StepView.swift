@@ -28,7 +28,7 @@ struct StepView {
         for block in seen.blocks where block.era <= era {
             // A rollback replaces blocks, which is not a fork.
             if block.era != current {
-                (known, current) = (known.filter { $0.key <= seen.rollbacks[block.era - 1].height }, block.era)
+                (known, current) = (known.filter { $0.key <= seen.rollbacks[block.era - 1].commonHeight }, block.era)
             }
             if block.era == era, known[block.height] ?? block.hash != block.hash { return (block.height, block.at) }
             known[block.height] = known[block.height] ?? block.hash

@@ -161,6 +161,7 @@ extension Scenario.Step {
     /// What it needs besides JSON-RPC through one node, or nil.
     fileprivate var localNeed: String? {
         switch disruption {
+        case .partition where !disruption.colluders.isEmpty: "(\(disruption)) starts processes"
         case .kill, .start, .pause, .resume, .restart, .twin, .tearVoteLog, .vote(.addNew):
             "(\(disruption)) needs control of the nodes' processes and files"
         case .feature(let term) where (term.body as? any ScenarioAction)?.startsProcesses == true:

@@ -161,6 +161,11 @@ public struct FaultAnswer: Sendable {
                 return ["As expected, nobody was accused within \(patience.text)."]
             }
         }
+        if verdict == .failed, let needed = outcome?.needed {
+            lines.append(
+                "It failed, and the chain continues: \(culprits.enumeration) took part, but it needs \(needed) colluders."
+            )
+        }
         if detections.isEmpty {
             lines += silence(in: network)
         } else {
@@ -204,7 +209,7 @@ public struct FaultAnswer: Sendable {
             lines.append(
                 "It lasts until \(network.command("inject --cancel")). \(network.command("status")) shows the reports.")
         }
-        if hasOccurred, scheduled.level == .availability {
+        if hasOccurred, scheduled.level == .availability, verdict != .failed {
             lines.append("The chain stays live. \(network.command("inject --cancel")) releases the real blob.")
         }
         lines += assessment.unreadProofs.map { "Could not verify the result: \($0), because no node returned it." }
@@ -256,6 +261,7 @@ public struct FaultAnswer: Sendable {
             "proofs": .array(assessment.proofs.map(LabReport.json)),
             "convicted": .texts(convicted), "forgery": forgery?.json ?? .null,
             "id": .integer(scheduled.id), "verdict": .string(verdict.rawValue), "culprits": .texts(culprits),
+            "needed": outcome?.needed.map(JSONValue.integer) ?? .null,
             "blocks": .texts((outcome?.blocks ?? []).map(\.hex)),
             "attempts": .integer((outcome?.missedAttempts.count ?? 0) + 1),
             "wrongAccusations": .array(assessment.wrongAccusations.map { .string($0) }),

@@ -182,6 +182,11 @@ public struct FaultTrial: Sendable {
             guard !isStuck, let outcome = seen.trialOutcome else { return isStuck }
             return seen.nodes.allSatisfy { !outcome.awaitsReport(of: $0.address) || !network.exists($0.name) }
         }
+        // An attempt by too few colluders has failed only once another block is sealed in its place.
+        await wait(notebook, atMost: patience) { seen in
+            isStuck || seen.trialOutcome?.isTooFew != true
+                || seen.act(of: 0).flatMap { seen.judgment(of: $0) }?.verdict != .occurred
+        }
         let rangers: [String] = network.record.rangers.map(\.name)
         await wait(notebook, atMost: Self.readingDeadline) { seen in
             guard let judgment = seen.act(of: 0).flatMap({ seen.judgment(of: $0) }), judgment.hasOccurred else {
@@ -221,7 +226,7 @@ extension Observations {
     fileprivate var needsMoreBlocks: Bool {
         guard let outcome = trialOutcome else { return true }
         let isSealed: Bool = outcome.injection.level.map { $0.haltsChain || $0.needsQuorum } == true
-        return !isSealed || !outcome.hasOccurred || outcome.isHarmless || outcome.isDiscarded
+        return !isSealed || outcome.isTooFew || !outcome.hasOccurred || outcome.isHarmless || outcome.isDiscarded
     }
 
     fileprivate var missedAttemptCount: Int { trialOutcome?.missedAttempts.count ?? 0 }

@@ -1,6 +1,7 @@
 internal import Chain
 internal import ChainAccess
 internal import ChainClient
+internal import Crypto
 internal import Incidents
 internal import JSON
 internal import Lab
@@ -15,21 +16,24 @@ extension LabHands {
     private static let rollbackTimeout = Duration.seconds(30)
     private static let pollInterval = Duration.milliseconds(20)
 
-    func recover(keepingValidators: Bool, _ step: Int) async throws(TestnetError) {
+    func recover(keepingValidators: Bool, preferring name: String?, _ step: Int) async throws(TestnetError) {
         guard let fault = try await NetworkRollback(network).fault() else {
             throw .operation("cannot recover", reason: "no node has halted because of a fault")
         }
         try await rollBack(
-            to: fault.lastGood, without: keepingValidators ? [] : fault.signers, keepsTransactions: true, step)
+            to: fault.lastGood, without: keepingValidators ? [] : fault.signers, keepsTransactions: true,
+            preferring: name.map(network.record.node), step)
     }
 
     /// Returns when every node has the first new block.
     func rollBack(
-        to height: Height, without guilty: [NodeRecord] = [], keepsTransactions: Bool = false, _ step: Int
+        to common: Height, without guilty: [NodeRecord] = [], keepsTransactions: Bool = false,
+        preferring preferred: NodeRecord? = nil, _ step: Int
     ) async throws(TestnetError) {
         notebook.beginRollback()
-        _ = try await NetworkRollback(network).rollBack(
-            from: height, without: guilty, keepsTransactions: keepsTransactions)
+        let height: Height = try await NetworkRollback(network).rollBack(
+            from: common, without: guilty, keepsTransactions: keepsTransactions, preferring: preferred
+        ).height
         let clients = network.record.nodes.map { network.client($0) }
         defer { for client in clients { client.close() } }
         try await network.wait(
@@ -44,7 +48,7 @@ extension LabHands {
             }
             return hashes.count == 1 && !hashes.contains(nil)
         }
-        notebook.endRollback(to: height, byStep: step)
+        notebook.endRollback(to: height, common: common, byStep: step)
     }
 
     /// The highest block of the running nodes.
@@ -54,9 +58,10 @@ extension LabHands {
     }
 
     /// Waits for the receipt until the scenario's timeout.
-    func send(to recipient: Address?, value: UInt256, data: Bytes) async throws(TestnetError) {
-        let (key, chain) = (try network.developmentKeys()[ScenarioNetwork.sender], try shared.client())
-        let call = ContractCall(to: recipient, data: data, value: value)
+    func send(_ call: ContractCall, from sender: Int?, through node: String?) async throws(TestnetError) {
+        let key: AccountKey = try network.developmentKeys()[sender ?? ScenarioNetwork.sender]
+        let chain: ChainClient =
+            if let node { network.chainClient(of: try network.record.node(node)) } else { try shared.client() }
         if let failure = await failure(of: { try await chain.send(call, from: key) }) {
             throw .operation("the transaction did not succeed", reason: failure)
         }

@@ -1,12 +1,13 @@
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import FaultCatalog
+internal import Incidents
 internal import Lab
 internal import Launcher
 internal import Misconduct
 internal import Platform
 internal import Primitives
-internal import Waiting
 
 /// Does to a network of processes what a scenario says.
 struct LabHands: Sendable {
@@ -46,22 +47,26 @@ struct LabHands: Sendable {
             return try await inject(fault, level, by: culprit, at: step.moment, &act)
         case .twin(of: let name):
             act.culprits = [name]
-            try await startTwin(of: try network.record.node(name))
+            try await shared.launched().duplicate(network.record.node(name), executable: executable)
         case .garbageFrames, .oversizeFrame, .flood, .hugeRequest:
             act.effect = notebook.now
             let begun = act
             notebook.tell { $0.tell(begun) }
             try startClients(step.disruption, number, &background)
             return
-        case .partition(let sides): _ = try await Links(network, twin: twin).partition(sides)
+        case .partition(let sides, let colluders):
+            act.culprits = colluders
+            _ = try await Links(network, keeping: scenario.duplicates)
+                .partition(Partition(sides, colluders: colluders), executable: executable)
         case .delay(let links, let delay, let jitter):
-            _ = try await Links(network, twin: twin).delay(links.choice, by: delay, jitter: jitter, seed: scenario.seed)
+            _ = try await Links(network).delay(links.choice, by: delay, jitter: jitter, seed: scenario.seed)
         case .lose(let links, let percent):
-            _ = try await Links(network, twin: twin).lose(links.choice, percent: percent, seed: scenario.seed)
+            _ = try await Links(network).lose(links.choice, percent: percent, seed: scenario.seed)
         case .skew(let name, let skew): try await FaultLab(network).skewClock(of: name, by: skew)
         case .cancel: _ = try await FaultLab(network).callOff()
-        case .heal: try await Links(network, twin: twin).heal()
-        case .recover(let keepsValidators): try await recover(keepingValidators: keepsValidators, number)
+        case .heal: try await Links(network, keeping: scenario.duplicates).heal()
+        case .recover(let keepsValidators, let preferred):
+            try await recover(keepingValidators: keepsValidators, preferring: preferred, number)
         case .rewind(let height):
             guard let height = height ?? notebook.observations.snapshotHeight else {
                 throw .operation("cannot revert", reason: "there is no snapshot")
@@ -69,7 +74,8 @@ struct LabHands: Sendable {
             try await rollBack(to: height, number)
         case .snapshot: act.head = try await head()
         case .feature(let term): try await perform(term, &act, &background)
-        case .send(let recipient, let value, let data): try await send(to: recipient, value: value, data: data)
+        case .send(let recipient, let value, let data, let sender, let node):
+            try await send(ContractCall(to: recipient, data: data, value: value), from: sender, through: node)
         case .vote(let motion):
             try await vote(for: motion)
             act.at = notebook.now
@@ -141,55 +147,6 @@ struct LabHands: Sendable {
         }
     }
 
-    /// The scenario's twin, if a partition names it.
-    private var twin: NodeRecord? {
-        let named: [String] = scenario.steps.flatMap(\.disruption.names)
-        guard var twin = network.record.nodes.first(where: { named.contains(Disruption.twinName(of: $0.name)) }) else {
-            return nil
-        }
-        (twin.name, twin.rpc) = (
-            Disruption.twinName(of: twin.name), Ports(base: network.record.basePort).rpc(network.record.nodes.count)
-        )
-        return twin
-    }
-
-    /// A second process with the node's key, and with ports and a disk of its own. It dials every other node, as the
-    /// first one would have come to do: so each sees with its own eyes that the key is in use twice.
-    private func startTwin(of node: NodeRecord) async throws(TestnetError) {
-        let network: LocalNetwork = try shared.launched()
-        let (folder, name) = (network.folder, Disruption.twinName(of: node.name))
-        try System.makeDirectory(folder.directory(of: name))
-        try folder.markUnlisted(name)
-        try System.makeDirectory(folder.directory(of: name) + "/data")
-        let ports = Ports(base: network.record.basePort)
-        let place = network.record.nodes.count
-        try configured { () throws(ConfigurationError) in
-            var configuration = try NodeConfiguration(file: folder.configPath(of: node.name))
-            configuration.name = name
-            configuration.dataDirectory = System.absolute(folder.directory(of: name)) + "/data"
-            configuration.keyPath = System.absolute(configuration.keyPath)
-            configuration.genesisPath = System.absolute(configuration.genesisPath)
-            configuration.listen = ports.listen(place)
-            configuration.rpc = ports.rpc(place)
-            configuration.webSocket = ports.webSocket(place)
-            configuration.peers = network.record.nodes.filter { $0.name != node.name }.map(\.listen)
-            try configuration.write(to: folder.configPath(of: name))
-            // Otherwise it would stay silent until it knows what the other one has signed.
-            if twin != nil {
-                try SettingsFile.write([], to: "\(configuration.dataDirectory)/\(NodeConfiguration.neverVotedMark)")
-            }
-        }
-        let process = NodeProcess(name, in: folder)
-        _ = try process.start(executable: executable)
-        guard let twin else { return }
-        let poll: Poll = Poll(every: .milliseconds(50), atMost: scenario.patience)
-        while true {
-            do { return try await Links(network, twin: twin).update(twin) } catch {
-                guard await poll.next() else { throw error }
-            }
-        }
-    }
-
     // MARK: Faults inside nodes
 
     private func inject(
@@ -208,7 +165,7 @@ struct LabHands: Sendable {
                 scenario.steps[act.step].isFlexible ? .earliest(height) : .absolute(height), round
             )
         }
-        order.repeats = scenario.steps[act.step].repeats
+        (order.repeats, order.colluders) = (scenario.steps[act.step].repeats, scenario.steps[act.step].colluders)
         if case .node(let name) = culprit { order.node = name }
         if let censors = scenario.steps[act.step].censors { try order.censor(nil, by: censors, in: network) }
         do {

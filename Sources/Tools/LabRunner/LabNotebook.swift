@@ -42,10 +42,10 @@ final class LabNotebook: Sendable {
     /// Blocks are ignored from now on until the rollback is told, because nodes differ in which chain they show.
     func beginRollback() { contents.withLock { $0.isRollingBack = true } }
 
-    func endRollback(to height: UInt64, byStep step: Int) {
+    func endRollback(to height: UInt64, common: UInt64, byStep step: Int) {
         contents.withLock { contents in
             (contents.seen.now, contents.isRollingBack) = (now, false)
-            contents.seen.tellRollback(to: height, byStep: step)
+            contents.seen.tellRollback(to: height, common: common, byStep: step)
         }
     }
 

@@ -102,8 +102,7 @@ public struct ScenarioRunner: Sendable {
         var wishes = Up.Wishes()
         (wishes.council, wishes.rangers) = (scenario.councilNames.count, scenario.rangers)
         (wishes.manifest, wishes.blockTime) = (manifest, scenario.blockTime)
-        // One more for a twin.
-        if !manifest.isChosen(\.basePort) { wishes.basePort = try Ports.freeBase(nodes: scenario.nodeNames.count + 1) }
+        if !manifest.isChosen(\.basePort) { wishes.basePort = try Ports.freeBase(nodes: scenario.nodeNames.count) }
         let (network, _) = try await Up(folder, executable: executable, deadline: Self.upDeadline).run(wishes) { _ in }
         do { try await hooks.afterUp(network) } catch {
             throw .operation("cannot start the network", reason: error.readableDescription)

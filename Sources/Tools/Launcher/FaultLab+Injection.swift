@@ -29,8 +29,11 @@ extension FaultLab {
         let actor: NodeRecord? = try actor(of: order, among: running)
         if let actor { try network.requireReachable(actor) }
         guard !running.isEmpty else { throw network.unavailable() }
+        let colluders: Colluders<Address>? = try order.colluders?.map { name throws(TestnetError) in
+            try network.record.node(name).address
+        }
         let plan: InjectionPlan = try await avoidingPartition(
-            InjectionPlan(order: order, actor: actor, nodes: running, all: network.record.nodes))
+            InjectionPlan(order: order, actor: actor, nodes: running, all: network.record.nodes, colluders: colluders))
         var informed: [NodeRecord] = []
         do throws(TestnetError) { return try await schedule(plan, informing: &informed) } catch {
             // An order that any node has refused must not occur at the others.
@@ -218,7 +221,7 @@ extension FaultLab {
 
     /// Who is named; nil leaves it to the nodes. Of the rangers one lies: were it all, nobody would be left to ask.
     private func actor(of order: FaultOrder, among running: [NodeRecord]) throws(TestnetError) -> NodeRecord? {
-        if let name = order.node { return try network.record.node(name) }
+        if let name = order.node ?? order.colluders?.members.first { return try network.record.node(name) }
         return order.fault.row.author == .ranger ? running.first { $0.role == .ranger } : nil
     }
 }

@@ -28,6 +28,8 @@ public struct FaultOrder: Sendable {
     /// Whether it occurs at every turn until it is cancelled.
     public var repeats: Bool = false
     package var censorship: CensorshipTarget?
+    /// By name. Nil for as many as the fault needs.
+    public var colluders: Colluders<String>?
 
     public init(
         fault: FaultKind, level: FaultLevel?, node: String?, height: HeightWish, round: UInt64? = nil, seed: UInt64

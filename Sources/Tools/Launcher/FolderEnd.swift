@@ -26,6 +26,7 @@ extension NetworkFolder {
     private func stopNodes(_ report: (String) -> Void) async throws(TestnetError) {
         let network = try LocalNetwork(self)
         // First, because stopping them by name would restore their pid files, which needs disk space.
+        try await network.removeTwins()
         try await endStrays(report)
         for service in services where service.state != .stopped { report(try await service.stop().text(service.name)) }
         let ends: [(node: NodeRecord, end: NodeProcess.End)] = try await network.down()

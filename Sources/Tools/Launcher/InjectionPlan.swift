@@ -9,6 +9,7 @@ struct InjectionPlan: Sendable {
     let actor: NodeRecord?
     var nodes: [NodeRecord]
     let all: [NodeRecord]
+    var colluders: Colluders<Address>?
     let id: UInt64 = .random(in: 1..<1 << 48)
 
     func request(at height: Height, onlyChecking: Bool) -> FaultRequest {
@@ -22,6 +23,7 @@ struct InjectionPlan: Sendable {
         request.edits = order.custom?.settings.filter { !own.contains($0.key.lowercased()) } ?? [:]
         (request.account, request.censors) = (order.censorship?.account, order.censorship?.censors ?? [])
         (request.id, request.isFlexible, request.repeats) = (id, order.height.isFlexible, order.repeats)
+        request.colluders = colluders
         request.absent = all.filter { !nodes.contains($0) }.map(\.address)
         return request
     }

@@ -1,6 +1,7 @@
 internal import ChainClient
 internal import Configuration
 internal import Coordination
+public import Incidents
 package import JSON
 package import NodeAPI
 internal import Primitives
@@ -12,10 +13,15 @@ internal import Primitives
 public struct Links: Sendable {
     let network: any NetworkView
 
-    /// A second process with the key of a node.
-    private let twin: NodeRecord?
+    /// The twins that a scenario has started by themselves. They outlast partitions.
+    private let duplicates: [String]
 
-    package init(_ network: any NetworkView, twin: NodeRecord? = nil) { (self.network, self.twin) = (network, twin) }
+    package init(_ network: any NetworkView, keeping duplicates: [String] = []) {
+        (self.network, self.duplicates) = (network, duplicates)
+    }
+
+    private var twins: [NodeRecord] { network.launched?.twins ?? [] }
+    private var processes: [NodeRecord] { network.record.nodes + twins }
 
     /// Two nodes by name, in the order of the names.
     public struct Edge: Hashable, Comparable, Sendable, CustomStringConvertible {
@@ -70,22 +76,66 @@ public struct Links: Sendable {
     ///
     /// - Returns: The links that are cut.
     public func partition(_ sides: [[String]]) async throws(TestnetError) -> [Edge] {
-        for name in sides.flatMap(\.self) where name != twin?.name { _ = try network.record.node(name) }
-        let named = sides.flatMap(\.self)
-        guard Set(named).count == named.count else {
-            throw .operation("invalid partition", reason: "a node is listed more than once")
+        try await partition(Partition(sides), executable: nil).cut
+    }
+
+    /// - Parameter executable: The program that twins run. Nil for this one.
+    /// - Returns: Also the twins, once they are connected to their side.
+    public func partition(_ partition: Partition, executable: String?) async throws(TestnetError)
+        -> (cut: [Edge], twins: [NodeRecord])
+    {
+        if let problem = partition.problem { throw .operation("invalid partition", reason: problem) }
+        for name in partition.sides.joined() where !duplicates.contains(name) { _ = try network.record.node(name) }
+        guard !partition.colluders.isEmpty else {
+            try await removeTwins()
+            return (try await cut(partition), [])
         }
-        var cut: [Edge] = []
-        for (index, side) in sides.enumerated() {
-            for other in sides[(index + 1)...] {
-                for one in side { cut += other.map { Edge(one, $0) } }
-            }
+        guard let launched = network.launched else {
+            throw .operation("cannot start twins", reason: "that needs --dir, and nodes that `up` has started")
         }
+        let colluders: [NodeRecord] = try partition.colluders.map(network.record.node)
+        let side: [NodeRecord] = processes.filter { partition.sides[1].contains($0.name) }
+        try await launched.requireRoomForTwins(of: colluders)
+        let program: String = if let executable { executable } else { try ThisProgram.path() }
+        let lock: FolderLock = try FolderLock(launched.folder)
+        defer { _ = lock }
+        try await launched.removeTwins(except: duplicates.filter { !partition.twins.contains($0) })
+        do throws(TestnetError) {
+            try launched.prepareTwins(of: colluders, dialing: side)
+            let edges: [Edge] = try await cut(partition)
+            let started: [NodeRecord] = try await launched.startTwins(of: colluders, executable: program)
+            try await launched.awaitLinks(of: started, to: side)
+            return (edges, started)
+        } catch {
+            // In a task of its own, because this one may be cancelled.
+            try await Task { () -> Result<Void, TestnetError> in
+                do throws(TestnetError) {
+                    try await launched.removeTwins(except: duplicates)
+                    return .success(try await change { for edge in $0.keys { $0[edge]?.isCut = false } })
+                } catch { return .failure(error) }
+            }.value.get()
+            throw error
+        }
+    }
+
+    private func cut(_ partition: Partition) async throws(TestnetError) -> [Edge] {
+        let cut: [Edge] = partition.cutLinks(among: network.record.nodes.map(\.name)).map { Edge($0, $1) }
         try await change { state in
             for edge in state.keys { state[edge]?.isCut = false }
             for edge in cut { state[edge, default: Disturbance()].isCut = true }
         }
         return cut.sorted()
+    }
+
+    private func removeTwins() async throws(TestnetError) {
+        guard let launched = network.launched else {
+            try await network.refresh()
+            guard try network.linkFaults().keys.contains(where: { $0.high.hasPrefix(Partition.twinPrefix) }) else {
+                return
+            }
+            throw .operation("cannot end the partition", reason: "its twins can only be stopped with --dir")
+        }
+        try await launched.removeTwins(except: duplicates)
     }
 
     /// Makes frames over these links so much later, instead of any delay they had.
@@ -113,6 +163,7 @@ public struct Links: Sendable {
 
     /// Makes every link what it was.
     public func heal() async throws(TestnetError) {
+        try await removeTwins()
         try await change { $0 = [:] }
     }
 
@@ -120,7 +171,7 @@ public struct Links: Sendable {
     var inForce: [Edge: Disturbance] { (try? network.linkFaults()) ?? [:] }
 
     private func edges(_ choice: Choice) throws(TestnetError) -> [Edge] {
-        let names = network.record.nodes.map(\.name)
+        let names = processes.map(\.name)
         switch choice {
         case .all: return names.indices.flatMap { low in names[(low + 1)...].map { Edge(names[low], $0) } }.sorted()
         case .of(let name):
@@ -157,7 +208,7 @@ public struct Links: Sendable {
         // Stored first, so that a node that starts meanwhile reads the new state.
         try await network.store(linkFaults: state.filter { $0.value != Disturbance() })
         do throws(TestnetError) {
-            _ = try await together(network.reachable(network.record.nodes + (twin.map { [$0] } ?? []))) {
+            _ = try await together(network.reachable(processes)) {
                 node throws(TestnetError) in
                 do throws(RPCClientError) { try await send(to: node, seed: seed) } catch {
                     throw .disobeyed(node, error)
@@ -172,9 +223,30 @@ public struct Links: Sendable {
     /// The faults on the links of one node.
     package func orders(for name: String) -> [LinkOrder] {
         let state: [Edge: Disturbance] = inForce
-        // Other nodes cannot tell twins apart, so each twin filters its own links.
-        return network.record.nodes.filter { $0.address != twin?.address }.compactMap { peer in
-            state[Edge(name, peer.name)]?.order(for: peer.address)
+        guard !state.isEmpty, case let twins = twins else { return [] }
+        return network.record.nodes.flatMap { node -> [LinkOrder] in
+            let peers: [NodeRecord] = ([node] + twins.filter { $0.address == node.address }).filter { $0.name != name }
+            let cut: [NodeRecord] = peers.filter { state[Edge(name, $0.name)]?.isCut == true }
+            let isOwnKey: Bool = [node.name, Partition.twinName(of: node.name)].contains(name)
+            guard isOwnKey || cut.count < peers.count else {
+                return [state[Edge(name, node.name)]?.order(for: node.address)].compactMap(\.self)
+            }
+            // The key must stay reachable, so the rule names the process on the other side by its address.
+            let open: NodeRecord? = isOwnKey ? nil : peers.first { !cut.contains($0) }
+            return cut.map { LinkOrder(cutting: $0.address, at: $0.listen) }
+                + [open.flatMap { state[Edge(name, $0.name)] }?.order(for: node.address)].compactMap(\.self)
+        }
+    }
+
+    /// The nodes as one of them meets them: on the second side of a partition, twins stand for the colluders.
+    package func nodes(seenBy name: String) -> [NodeRecord] {
+        let state: [Edge: Disturbance] = inForce
+        guard !state.isEmpty, case let twins = twins else { return network.record.nodes }
+        return network.record.nodes.map { node in
+            twins.first {
+                $0.address == node.address && state[Edge(name, node.name)]?.isCut == true
+                    && state[Edge(name, $0.name)]?.isCut != true
+            } ?? node
         }
     }
 

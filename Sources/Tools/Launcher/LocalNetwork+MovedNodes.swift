@@ -32,7 +32,10 @@ extension LocalNetwork {
             var found: [String: String] = [:]
             for finding in Diagnosis(await surveyor().ask(.status).survey).findings
             where stopped.contains(finding.subject) {
-                if case .elsewhere(let endpoint) = finding.kind { found[finding.subject] = endpoint }
+                if case .elsewhere(let endpoint) = finding.kind, !twins.contains(where: { "\($0.listen)" == endpoint })
+                {
+                    found[finding.subject] = endpoint
+                }
             }
             guard !found.isEmpty, await poll.next() else { return found }
         }

@@ -8,11 +8,12 @@ internal import Incidents
 internal import JSON
 internal import NodeAPI
 public import Primitives
+internal import Ranger
 internal import Waiting
 
 /// The launcher's side of `rollback` and `recover`. A node coordinates them.
 public struct NetworkRollback: Sendable {
-    private let network: any NetworkView
+    let network: any NetworkView
 
     package init(_ network: any NetworkView) {
         self.network = network
@@ -27,6 +28,7 @@ public struct NetworkRollback: Sendable {
         public let signers: [NodeRecord]
         /// Whether the council would be empty without them.
         public let areAllMembers: Bool
+        package var isFork: Bool = false
     }
 
     /// What has come of it.
@@ -41,6 +43,8 @@ public struct NetworkRollback: Sendable {
         public let transactions: (left: Int, kept: Int)
         /// The participants that will follow later, such as those behind a partition.
         package let absent: [Absence]
+        /// The transactions that have lost a double spend.
+        package let dropped: [Hash32]
     }
 
     /// Nodes have so long to make the next block.
@@ -58,7 +62,10 @@ public struct NetworkRollback: Sendable {
     /// - Throws: If none of those that respond has stopped, and those may all have signed an invalid block. Also for a
     ///   fork that is not proven yet, because its common block and its signers are unknown.
     public func fault(ignoring lost: [NodeRecord] = []) async throws(TestnetError) -> Fault? {
-        let diagnosis: Diagnosis = await network.diagnosis()
+        var diagnosis: Diagnosis = await network.diagnosis()
+        // No single node's event says that all have finished.
+        let poll: Poll = .init(every: .milliseconds(20), atMost: Self.proofDeadline)
+        while diagnosis.isProvingFork, await poll.next() { diagnosis = await network.diagnosis() }
         guard diagnosis.branches == nil else {
             throw .operation("the fork is not proven yet", reason: network.pastable(diagnosis.text))
         }
@@ -66,7 +73,7 @@ public struct NetworkRollback: Sendable {
         return diagnosis.stop.map { stop, _ in
             Fault(
                 reason: stop.reason, lastGood: stop.lastGoodHeight, signers: network.record.validators(stop.signers),
-                areAllMembers: !diagnosis.canRemoveSigners)
+                areAllMembers: !diagnosis.canRemoveSigners, isFork: stop.cause == .fork)
         }
     }
 
@@ -153,8 +160,8 @@ public struct NetworkRollback: Sendable {
             "ask through another node, or run \(network.command("recover --keep-validators"))"
         ) { () throws(TestnetError) in
             let proven: [Address] = try await lab.flags()
-                .filter { $0.height > fault.lastGood && $0.fault.isSealed != false && !$0.isDiscarded }.flatMap(
-                    \.fault.guilty)
+                .filter { $0.height > fault.lastGood && !$0.isDiscarded }
+                .filter { $0.fault.isSealed != false || fault.isFork && $0.fault.kind == .pair }.flatMap(\.fault.guilty)
             unproven.removeAll { proven.contains($0.address) }
             return unproven.isEmpty
         }
@@ -212,13 +219,15 @@ public struct NetworkRollback: Sendable {
         Links(network).groups.first { $0.contains { diagnosis.isCurrent($0.name) } } ?? []
     }
 
-    /// Rolls back to block `height`. If blocks are timed, it returns once the reachable nodes have the next one.
+    /// Rolls back to block `common`. If blocks are timed, it returns once the reachable nodes have the next one.
     ///
     /// - Parameters:
     ///   - guilty: Who loses its seat in the council.
     ///   - keepsTransactions: Whether what the left blocks held waits for a block again.
+    ///   - preferred: The node whose branch of a fork stays. `common` is then the last block before the fork.
     public func rollBack(
-        from height: Height, without guilty: [NodeRecord] = [], keepsTransactions: Bool
+        from common: Height, without guilty: [NodeRecord] = [], keepsTransactions: Bool,
+        preferring preferred: NodeRecord? = nil
     ) async throws(TestnetError) -> Outcome {
         let start = ContinuousClock.now
         try requireOwnDecision()
@@ -230,7 +239,10 @@ public struct NetworkRollback: Sendable {
             throw .operation("cannot roll back while no validator responds", reason: network.pastable(diagnosis.text))
         }
         let running: [NodeRecord] = participants(in: diagnosis)
-        let guides: [NodeRecord] = running.filter { diagnosis.isCurrent($0.name) }
+        let guides: [NodeRecord] = preferred.map { [$0] } ?? running.filter { diagnosis.isCurrent($0.name) }
+        let height: Height =
+            try preferred.map { node throws(TestnetError) in try head(ofBranchAt: node, in: diagnosis) } ?? common
+        let fork: Conflicts? = diagnosis.stop?.report.cause == .fork ? try await conflicts() : nil
         guard
             let guide = await network.preferringSynced(
                 guides.filter { !guilty.contains($0) } + guides.filter(guilty.contains)
@@ -243,11 +255,13 @@ public struct NetworkRollback: Sendable {
             "\(height)", advice: "See in \(network.command("status")) whether the chain continues from block \(height)."
         )
         do throws(ChainError) {
-            let discarded: [Hash32] = keepsTransactions ? try await transactions(above: height, in: diagnosis) : []
+            var discarded: [Hash32] = keepsTransactions ? try await transactions(above: common, in: diagnosis) : []
+            if keepsTransactions, let fork { discarded += fork.transactions(notThrough: height, of: preferred?.name) }
             let absent: [Absence]
             do throws(ChainError) {
                 absent = try await chain.rollBack(
-                    to: height, without: guilty.map(\.address), keepsTransactions: keepsTransactions)
+                    to: common, without: guilty.map(\.address), keepsTransactions: keepsTransactions,
+                    keepsBranch: preferred != nil)
             } catch {
                 if case .rejected(let rejection) = error, rejection.data != "incomplete" { Submissions.retractAll() }
                 absent = try await awaitSlowRollback(after: error, through: guide)
@@ -259,25 +273,34 @@ public struct NetworkRollback: Sendable {
                     try await wait(for: node, above: height)
                 }
             }
+            let dropped: [Hash32] = try await chain.losers(of: fork?.doubleSpends ?? [])
+            discarded = Array(Set(discarded).subtracting(dropped).prefix(Self.transactionsMax))
             return Outcome(
                 height: height, hasNextBlock: isTimed, duration: .now - start,
-                transactions: (discarded.count, try await chain.countKnown(discarded)), absent: absent)
+                transactions: (
+                    discarded.count, try await countKnown(discarded, among: fork == nil ? [guide] : running)
+                ),
+                absent: absent, dropped: dropped)
         } catch {
-            guard case .rejected(let rejection) = error else { throw TestnetError(error) }
-            if rejection.data == "incomplete", let advice = await quorumAdvice() {
-                throw .operation("the rollback to block \(height) is incomplete", reason: advice)
-            }
-            guard rejection.kind == .unknownMethod else {
-                throw .operation(
-                    rejection.data == "incomplete" ? "the rollback is incomplete" : "cannot roll back",
-                    reason: rejection.message)
-            }
-            throw .operation(
-                "this network cannot roll back",
-                reason: "its nodes have no key to sign a recovery record. Run \(network.command("down")) and "
-                    + "\(network.command("up")) to create one; this requires that the manifest allows fault injection. "
-                    + "Otherwise, use `apply-recovery`, whose --exclude removes validators")
+            throw await failure(error, ofRollbackTo: height)
         }
+    }
+
+    private func failure(_ error: ChainError, ofRollbackTo height: Height) async -> TestnetError {
+        guard case .rejected(let rejection) = error else { return TestnetError(error) }
+        if rejection.data == "incomplete", let advice = await quorumAdvice() {
+            return .operation("the rollback to block \(height) is incomplete", reason: advice)
+        }
+        guard rejection.kind == .unknownMethod else {
+            return .operation(
+                rejection.data == "incomplete" ? "the rollback is incomplete" : "cannot roll back",
+                reason: rejection.message)
+        }
+        return .operation(
+            "this network cannot roll back",
+            reason: "its nodes have no key to sign a recovery record. Run \(network.command("down")) and "
+                + "\(network.command("up")) to create one; this requires that the manifest allows fault injection. "
+                + "Otherwise, use `apply-recovery`, whose --exclude removes validators")
     }
 
     /// Discarding many blocks can take longer than a request may. This waits for as long as the nodes make progress.
@@ -352,8 +375,10 @@ extension NetworkRollback.Fault {
         let (start, keep) = ("To roll back to block \(lastGood)", command("recover --keep-validators"))
         guard !areAllMembers else { return "\(start), run \(keep). All validators are guilty, so none can be removed." }
         guard !signers.isEmpty else { return "\(start), run \(command("recover"))." }
+        let branch: String =
+            isFork ? "\nTo keep one of the branches that \(command("conflicts")) shows, add --prefer NODE." : ""
         return "\(start) and remove \(signers.map(\.name).enumeration) from the council, run \(command("recover")).\n"
-            + "To roll back and keep all validators, run \(keep)."
+            + "To roll back and keep all validators, run \(keep)." + branch
     }
 }
 

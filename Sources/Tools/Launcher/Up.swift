@@ -190,6 +190,7 @@ public struct Up: Sendable {
             try await PortClaim.check(claims, canMove: isWhole, isNew: false, report)
         }
         if isWhole {
+            try await network.removeTwins()
             try folder.removeTransientState()
         } else if !stopped.isEmpty {
             report("starting the stopped nodes: \(stopped.map(\.name).listing)")

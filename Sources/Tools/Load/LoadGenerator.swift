@@ -183,11 +183,13 @@ public struct LoadGenerator: Sendable {
         let clock = ContinuousClock()
         let start = clock.now
         let end = start + options.duration
-        let senders = targets.indices.map { target in
-            LoadSender(
+        let senders: [LoadSender] = targets.indices.map { target in
+            var sender: LoadSender = LoadSender(
                 clients: (targets[target...] + targets[..<target]).map { network.client($0) }, envelopes: envelopes,
                 ledger: ledger, transfersPerSecond: options.transfersPerSecond.map { $0 / Double(targetCount) },
                 interval: pollInterval)
+            sender.phase = Double(target) / Double(targetCount)
+            return sender
         }
         await withTaskGroup(of: Void.self) { group in
             for (sender, queue) in zip(senders, queues) {

@@ -68,6 +68,8 @@ package struct LoadSender: Sendable {
     let transfersPerSecond: Double?
     /// Between two requests at a given rate: one for each transaction would cost more than the transaction.
     let interval: Duration
+    /// The part of the time between two transactions by which this sender follows the first one.
+    var phase: Double = 0
 
     package init(
         clients: [RPCClient], envelopes: [Bytes], ledger: LoadLedger, transfersPerSecond: Double?,
@@ -111,7 +113,7 @@ package struct LoadSender: Sendable {
         }
         // The first is due at once: else the last would be due when the time is over.
         return min(
-            Int(elapsed.inSeconds * transfersPerSecond) + 1 - taken,
+            Int(elapsed.inSeconds * transfersPerSecond + 1 - phase) - taken,
             LoadOptions.outstandingMax - ledger.outstanding)
     }
 

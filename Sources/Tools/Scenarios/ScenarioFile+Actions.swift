@@ -56,7 +56,9 @@ extension ScenarioOutline {
         action(.pause, .init(nodes) { .pause($0) })
         action(.resume, .init(nodes) { .resume($0) })
         action(.restart, .init(nodes) { .restart($0) })
-        action(.partition, .init(.required("sides", sides)) { .partition($0) })
+        action(
+            .partition,
+            .init(.required("sides", sides), .defaulted("colluders", .nodeNames, [])) { .partition($0, colluders: $1) })
         action(
             .delay,
             .init(links, .required("by", .duration), .defaulted("jitter", .duration, .zero)) {
@@ -81,15 +83,20 @@ extension ScenarioOutline {
                 node, count("bytes", max: Disruption.requestBytesMax), count("calls", max: 1_000_000),
                 count("depth", max: 1_000_000)
             ) { .hugeRequest(to: $0, bytes: $1, calls: $2, depth: $3) })
-        action(.recover, .init(.defaulted("keep", .bool, false)) { .recover(keepsValidators: $0) })
+        action(
+            .recover,
+            .init(.defaulted("keep", .bool, false), .optional("prefer", .string)) {
+                .recover(keepsValidators: $0, prefer: $1)
+            })
         action(.rewind, alias: "revert", .init(.optional("to", height)) { .rewind(to: $0) })
         action(.snapshot, .constant(.snapshot))
         action(
             .send,
             .init(
                 .optional("to", .checksummedAddress), .defaulted("value", .amount, UInt256(0)),
-                .defaulted("data", .code, [])
-            ) { .send(to: $0, value: $1, data: $2) })
+                .defaulted("data", .code, []), .optional("from", .integer(in: 0...manifest.accounts - 1)),
+                .optional("node", .string)
+            ) { .send(to: $0, value: $1, data: $2, from: $3, node: $4) })
         action(.add, addition)
         action(.remove, .init(node) { .vote(.remove($0)) })
         action(.vote, parameterVote)
@@ -105,10 +112,12 @@ extension ScenarioOutline {
         let levelKey: ScenarioKeys<FaultLevel?> = .optional("level", .level)
         let nodes: ScenarioKeys<[String]?> = .optional("nodes", .nodeNames)
         let edits: ScenarioKeys<FaultDefinition?> = .optional("edits", .scenarioValue("a fault", read: faultDefinition))
+        let culpritKey: ScenarioKeys<StepCulprit> = .defaulted("by", .culprit, (.proposer, nil))
+        let colludersKey: ScenarioKeys<Colluders<String>?> = .optional("colluders", .colluders)
         return .init(
-            faultKey.excluding(edits), levelKey, .defaulted("by", .culprit, .proposer), edits,
-            .defaulted("repeat", .bool, false), .defaulted("flexible", .bool, false), nodes
-        ) { ownFault, ownLevel, culprit, edits, repeats, isFlexible, censors throws(TermRejection) in
+            faultKey.excluding(edits), levelKey, culpritKey, edits,
+            .defaulted("repeat", .bool, false), .defaulted("flexible", .bool, false), nodes, colludersKey
+        ) { ownFault, ownLevel, culprit, edits, repeats, isFlexible, censors, colluders throws(TermRejection) in
             guard let fault = edits == nil ? ownFault ?? fault : FaultKind.custom.rawValue else {
                 throw faultKey.rejection(expected: "the name of a fault, because the scenario has none")
             }
@@ -122,10 +131,16 @@ extension ScenarioOutline {
                 throw levelKey.rejection(expected: "\(levels.map(\.rawValue).joined(separator: " or ")) for \(fault)")
             }
             var step: Scenario.Step = .init(
-                .inject(fault: file == nil ? fault : FaultKind.custom.rawValue, level: level, by: culprit))
+                .inject(fault: file == nil ? fault : FaultKind.custom.rawValue, level: level, by: culprit.first))
             (step.edits, step.repeats, step.isFlexible) = (
                 edits?.settings ?? file?.edits(at: level), repeats, isFlexible
             )
+            guard colluders == nil || culprit.count == nil else {
+                throw .conflict("set either \"colluders\" or {\"first\": N}")
+            }
+            // One validator is what the other levels have anyway.
+            step.colluders = colluders ?? culprit.count.flatMap { $0 == 1 && !level.takesColluders ? nil : .count($0) }
+            if step.colluders != nil, let problem = level.problemWithColluders(of: edits) { throw .conflict(problem) }
             if fault == FaultKind.censorship.rawValue { step.censors = step.disruption.names + (censors ?? []) }
             guard censors == nil || step.censors?.allSatisfy(validators.contains) == true else {
                 throw nodes.rejection(expected: "the names of validators, and only for censorship")

@@ -40,6 +40,7 @@ extension ScenarioOutline {
             "report-rejected", .deadline,
             .init(by(.everyHonestNode)) { .notice(.reportRejected, by: $0, about: .anybody) })
         see("detected", .deadline, .constant(.detected))
+        see("failed", .deadline, .constant(.failed))
         let score: ScenarioKeys<ScoreKind> = .required("score", .keyword)
         see(
             "score", .deadline,

@@ -48,11 +48,22 @@ extension JSONFormat<Disruption.Links> {
     }
 }
 
-extension JSONFormat<Disruption.Culprit> {
+/// The first culprit of an injection, and the number of colluders that `{"first": N}` gives.
+typealias StepCulprit = (first: Disruption.Culprit, count: Int?)
+
+extension JSONFormat<StepCulprit> {
     static let culprit: JSONFormat<Value> = .scenarioValue("a string") { json throws(JSONMismatch) in
-        if case .object = json { return .first(try json.read(.required("first", .validatorCount))) }
+        if case .object = json { return (.proposer, try json.read(.required("first", .validatorCount))) }
         let name: String = try JSONFormat<String>.string.read(json)
-        return name == "proposer" ? .proposer : name == "next-proposer" ? .nextProposer : .node(name)
+        return (name == "proposer" ? .proposer : name == "next-proposer" ? .nextProposer : .node(name), nil)
+    }
+}
+
+extension JSONFormat<Colluders<String>> {
+    static let colluders: JSONFormat<Value> = .scenarioValue("a number or a list of validators") {
+        json throws(JSONMismatch) in
+        try json.array == nil
+            ? .count(JSONFormat<Int>.validatorCount.read(json)) : .named(JSONFormat<[String]>.nodeNames.read(json))
     }
 }
 

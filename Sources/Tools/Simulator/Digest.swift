@@ -40,6 +40,8 @@ extension Message {
         case .getCertificate(let height): 21 ^ height << 8
         case .getBlocks(let from, let count): 7 ^ from << 8 ^ count << 48
         case .blocks(let blocks): 8 ^ UInt64(blocks.count) << 8 ^ (blocks.last?.block.hash.word0 ?? 0)
+        case .getHeaders(let heights): 31 ^ (heights.last ?? 0) << 8
+        case .headers(let headers): 32 ^ UInt64(headers.count) << 8 ^ (headers.last?.certificate.block.word0 ?? 0)
         case .fault(let proof): 9 ^ proof.id.word0
         case .getPeers: 10
         case .peers(let endpoints): 11 ^ UInt64(endpoints.count) << 8

@@ -30,16 +30,16 @@ extension LabRun {
         case .restart:
             for index in named { kill(index) }
             for name in step.disruption.names { start(name, byStep: act.step) }
-        case .partition(let sides):
-            self.sides = sides
-            cut(sides.map { $0.map { index(of: $0) } })
+        case .partition(let sides, let colluders):
+            act.culprits = colluders
+            if let refusal = divide(Partition(sides, colluders: colluders)) { return refusal }
         case .delay(let links, let delay, let jitter):
             world.disturb(pairs(links)) {
                 ($0.delay, $0.jitter) = (UInt64(delay.milliseconds), UInt64(jitter.milliseconds))
             }
         case .lose(let links, let percent): world.disturb(pairs(links)) { $0.lossPercent = percent }
         case .heal:
-            sides = []
+            _ = divide(Partition([]))
             world.healLinks()
         case .skew(let name, let skew):
             guard running.contains(named[0]) else { return "\(name) is not running" }
@@ -51,8 +51,10 @@ extension LabRun {
             }
         case .tearVoteLog(let name):
             guard world.tearVoteLog(of: named[0]) else { return "\(name) is running, or its vote log is empty" }
-        case .recover(let keepsValidators):
-            if let refusal = recover(keepingValidators: keepsValidators, act.step) { return refusal }
+        case .recover(let keepsValidators, let preferred):
+            if let refusal = recover(keepingValidators: keepsValidators, preferring: preferred, act.step) {
+                return refusal
+            }
         case .snapshot: act.head = head
         case .rewind(let height):
             guard let height = height ?? seen.snapshotHeight else { return "there is no snapshot" }
@@ -87,18 +89,36 @@ extension LabRun {
         world.powerOn(index)
     }
 
-    private mutating func cut(_ sides: [[Int]]) {
-        var between: [(Int, Int)] = []
-        for (number, side) in sides.enumerated() {
-            for other in sides.dropFirst(number + 1) {
-                for one in side { between += other.map { (one, $0) } }
-            }
+    /// Replaces the present partition and its twins.
+    ///
+    /// - Returns: Why it could not be done, or nil.
+    private mutating func divide(_ new: Partition) -> String? {
+        if let name = new.colluders.first(where: { !running.contains(index(of: $0)) }) {
+            return "\(name) is not running"
         }
-        world.disturb(between) { $0.isCut = true }
+        for name in partition.twins { world.powerOff(process(name)) }
+        partition = new
+        let all: Range<Int> = world.machines.indices
+        world.disturb(all.flatMap { one in all.prefix(one).map { (one, $0) } }) { $0.isCut = false }
+        world.disturb(new.cutLinks(among: scenario.nodeNames).map { (process($0), process($1)) }) { $0.isCut = true }
+        for machine in new.colluders.map(index) {
+            world.oracle.expectsForks = true
+            world.oracle.liars.insert(world.machines[machine].address)
+            world.befall(.doubled(machine: machine))
+        }
+        return nil
+    }
+
+    /// The machine of a node or of its twin.
+    private func process(_ name: String) -> Int {
+        guard name.hasPrefix(Partition.twinPrefix) else { return index(of: name) }
+        let address: Address = world.machines[index(of: String(name.dropFirst(Partition.twinPrefix.count)))].address
+        return world.machines.lastIndex { $0.address == address } ?? 0
     }
 
     private func pairs(_ links: Disruption.Links) -> [(Int, Int)] {
-        switch links {
+        let indices: [Int] = indices + partition.twins.map(process)
+        return switch links {
         case .all: indices.flatMap { one in indices.filter { $0 > one }.map { (one, $0) } }
         case .between(let one, let other): [(index(of: one), index(of: other))]
         case .of(let name): indices.filter { $0 != index(of: name) }.map { (index(of: name), $0) }
@@ -107,28 +127,39 @@ extension LabRun {
 
     // MARK: Rollbacks
 
-    private mutating func recover(keepingValidators: Bool, _ step: Int) -> String? {
+    private mutating func recover(keepingValidators: Bool, preferring preferred: String?, _ step: Int) -> String? {
         // Nodes halt a moment after the fault has become visible, and `recover` waits for their proofs too.
         let deadline: Duration = time + World.proofPatience
-        while time < deadline, !running.contains(where: { world.machines[$0].node?.standstill != nil }) {
+        while time < deadline,
+            !running.contains(where: { world.machines[$0].node?.standstill != nil }) || diagnosis.isProvingFork
+        {
             advance()
             observe()
         }
         guard let (stop, witness) = diagnosis.stop else { return "no node has halted because of a fault" }
+        let guide: Int = index(of: preferred ?? witness.name)
+        let head: Height = world.machines[guide].disk.store.tail.height
+        guard preferred == nil || stop.cause == .fork && head >= stop.height else {
+            return "\(world.name(guide)) has no branch of a proven fork"
+        }
         return rollBack(
-            to: stop.lastGoodHeight, by: index(of: witness.name), without: keepingValidators ? [] : stop.signers,
-            keepsTransactions: true, step)
+            to: preferred == nil ? stop.lastGoodHeight : head, by: guide,
+            without: keepingValidators ? [] : stop.signers,
+            keepsTransactions: true, commonHeight: preferred == nil ? nil : stop.lastGoodHeight, step)
     }
 
     /// Runs the network until every node has the first new block.
     mutating func rollBack(
-        to height: Height, by index: Int, without guilty: [Address] = [], keepsTransactions: Bool = false, _ step: Int
+        to height: Height, by index: Int, without guilty: [Address] = [], keepsTransactions: Bool = false,
+        commonHeight: Height? = nil, _ step: Int
     ) -> String? {
         let head = world.machines[index].disk.store.tail.height
         guard height <= head else { return "there is no block \(height)" }
         guard
             let decision = world.decision(
-                at: index, back: head - height, by: World.decider, without: guilty, keepsTransactions: keepsTransactions
+                at: index, back: head - height, by: World.decider, without: guilty,
+                keepsTransactions: keepsTransactions,
+                commonHeight: commonHeight
             )
         else { return "the node has halted, or no validator would be left in the council" }
         world.plan(.decided(decision), for: index, at: world.now)
@@ -140,7 +171,7 @@ extension LabRun {
             advance()
         }
         if !keepsTransactions { world.resumeTransfers(at: index) }
-        seen.tellRollback(to: height, byStep: step)
+        seen.tellRollback(to: height, common: commonHeight, byStep: step)
         for place in progress.indices {
             progress[place].blocks = min(progress[place].blocks, Int(height))
             progress[place].faults = 0
@@ -161,7 +192,9 @@ extension LabRun {
             return "\(fault) cannot be injected into a node"
         }
         var actor: Address?
+        let colluders: Colluders<Address>? = step.colluders?.map { world.machines[index(of: $0)].address }
         if case .node(let name) = culprit { actor = world.machines[index(of: name)].address }
+        actor = actor ?? colluders?.members.first
         let custom: FaultDefinition?
         do {
             custom = try step.edits.map {
@@ -176,7 +209,7 @@ extension LabRun {
         } catch { return "\(error)" }
         var injection = Injection(
             fault: kind, level: level, height: height, round: round, actor: actor, seed: scenario.seed, custom: custom)
-        injection.id = UInt64(act.step + 1)
+        (injection.id, injection.colluders) = (UInt64(act.step + 1), colluders)
         injection.censorship = step.censors.map { names in
             CensorshipTarget(
                 account: SimulatedNetwork.wallet(Self.censoredWallet).address,
@@ -201,7 +234,9 @@ extension LabRun {
             ?? Self.voter(of: machine).address
     }
 
-    func isCut(_ one: String, _ other: String) -> Bool { sides.count { $0.contains(one) || $0.contains(other) } == 2 }
+    func isCut(_ one: String, _ other: String) -> Bool {
+        world.disturbance?[index(of: one), index(of: other)].isCut == true
+    }
 
     var head: Height { indices.map { world.machines[$0].disk.store.tail.height }.max() ?? 0 }
 

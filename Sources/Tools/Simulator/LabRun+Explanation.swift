@@ -60,7 +60,7 @@ extension LabRun {
                 lossPercent: link.lossPercent)
         }
         let signed: [Standstill] = machine.disk.faults.filter { _, fault in
-            fault.height <= node.tail.height && fault.recovery == node.eras.recovery(at: fault.height)
+            fault.height <= node.tail.height && node.eras.isOpen(fault)
         }.compactMap { Standstill($0, $1) }
         if status.stopped == nil { status.ignoredFault = signed.first.map { StopReport($0, head: node.tail.height) } }
         (entry.status, entry.records) = (status, node.records(at: node.tail.height + 1))
@@ -76,7 +76,7 @@ extension LabRun {
             (view.conduct, view.notices) = (height == nil ? node.conduct : nil, progress[place].notices)
             view.proofs = machine.disk.faults.map { id, fault in
                 var proof: ProofSummary = .init(id, fault)
-                proof.isDiscarded = fault.recovery != node.eras.recovery(at: fault.height)
+                proof.isDiscarded = node.eras.hasClosed(fault, among: machine.disk.faults.lazy.map(\.fault))
                 return proof
             }
             guard let height, view.absence == nil else { return view }

@@ -73,8 +73,8 @@ struct LabRun {
     var nextTransfer = Duration.zero
     /// For a control: this step does nothing.
     var skippedStep: Int?
-    /// The sides of the present partition.
-    var sides: [[String]] = []
+    /// The present one.
+    var partition: Partition = .init([])
 
     /// What was told about one node.
     struct Progress {
@@ -101,6 +101,7 @@ struct LabRun {
         let addresses: [Address] = (0..<setting.council).map { SimulatedNetwork.nodeKey($0).address }
         setting.councilNames = addresses.map { own in "cn\(addresses.count { $0 <= own })" }
         setting.strictPools = strictPools.compactMap(setting.councilNames.firstIndex)
+        let doubles: [String] = (doubles + scenario.steps.flatMap(\.disruption.colluders)).distinct
         setting.accidents = doubles.compactMap((setting.councilNames + scenario.rangerNames).firstIndex).map {
             Accident(.doubled(machine: $0), at: setting.safetyPhase * 2)
         }

@@ -43,6 +43,8 @@ public struct Oracle: Sendable {
     /// Who stopped for a fork before two honest machines had sealed different blocks.
     private var stops: [(Standstill, machine: String)] = []
     private var states: [Hash32: State] = [:]
+    /// It outlasts their states, because a node may fetch a long branch long after it was sealed.
+    private var checkedBlocks: Set<Hash32> = []
     private var stateOrder: [Hash32] = []
     private let origin: SimulatedNetwork.Origin
     /// The latest decisions by which a machine goes on.
@@ -141,6 +143,7 @@ public struct Oracle: Sendable {
         }
         guard states[block.hash] == nil, !isAboveWrong(block, in: eras) else { return }
         guard let parent = states[block.block.header.parentHash] else {
+            if checkedBlocks.contains(block.hash) { return }
             return report(.unchecked(height: block.number))
         }
         var spec = origin.spec
@@ -166,6 +169,7 @@ public struct Oracle: Sendable {
 
     private mutating func keep(_ state: State) {
         states[state.block.hash] = state
+        checkedBlocks.insert(state.block.hash)
         stateOrder.append(state.block.hash)
         guard stateOrder.count > Self.statesMax else { return }
         for hash in stateOrder.prefix(Self.statesMax / 2) { states[hash] = nil }
@@ -222,7 +226,7 @@ public struct Oracle: Sendable {
             report(.halted(machine: machine, why: why))
         case .stopped(_, let standstill) where laxHeights.isEmpty && fork == nil:
             // Of a block that liars have sealed and no honest machine has followed, only a proof can tell.
-            guard !withstands, standstill.cause == .fork else {
+            guard !withstands || expectsForks, standstill.cause == .fork else {
                 return report(.halted(machine: machine, why: standstill.reason))
             }
             stops.append((standstill, machine))

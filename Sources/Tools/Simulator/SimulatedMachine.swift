@@ -189,8 +189,7 @@ extension SimulatedMachine.Disk {
     /// What the host reads after a restart: a proof about the sealed block right above the head freezes it.
     package var frozen: (height: Height, fault: Hash32)? {
         let next = store.tail.height + 1
-        let era = eras.recovery(at: next)
-        return faults.first { $0.fault.height == next && $0.fault.isSealed && $0.fault.recovery == era }.map {
+        return faults.first { $0.fault.height == next && $0.fault.isSealed && eras.isOpen($0.fault) }.map {
             (next, $0.id)
         }
     }
@@ -214,6 +213,11 @@ extension SimulatedMachine.Disk {
         (blocks + followed).suffix(RecentSeals.heightsMax).map {
             SealedHeader($0.block.header, hash: $0.block.hash, certificate: $0.certificate)
         }
+    }
+
+    func certifiedHeader(at height: Height) -> CertifiedHeader? {
+        guard height >= 1, height <= Height(blocks.count), case let sealed = blocks[Int(height) - 1] else { return nil }
+        return CertifiedHeader(header: sealed.block.header, certificate: sealed.certificate)
     }
 
     /// As many heights of the archive as the store keeps.

@@ -106,6 +106,7 @@ extension Message {
             change.prepared?.prepares.forEach(body)
         case .sealed(let certificate): certificate.votes.forEach(body)
         case .blocks(let blocks): for block in blocks { block.certificate.votes.forEach(body) }
+        case .headers(let headers): for header in headers { header.certificate.votes.forEach(body) }
         default: break
         }
     }

@@ -42,6 +42,8 @@ extension World {
             machines[index].disk.followed.append(block)
             milestones += 1
         case .serveBlocks(let from, let count, let number): serve(from: from, count: count, over: number, at: index)
+        case .readHeaders(let query):
+            answer(.headersRead(query, query.heights.map(machines[index].disk.certifiedHeader)), to: index)
         case .verify(let proof, let number, let history):
             let outcome: ProofOutcome = ProofOutcome(
                 of: proof, history: history, on: spec(of: index), councils: machines[index].node?.councils,

@@ -53,7 +53,7 @@ extension World {
     /// Nil if the node is down or halted, or if the council would be empty without the validators in `guilty`.
     func decision(
         at index: Int, back blocks: Height, by key: NodePublicKey, without guilty: [Address] = [],
-        keepsTransactions: Bool = true
+        keepsTransactions: Bool = true, commonHeight: Height? = nil
     ) -> Decision? {
         guard let node = machines[index].node, node.halted == nil else { return nil }
         let head = machines[index].disk.store.tail.height
@@ -66,7 +66,8 @@ extension World {
             node.eras.next(
                 from: height, hash(at: height, of: index), council, decidedAt: wallClock,
                 keepsTransactions: keepsTransactions,
-                invalidHeight: node.invalidHeight(above: height, isRecovery: isRecovery)), by: key)
+                invalidHeight: node.invalidHeight(above: height, isRecovery: isRecovery), commonHeight: commonHeight),
+            by: key)
     }
 
     package func hash(at height: Height, of index: Int) -> Hash32 {
@@ -123,7 +124,9 @@ extension World {
     mutating func beginEra(at index: Int, leaving blocks: [Block]) {
         var replay: ReplayQueue?
         if let node = machines[index].node, machines[index].disk.eras.latest?.keepsTransactions == true {
-            let kept: ReplayQueue = ReplayQueue(blocks, contracts: calledContracts) { recover($0.envelope)?.sender }
+            let kept: ReplayQueue = ReplayQueue(
+                machines[index].disk.eras.latest?.repeatsBlocks == true ? blocks : [], contracts: calledContracts
+            ) { recover($0.envelope)?.sender }
             replay = kept.followed(by: node.replay, node.pendingOverrides)
         }
         machines[index].disk.replay = replay ?? ReplayQueue()

@@ -172,6 +172,9 @@ class Checks(Table):
     def test_invalid_block(self):
         self.follow(verdicts.INVALID_BLOCK, self.world(blockTime="300ms"))
 
+    def test_fork(self):
+        self.follow(verdicts.FORK, self.world(validators=4, blockTime="500ms"))
+
     def test_the_signer_of_an_invalid_block_is_not_ready(self):
         world = self.world(blockTime="300ms")
         self.follow("ready --rpc-url {url}\ninject hidden-mint --level sealed --wait 30s", world)

@@ -22,9 +22,9 @@ OTHERS = {
 }
 
 CHECKS = {
-    "channel inject", "chaos", "contributions", "demo", "dogecoin submit", "dogecoin verify", "drill", "faults list", "follow", "import",
-    "inject", "lab", "load", "plasma inject", "ready", "reserve check", "run-scenario", "simulate", "status", "task dispute", "task post",
-    "task run", "verify-fault", "wait",
+    "channel inject", "chaos", "conflicts", "contributions", "demo", "dogecoin submit", "dogecoin verify", "drill", "faults list",
+    "follow", "import", "inject", "lab", "load", "plasma inject", "ready", "reserve check", "run-scenario", "simulate", "status",
+    "task dispute", "task post", "task run", "verify-fault", "wait",
 }
 
 # The exit codes that no script shows.
@@ -34,7 +34,6 @@ MISSING_CODES = {
     ("demo", 1): "A demo has no input, so only a bug makes its claim false.",
     ("ready", 2): "Docker reserves 2.",
     ("task dispute", 1): "It needs the censorship of a challenger whose account the command chooses.",
-    ("wait", 1): "It needs two sealed branches, which health/test_diagnosis.py builds.",
 }
 
 ONE_NODE = "--up '--validators 1 --rangers 0'"
@@ -91,6 +90,7 @@ CONSENSUS = f"""
     start rn1
     inject --file invalid.json --wait 30s  # 1
     faults list --expect none  # 1
+    conflicts
     faults save {{fault}} fault.proof --bundle
     verify-fault fault.proof --genesis .testnet/genesis.json
     verify-fault {{forged_proof}} --genesis .testnet/genesis.json  # 1
@@ -98,6 +98,7 @@ CONSENSUS = f"""
     down
     status --check --rpc-url {{url}}  # 2
     wait  # 2
+    conflicts  # 2
     {LOAD}  # 2
     follow {{url}} --genesis .testnet/genesis.json --until 1 --listen none --timeout 1s  # 2
 """
@@ -106,11 +107,23 @@ CONSENSUS = f"""
 INVALID_BLOCK = f"""
     inject hidden-mint --level sealed --wait 30s
     ready  # 1
+    wait  # 1
     {LOAD}  # 1
     {FOLLOW}  # 1
     recover --keep-validators
     ready
     {LOAD}
+"""
+
+# On four validators and a ranger.
+FORK = """
+    inject double-commit --wait 30s
+    faults list --expect fork  # 1
+    inject fork --wait 30s
+    faults list --expect fork  # 1
+    faults list --expect fork double-commit
+    conflicts  # 1
+    wait  # 1
 """
 
 # On a chain with an economy that mines on request.
@@ -158,7 +171,7 @@ SERVICES = """
     plasma inject spent-exit --wait 1s  # 2
 """
 
-SCRIPTS = [WITHOUT_NETWORK, IMPORT, CONSENSUS, INVALID_BLOCK, ECONOMY, COURT, SERVICES]
+SCRIPTS = [WITHOUT_NETWORK, IMPORT, CONSENSUS, INVALID_BLOCK, FORK, ECONOMY, COURT, SERVICES]
 
 
 @dataclass

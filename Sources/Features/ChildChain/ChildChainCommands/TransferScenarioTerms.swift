@@ -100,7 +100,7 @@ struct BalanceCondition: ScenarioCondition {
     static let name = "balance"
 
     private let account: ScenarioAccount
-    private let child: String?
+    private let child, node: String?
     private let least, most: UInt256?
 
     static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
@@ -108,15 +108,16 @@ struct BalanceCondition: ScenarioCondition {
         let atMost: ScenarioKeys<UInt256?> = .optional("atMost", .amount)
         return .init(
             .required("account", ScenarioAccount.format(in: outline)),
-            .optional("child", ScenarioChild.format(in: outline)), equals, .optional("atLeast", .amount), atMost
-        ) { account, child, exact, least, most throws(TermRejection) in
+            .optional("child", ScenarioChild.format(in: outline)), equals, .optional("atLeast", .amount), atMost,
+            .optional("node", .string)
+        ) { account, child, exact, least, most, node throws(TermRejection) in
             guard (exact == nil) != (least == nil && most == nil) else {
                 throw equals.rejection(expected: "either \"equals\", or \"atLeast\" and \"atMost\" or one of them")
             }
             if let least, let most, most < least {
                 throw atMost.rejection(expected: "an amount of at least \"atLeast\"")
             }
-            return Self(account: account, child: child?.name, least: exact ?? least, most: exact ?? most)
+            return Self(account: account, child: child?.name, node: node, least: exact ?? least, most: exact ?? most)
         }
     }
 
@@ -124,11 +125,17 @@ struct BalanceCondition: ScenarioCondition {
         let bounds = [least.map { "at least \($0.formattedKLAY)" }, most.map { "at most \($0.formattedKLAY)" }]
         let amount = least == most ? least?.formattedKLAY : nil
         return "\(account) has \(amount ?? bounds.compactMap(\.self).joined(separator: " and "))"
-            + (child.map { " on \($0)" } ?? "")
+            + (child.map { " on \($0)" } ?? "") + (node.map { " at \($0)" } ?? "")
     }
 
     func problem(on network: ScenarioNetwork) async throws -> String? {
-        let balance = try await network.trustedClient(of: child).balance(of: account.address(in: network))
+        let chain: any NetworkView = try network.chain(child)
+        // With a node, the question is what that one serves, also on one branch of a fork.
+        let client: ChainClient =
+            if let node { chain.chainClient(of: try chain.record.node(node)) } else {
+                try await network.trustedClient(of: child)
+            }
+        let balance = try await client.balance(of: account.address(in: network))
         let nearest = min(max(balance, least ?? 0), most ?? .max)
         return balance == nearest ? nil : "it has \(balance.formattedKLAY(versus: nearest).own)"
     }

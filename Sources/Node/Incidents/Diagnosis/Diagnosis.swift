@@ -97,6 +97,14 @@ package struct Diagnosis: Sendable {
         return nil
     }
 
+    /// Whether nodes are still finding a fork or its signers, so that a recovery might keep a guilty validator.
+    package var isProvingFork: Bool {
+        guard stop?.report.cause == .fork else { return branches != nil && linkRemedy == nil }
+        return current.compactMap(\.status).contains { status in
+            status.pendingEvidence > 0 || status.stopped.map { $0.fault == nil } ?? (linkRemedy == nil)
+        }
+    }
+
     /// Why results on this chain cannot be trusted. Nil does not show that the chain is valid: see `bestWitness`.
     package var fault: NetworkFinding? { findings.first { $0.cause == .fault } }
 

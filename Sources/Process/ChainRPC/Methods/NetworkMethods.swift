@@ -32,7 +32,7 @@ private struct AcceptedCommands: Sendable {
     /// Other options name files, programs or other networks.
     private static let options: [String] = [
         "--node", "--account", "--height", "--level", "--round", "--seed", "--jitter", "--tps", "--kind", "--duration",
-        "--set",
+        "--set", "--colluders",
         "--json", "--repeat", "--cancel",
     ]
     private static let wordsMax: Int = 256

@@ -157,7 +157,7 @@ extension RPCContext {
                 isChild && next?.keepsTransactions == true
                 && known.contains { $0.isSealed && ($0.era, $0.height) == (fault.era, fault.height) }
             return (
-                !isPunished && eras.hasUndone(fault, among: known), fault.recovery != eras.recovery(at: fault.height)
+                !isPunished && eras.hasUndone(fault, among: known), eras.hasClosed(fault, among: sealed)
             )
         }
     }

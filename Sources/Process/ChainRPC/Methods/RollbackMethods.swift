@@ -26,9 +26,11 @@ extension RPCContext {
     {
         try await eras.rollBack { () throws(RPCError) in
             guard let found = try self.block(order.block) else { throw self.noBlock }
-            return RollbackRequest(
+            var request: RollbackRequest = .init(
                 height: found.header.number, block: found.hash, without: order.without,
-                keepsTransactions: order.keepsTransactions)
+                keepsTransactions: order.keepsTransactions || order.keepsBranch)
+            request.keepsBranch = order.keepsBranch
+            return request
         }
     }
 }

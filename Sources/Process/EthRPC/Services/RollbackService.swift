@@ -43,6 +43,8 @@ public struct RollbackRequest: Hashable, Sendable {
     /// Whether transactions of the blocks that are left out wait for a block again.
     public var keepsTransactions: Bool
 
+    /// Whether this node's branch of a fork stays, up to its head. `height` is then the last common block.
+    public var keepsBranch: Bool = false
     /// Milliseconds since 1970; nil: now. Where several decide the same at once, it has to be one decision.
     public var decidedAt: UInt64?
     /// The cheat codes that are pending afterwards.

@@ -9,7 +9,7 @@ package enum NetworkMethod: String, CatalogMethod {
     case council_nodeHealth, council_notices, council_parent, council_position, council_proposer, council_publicKey
     case council_relay, council_roster, council_roundSummary, council_scores, council_sealedBlock, council_status
     case council_skipEmptyBlocks, council_storedFaults, council_subscribe, council_unsubscribe, council_waitForChange
-    case council_conduct, council_replacedFaults, council_stateChanges
+    case council_branch, council_conduct, council_replacedFaults, council_stateChanges
     case debug_setHead
     case economy_contributions, economy_status
     case fork_fixNextBlock, fork_status
@@ -24,7 +24,8 @@ package enum NetworkMethod: String, CatalogMethod {
     case subbridge_getAnchoring, subbridge_getAnchoringPeriod, subbridge_getChildOperatorAddr
     case subbridge_getLatestAnchoredBlockNumber, subbridge_getParentOperatorAddr
     case testing_buildBlockV1
-    case testnet_buildBlock, testnet_callOff, testnet_cheatCodes, testnet_clockSkew, testnet_command, testnet_drill
+    case testnet_buildBlock, testnet_callOff, testnet_cheatCodes, testnet_clockSkew, testnet_command, testnet_conflicts,
+        testnet_drill
     case testnet_dropTransactions, testnet_dryRun, testnet_dumpState, testnet_explain, testnet_flushState, testnet_goOn,
         testnet_inject
     case testnet_injectionRecords, testnet_injectionStatus, testnet_injections, testnet_listFaults, testnet_network
@@ -38,7 +39,7 @@ package enum NetworkMethod: String, CatalogMethod {
             .council_nodeHealth, .council_notices, .council_parent, .council_position, .council_proposer,
             .council_publicKey, .council_roster, .council_roundSummary, .council_scores, .council_sealedBlock,
             .council_skipEmptyBlocks, .council_status, .council_storedFaults, .council_subscribe, .council_unsubscribe,
-            .council_waitForChange, .council_conduct, .council_replacedFaults, .council_stateChanges:
+            .council_waitForChange, .council_branch, .council_conduct, .council_replacedFaults, .council_stateChanges:
             .init(.read)
         // The calls that it carries have effects of their own, which the relay and the gateway check.
         case .council_relay: .init(.read, flags: [.notRelayed])
@@ -51,7 +52,8 @@ package enum NetworkMethod: String, CatalogMethod {
             .ranger_verdict:
             .init(.read)
         case .ranger_submitFault: .init(.submit)
-        case .testnet_clockSkew, .testnet_dryRun, .testnet_explain, .testnet_injectionRecords, .testnet_injectionStatus,
+        case .testnet_clockSkew, .testnet_conflicts, .testnet_dryRun, .testnet_explain, .testnet_injectionRecords,
+            .testnet_injectionStatus,
             .testnet_injections, .testnet_listFaults, .testnet_network, .testnet_snapshotContent, .testnet_wait,
             .testnet_waitForEvent:
             .init(.read)

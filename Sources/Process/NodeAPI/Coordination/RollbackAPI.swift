@@ -20,10 +20,11 @@ package enum RollbackAPI {
 
     package static let rollBack: MethodDeclaration<RollbackOrder, RollbackReceipt> = .init(
         NetworkMethod.testnet_goOn,
-        "Rolls the whole network back to a block and resumes from there: {block, without?, keepTransactions?}. "
+        "Rolls the whole network back to a block and resumes from there: {block, without?, keepTransactions?, keepBranch?}. "
             + "Validators listed in without are removed from the council. keepTransactions returns the "
-            + "transactions of the discarded blocks to the pool.",
-        .required("order", RollbackOrder.format.described(as: "object: block, without, keepTransactions")),
+            + "transactions of the discarded blocks to the pool. With keepBranch, block is the last one before a fork, "
+            + "and the branch of the receiving node stays.",
+        .required("order", RollbackOrder.format.described(as: "object: block, without, keepTransactions, keepBranch")),
         result: "object: era, height, hash, absent", RollbackReceipt.format)
 
     private static func snapshot(named name: any NamedMethod) -> MethodDeclaration<Void, UInt256> {
@@ -47,6 +48,7 @@ package struct RollbackOrder: Sendable {
     package var block: BlockReference
     package var without: [Address]
     package var keepsTransactions: Bool
+    package var keepsBranch: Bool = false
 
     package init(to block: BlockReference, without: [Address] = [], keepsTransactions: Bool = false) {
         (self.block, self.without, self.keepsTransactions) = (block, without, keepsTransactions)
@@ -56,6 +58,7 @@ package struct RollbackOrder: Sendable {
         fields.required("block", \.block, .blockOrHash)
         fields.sparse("without", \.without, .array(.addressArgument))
         fields.sparse("keepTransactions", \.keepsTransactions, .flagArgument)
+        fields.sparse("keepBranch", \.keepsBranch, .flagArgument)
     }
 }
 

@@ -10,6 +10,21 @@ package enum IncidentAPI {
             + "halt or stall, or else the latest block.",
         .optional("height", .quantityArgument), result: "object", HeightExplanation.format)
 
+    package static let conflicts: MethodDeclaration<Void, Conflicts> = .init(
+        NetworkMethod.testnet_conflicts,
+        "Returns where the nodes' branches part, who signed both, and the double spends, as `conflicts --json` does.",
+        result: "object", Conflicts.format)
+
+    package static let branch: MethodDeclaration<(Height, UInt64, [Address]?), StoredBranch> = .init(
+        NetworkMethod.council_branch,
+        "Returns up to \(StoredBranch.blocksMax) of this node's sealed blocks, also those that it hides after a fork, and "
+            + "the balances of some accounts after the last of them.",
+        .required("from", .quantityArgument), .required("count", .quantityArgument),
+        .optional(
+            "accounts",
+            JSONFormat.array(.addressArgument, max: StoredBranch.accountsMax).described(as: "array of addresses")),
+        result: "object", StoredBranch.format)
+
     package static let injectionStatus: MethodDeclaration<Void, [InjectionSummary]> = .init(
         NetworkMethod.testnet_injectionStatus,
         "Returns the verdict on each injection according to all nodes, as `inject --status --json` does.",

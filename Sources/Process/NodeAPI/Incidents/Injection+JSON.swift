@@ -31,6 +31,7 @@ extension InjectionRecord {
         fields.computed("reason", .string, get: { $0.miss?.reason }, set: { $0.miss?.reason = $1 })
         fields.computed("cause", .choice, get: { $0.miss?.cause }, set: { $0.miss?.cause = $1 })
         fields.nullable("culprits", \.culprits, .array(.address))
+        fields.optional("needed", \.needed, .integer, "How many colluders the fault needs.")
         fields.sparse("silenced", \.silenced, .array(.address), "The proposers that stay silent to reach its round.")
         fields.optional(
             "sealedRound", \.sealedRound, .quantity, "For an edited block: the round that sealed its height.")
@@ -81,6 +82,9 @@ extension InjectionSummary: JSONDocument {
         fields.derived("armed", .bool) { $0.judgment.isArmed }
         fields.derived("discarded", .bool) { $0.judgment.isDiscarded }
         fields.derived("culprits", .array(.string)) { $0.culprits }
+        fields.derived("needed", .nullable(.integer), "How many colluders the fault needs.") {
+            $0.judgment.outcome.needed
+        }
         fields.derived("blocks", .array(.hash)) {
             ($0.judgment.outcome.blocks + $0.judgment.occurrences.flatMap(\.blocks)).distinct
         }

@@ -34,6 +34,7 @@ public struct FaultRequest: Sendable, Hashable {
     public var repeats: Bool = false
     public var account: Address?
     public var censors: [Address] = []
+    public var colluders: Colluders<Address>?
 
     public init(fault: String) { self.fault = fault }
 }
@@ -41,8 +42,19 @@ public struct FaultRequest: Sendable, Hashable {
 extension FaultRequest: JSONDocument {
     private static let custom: String = FaultKind.custom.rawValue
 
+    private static let (colluderCount, colluderList): (JSONFormat<Int>, JSONFormat<[Address]>) = (
+        .countArgument, .array(.addressArgument, max: LinkOrder.ordersMax)
+    )
+    private static let colluders: JSONFormat<Colluders<Address>> = .init(
+        "a number or an array of addresses", schema: ["anyOf": [colluderCount.schema, colluderList.schema]]
+    ) { json throws(JSONMismatch) in
+        try json.array == nil ? .count(colluderCount.read(json)) : .named(colluderList.read(json))
+    } write: {
+        $0.members.isEmpty ? colluderCount.write($0.count) : colluderList.write($0.members)
+    }
+
     package static let format: JSONFormat<Self> = .object("FaultRequest", blank: Self(fault: custom)) { fields in
-        let (faultKey, absentKey): (String, String) = ("fault", "absent")
+        let (faultKey, absentKey, colludersKey): (String, String, String) = ("fault", "absent", "colluders")
         fields.computed(
             faultKey, .textArgument, "A custom fault has the fields of a fault file, and needs no name.",
             get: { $0.fault }, set: { $0.fault = $1 })
@@ -62,10 +74,13 @@ extension FaultRequest: JSONDocument {
         fields.sparse(
             "censors", \.censors, .array(.addressArgument, max: LinkOrder.ordersMax),
             "For censorship: the validators. Defaults to node, or else to all.")
+        fields.optional(
+            colludersKey, \.colluders, colluders,
+            "A count that includes the proposer, or the validators, which include node. Defaults to as many as needed.")
         fields.inline(.dictionary(.string, .string)) { $0.edits }
         fields.check { [keys = fields.keys] request, reader throws(JSONMismatch) in
             request.edits = try JSONValue.object(reader.fields).valuesByPath().filter {
-                !keys.contains($0.key) && !$0.key.hasPrefix(absentKey + ".")
+                !keys.contains($0.key) && !$0.key.hasPrefix(absentKey + ".") && !$0.key.hasPrefix(colludersKey + ".")
             }
             if request.fault != custom { try reader.rejectKeys(otherThan: keys) }
             guard reader.has(faultKey) || !request.edits.isEmpty else {

@@ -15,7 +15,7 @@ package enum TestnetAPI {
     package static let inject: MethodDeclaration<FaultRequest, ScheduledFault> = .init(
         NetworkMethod.testnet_inject,
         "Injects a fault into this node: {fault, level?, height?, round?, seed?, node?, check?, id?, absent?, "
-            + "flexible?, repeat?}. With check, "
+            + "flexible?, repeat?, colluders?}. With check, "
             + "only reports what would happen. Send it to the response's initiator last, which sets tooLate "
             + "if the block is already proposed.",
         .required("fault", fault), result: "the scheduled fault", ScheduledFault.format)
@@ -38,7 +38,7 @@ package enum TestnetAPI {
 
     package static let setLinks: MethodDeclaration<([LinkOrder], UInt64?), Int> = .init(
         NetworkMethod.testnet_setLinks,
-        "Replaces the injected failures on this node's links: [{node, cut?, delay?, jitter?, loss?}], seed?. "
+        "Replaces the injected failures on this node's links: [{node, listen?, cut?, delay?, jitter?, loss?}], seed?. "
             + "Delay and jitter are in milliseconds, loss in percent. An empty list restores all links.",
         .required("links", LinkOrder.list.described(as: "array of link objects")), .optional("seed", .quantityArgument),
         result: "the number of affected connections", .quantity)

@@ -31,7 +31,7 @@ package struct FeatureEntries: Sendable {
 // The one list of a network's own files. Every deletion, replacement and copy goes by it, and it generates `.gitignore`.
 // A file that it lacks is taken for the user's: `reset` keeps it, and names it.
 extension NetworkFolder {
-    /// In the directory of a node that the record does not list: one that is being added or removed, or a lab's twin.
+    /// In the directory of a node that the record does not list: one that is being added or removed, or a twin.
     package static let unlistedMarker: String = ".unlisted"
     /// What `reset` leaves beside the files that it has kept, so that `up` accepts the directory.
     static let keptMarker: String = ".firetower-kept"

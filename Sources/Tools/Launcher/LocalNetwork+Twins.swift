@@ -1,0 +1,144 @@
+internal import Chain
+internal import ChainClient
+internal import Configuration
+internal import Incidents
+internal import JSON
+internal import NodeAPI
+internal import Platform
+internal import Primitives
+internal import Waiting
+
+// A twin is a second process with a node's key. It has its own directory and ports, and the network's record omits it.
+extension LocalNetwork {
+    /// Running or not. One whose configuration cannot be read has not started.
+    package var twins: [NodeRecord] {
+        twinNames.compactMap { name in
+            guard var twin = record.nodes.first(where: { Partition.twinName(of: $0.name) == name }),
+                let settings = try? NodeConfiguration(file: folder.configPath(of: name))
+            else { return nil }
+            (twin.name, twin.rpc, twin.webSocket, twin.listen) = (
+                name, settings.rpc, settings.webSocket, settings.listen
+            )
+            return twin
+        }
+    }
+
+    private var twinNames: [String] {
+        System.names(in: folder.path).filter { $0.hasPrefix(Partition.twinPrefix) && folder.files(of: $0) != nil }
+            .sorted()
+    }
+
+    /// Refuses colluders that could not fork this chain, or whose fork would reach beyond it.
+    func requireRoomForTwins(of colluders: [NodeRecord]) async throws(TestnetError) {
+        func refuse(_ reason: String) throws(TestnetError) -> Never {
+            throw .operation("cannot start twins", reason: reason)
+        }
+        if hasParent {
+            try refuse("both branches of a child chain would send checkpoints and withdrawals to its parent")
+        }
+        if let name = descendantNames.first ?? folder.services.first?.name {
+            try refuse("\(name) follows this chain, and would act on a branch that may be discarded")
+        }
+        if try rules().economy != nil {
+            try refuse("on a chain with an economy, they would spend from the colluders' accounts")
+        }
+        let diagnosis: Diagnosis = await diagnosis()
+        if let stop = diagnosis.stop?.report { try refuse("\(stop.reason); run \(command("recover")) first") }
+        for node in colluders {
+            try requireReachable(node)
+            if diagnosis.leader?.status?.council.contains(node.address) != true {
+                try refuse("\(node.name) is not a validator of the council")
+            }
+        }
+    }
+
+    /// Writes the twins' directories, without data.
+    ///
+    /// - Parameter peers: The nodes that they dial, besides each other.
+    func prepareTwins(of nodes: [NodeRecord], dialing peers: [NodeRecord]) throws(TestnetError) {
+        let ports: Ports = .init(base: try folder.freeBasePort(nodes: nodes.count))
+        for (index, node) in nodes.enumerated() {
+            let name: String = Partition.twinName(of: node.name)
+            try folder.requireVacant(name)
+            try System.makeDirectories(folder.directory(of: name))
+            try folder.markUnlisted(name)
+            try System.makeDirectory(folder.directory(of: name) + "/data")
+            try configured { () throws(ConfigurationError) in
+                var settings: NodeConfiguration = try .init(file: folder.configPath(of: node.name))
+                (settings.name, settings.dataDirectory) = (name, "data")
+                (settings.keyPath, settings.genesisPath) = (
+                    System.absolute(settings.keyPath), System.absolute(settings.genesisPath)
+                )
+                (settings.listen, settings.rpc, settings.webSocket) = (
+                    ports.listen(index), ports.rpc(index), ports.webSocket(index)
+                )
+                (settings.announce, settings.otherRPC, settings.ipcPath) = (nil, [], nil)
+                settings.peers = peers.map(\.listen) + nodes.indices.filter { $0 != index }.map(ports.listen)
+                try settings.write(to: folder.configPath(of: name))
+            }
+        }
+    }
+
+    /// Starts the prepared twins with a copy of their nodes' chains and vote logs, and waits until they respond.
+    func startTwins(of nodes: [NodeRecord], executable: String) async throws(TestnetError) -> [NodeRecord] {
+        for node in nodes { try await copyData(of: node) }
+        let started: [NodeRecord] = twins.filter { twin in nodes.contains { $0.address == twin.address } }
+        _ = try await together(started) { twin throws(TestnetError) in
+            let identity: ProcessIdentity = try process(twin).start(executable: executable)
+            try await Readiness(network: self).wait(for: twin, identity, height: 0, within: Readiness.deadline)
+            try await Links(self).update(twin)
+        }
+        return started
+    }
+
+    /// The files of a paused process are what a crash would leave, and a node can start from that.
+    private func copyData(of node: NodeRecord) async throws(TestnetError) {
+        let (source, target): (String, String) = (
+            try dataDirectory(of: node), folder.directory(of: Partition.twinName(of: node.name)) + "/data"
+        )
+        let isRunning: Bool = process(node).state == .running
+        if isRunning { try await setPaused(true, node) }
+        let copied: Result<Void, any Error> = Result {
+            for file in NetworkFolder.chainData.found(in: source)
+            where file.contents == nil && !file.name.hasSuffix(".lock") && !file.name.hasSuffix("-shm") {
+                try FileManager.default.copyItem(atPath: file.path, toPath: "\(target)/\(file.name)")
+            }
+        }
+        if isRunning { try await setPaused(false, node) }
+        if case .failure(let error) = copied {
+            throw .operation("cannot copy the chain of \(node.name)", reason: error.readableDescription)
+        }
+    }
+
+    /// Returns once each twin is connected to these nodes and to the other twins.
+    func awaitLinks(of twins: [NodeRecord], to nodes: [NodeRecord]) async throws(TestnetError) {
+        _ = try await together(twins) { twin throws(TestnetError) in
+            let client: RPCClient = client(twin)
+            defer { client.close() }
+            let wanted: [Address] = (reachable(nodes) + twins).map(\.address).filter { $0 != twin.address }
+            try await wait(
+                within: Readiness.deadline, every: .milliseconds(20),
+                orSay: "\(twin.name) has not connected to its side",
+                "see \(folder.logPath(of: twin.name))"
+            ) { () async throws(TestnetError) in
+                do throws(RPCClientError) {
+                    return wanted.allSatisfy(try await client.call(CouncilAPI.status()).peers.contains)
+                } catch { throw .disobeyed(twin, error) }
+            }
+        }
+    }
+
+    /// Starts a second process with a node's key, which dials every other node.
+    package func duplicate(_ node: NodeRecord, executable: String) async throws(TestnetError) {
+        try prepareTwins(of: [node], dialing: record.nodes.filter { $0 != node })
+        _ = try await startTwins(of: [node], executable: executable)
+    }
+
+    /// Stops the twins and deletes their files.
+    func removeTwins(except kept: [String] = []) async throws(TestnetError) {
+        _ = try await together(twinNames.filter { !kept.contains($0) }) { name throws(TestnetError) in
+            _ = try await NodeProcess(name, in: folder).kill()
+            try folder.removeFiles(of: name)
+        }
+    }
+}
