@@ -10,6 +10,8 @@ package import Validation
 public struct Oracle: Sendable {
     /// States of sealed blocks that are kept, for checking what is sealed on them.
     static let statesMax = 1_024
+    /// Of the latest fork. Its state is kept, because a recovery returns to it.
+    private var lastCommonBlock: Hash32?
 
     public private(set) var violation: Violation?
     /// The agreed blocks from height 1 on, with the certificate of whoever sealed each first. In a fork, those of the
@@ -116,6 +118,7 @@ public struct Oracle: Sendable {
         }
         let known = sealedBlocks[position]
         guard known.block.hash != block.hash, fork == nil else { return }
+        lastCommonBlock = block.block.header.parentHash
         fork = Fork(
             height: block.number, blocks: [known.block.hash, block.hash],
             rounds: [known.certificate.round, block.certificate.round])
@@ -172,7 +175,7 @@ public struct Oracle: Sendable {
         checkedBlocks.insert(state.block.hash)
         stateOrder.append(state.block.hash)
         guard stateOrder.count > Self.statesMax else { return }
-        for hash in stateOrder.prefix(Self.statesMax / 2) { states[hash] = nil }
+        for hash in stateOrder.prefix(Self.statesMax / 2) where hash != lastCommonBlock { states[hash] = nil }
         stateOrder.removeFirst(Self.statesMax / 2)
     }
 

@@ -37,6 +37,35 @@ private struct Tale {
 }
 
 @Suite struct ErasTests {
+    @Test(arguments: [(10, 10), (10, 4), (10, 0), (300_000, 0), (300_000, 299_000)] as [(Height, Height)])
+    func `a record that keeps one branch names a common block`(height: Height, common: Height) throws {
+        let record = RecoveryRecord(
+            era: 1, height: height, block: .zero, council: try Sample.council(4), decidedAt: 1_800_000_000_000,
+            keepsTransactions: true, previous: .zero, commonHeight: common)
+        let read = try RecoveryRecord(rlp: record.rlp)
+        #expect(read.commonHeight == common && read.invalidHeight == nil && !read.repeatsBlocks)
+        #expect(read.decidedAt == 1_800_000_000_000)
+    }
+
+    @Test(arguments: [2, 5, 9])
+    func `a node of the losing branch returns to the common block, wherever its head is`(length: Int) throws {
+        let genesis = ChainIdentity(chainID: 1, genesis: keccak256([1]))
+        var winner = Tale(eras: Eras(genesis), blocks: [genesis.genesis])
+        winner.grow(by: 3)
+        var loser = winner
+        loser.blocks.append(keccak256([2]))
+        loser.grow(by: length - 1)
+        winner.grow(by: 5)
+        let before = winner
+        let record = winner.eras.next(
+            from: 8, winner.blocks[8], try Sample.council(4), decidedAt: 1, keepsTransactions: true, commonHeight: 3)
+        winner.eras.begin(Decision(record, seals: []))
+        let shared = [loser, before].map { tale in
+            tale.eras.lastShared(with: winner.eras, head: tale.head) { tale.blocks[Int($0)] }
+        }
+        #expect(shared == [3, 8])
+    }
+
     /// Anybody may send one, inside a fault proof for example.
     @Test func `a decision to go on behind the last height of all cannot be read`() throws {
         let council = try Council([try Sample.member(0)])

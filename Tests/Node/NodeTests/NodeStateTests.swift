@@ -125,15 +125,19 @@ import Validation
         #expect(queue.published.ids == [proof.id])
     }
 
-    @Test func `a peer has one fork search at a time, until it answers or the search expires`() {
+    @Test func `a peer has one fork search at a time, until the search expires`() {
         var forks = ForkTracker()
-        let starts = [Duration.zero, .seconds(1), SyncState.patience].map {
-            forks.beginSearch(at: 1, lowest: 1, through: 100, now: $0)
-        }
-        let from = 101 - Height(Message.blocksMax)
-        #expect(starts == [from, nil, from])
-        let answers = [from + 1, from, from].map { forks.endSearch(at: 1, firstHeight: $0) }
-        #expect(answers == [false, true, false])
+        forks.keep(ForkSearch(peer: 1, goal: .origin(common: 0, differing: 100), deadline: .seconds(2)))
+        #expect(!forks.maySearch(at: 1) && forks.maySearch(at: 2))
+        let expired = [1, 2].map { forks.takeExpiredSearches(at: .seconds($0)).count }
+        #expect(expired == [0, 1] && forks.maySearch(at: 1))
+    }
+
+    @Test(arguments: [1, 2, 17, 1_000, 1_000_000] as [Height])
+    func `a fork search asks for distinct heights that end at the differing one`(distance: Height) {
+        let heights = ForkSearch(peer: 1, goal: .origin(common: 5, differing: 5 + distance)).heights
+        #expect(heights == Set(heights).sorted() && heights.count == min(Int(distance), Message.headersMax))
+        #expect(heights.first ?? 0 > 5 && heights.last == 5 + distance)
     }
 
     @Test func `a flood of proposals displaces only the highest of its own signer`() {

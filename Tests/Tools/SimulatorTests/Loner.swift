@@ -115,6 +115,12 @@ struct Loner {
         case .record(let proof, let fault, _): recorded.append((proof, fault))
         case .archive(let votes): archived += votes
         case .heard: break
+        case .readHeaders(let query):
+            let stored = query.heights.map { height in chain.first { $0.block.number == height } }
+            handle(
+                .headersRead(
+                    query,
+                    stored.map { $0.map { CertifiedHeader(header: $0.block.header, certificate: $0.certificate) } }))
         case .follow(let block): followed.append(block)
         case .reply(_, let outcome): replies.append(outcome)
         case .note(let note): notes.append(note)

@@ -49,7 +49,7 @@ private struct ColluderPlan: CustomStringConvertible {
         var scenario: Scenario = .init(
             name: "colluders", summary: "", fault: nil, level: nil,
             council: size + (isDrawn ? Int(generator.pick(1...2)) : 0),
-            rangers: 3, blockTime: .milliseconds(100), seed: seed.value, steps: [idle], patience: .seconds(7_200))
+            rangers: 3, blockTime: .milliseconds(500), seed: seed.value, steps: [idle], patience: .seconds(7_200))
         if isDrawn {
             scenario.settings = NetworkSettings(manifest: [])
             scenario.settings?.committeeSizeMax = size
@@ -57,7 +57,9 @@ private struct ColluderPlan: CustomStringConvertible {
         var honest: [String] = scenario.councilNames
         colluders = (0..<count).map { _ in honest.remove(at: Int(generator.pick(0...UInt64(honest.count - 1)))) }
         sides = [honest.dropLast(honest.count / 2) + ["rn1"], honest.suffix(honest.count / 2) + ["rn2"]]
-        depth = (size, count) == (4, 2) ? 1_000 : generator.oneOf([1, 1, 3, 20, size <= 5 ? 300 : 8])
+        // Nodes have 256 headers in memory.
+        let fixed: Height? = size == 4 ? [2: 1_000, 3: 300][count] : nil
+        depth = fixed ?? generator.oneOf([1, 1, 3, 8, size <= 7 ? 20 : 2])
         (self.scenario, preferred) = (scenario, generator.oneOf([nil, "rn1", "rn2"]))
     }
 
@@ -181,7 +183,7 @@ private struct ColluderSimulation {
         // A node of the losing branch may miss the recovery, or crash during it.
         let victim: Int = lab.index(of: preferred == "rn2" ? "rn1" : "rn2")
         lab.world.machines[victim].crash = (Int(plan.scenario.seed / 7 % 40), .milliseconds(300))
-        lab.world.agenda.plan(.restart(machine: lab.index(of: Self.latecomer)), at: lab.world.now + .seconds(6))
+        lab.world.agenda.plan(.restart(machine: lab.index(of: Self.latecomer)), at: lab.world.now + .seconds(2))
         perform(.recover(keepsValidators: !lab.diagnosis.canRemoveSigners, prefer: preferred))
         guard
             pass(until: { run in
