@@ -264,7 +264,7 @@ extension Node {
         for remark in validated.remarks { note(.contractSaid(remark, height: height)) }
         announce(mempool.update(after: validated.changes, overridden: overrides.state))
         if chain.gas != earlierGas { dropExcluded() }
-        if genesis.rules.isForDevelopment { dropUnminable() }
+        if pool.limits.dropsUnminable { dropUnminable() }
         if pool.blobCount > 0 { updateBlobBaseFee() }
         if validated.block.header.blobGasUsed > 0 { advanceSidecars() }
         noteUnreadablePool(after: validated.block)

@@ -90,7 +90,7 @@ extension Node {
 
     /// Drops the transactions that a vote has excluded, because each would block all later ones of its sender.
     mutating func dropExcluded() {
-        let hashes: [Hash32] = pool.excluded(by: chain.gas)
+        let hashes: [Hash32] = pool.withSuccessors(pool.excluded(by: chain.gas))
         guard let first = hashes.first else { return }
         drop(hashes)
         note(

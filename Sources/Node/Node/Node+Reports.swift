@@ -14,7 +14,9 @@ extension Node {
     public var rounds: [RoundSummary] { buffer.rounds }
 
     /// The nonce a client should use next for `address`, where it has transactions waiting here.
-    public func pendingNonce(of address: Address) -> UInt64? { mempool.pool.freeNonce(of: address) }
+    public func pendingNonce(of address: Address) -> UInt64? {
+        mempool.pool.freeNonce(of: address, baseFee: nextBaseFee, gasLimit: nextGasLimit)
+    }
 
     /// Who agrees on the block at `height`; nil above the head's successor.
     public func committee(at height: Height) -> Committee? {

@@ -39,7 +39,9 @@ public struct PoolLimits: Sendable, Hashable {
     public var ranking: Ranking = .tip
     /// If false, a transaction that its sender cannot pay for is accepted, and waits for the funds until the next block.
     public var checksBalances: Bool = true
-    /// Whether a sealed block drops the pending transactions that cannot pay the base fee, as in anvil.
+    /// Whether a pending transaction that cannot run gives up its nonce, and the next block drops it with its successors.
+    public var dropsUnminable: Bool = false
+    /// Whether that includes one that cannot pay the base fee, as in anvil.
     public var dropsUnderpriced: Bool = false
     /// The number of transactions in a block that automine starts.
     public var autominedMax: Int = .max

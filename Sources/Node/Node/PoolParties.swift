@@ -9,16 +9,30 @@ struct PoolParties: Sendable {
         var state: PartyState
         /// By so many transactions.
         var mentions: Int = 0
-        /// No sum that was ever let in was above a balance, so this does not overflow.
+        /// The pool refuses a transaction with which this would overflow.
         var promised: UInt256 = 0
+        /// The part of that which is behind a nonce gap.
+        var queued: UInt256 = 0
     }
 
     private var entries: [Address: Entry] = [:]
 
     subscript(address: Address) -> PartyState? { entries[address]?.state }
 
-    /// The fees of others that `payer` has signed for, in peb.
-    func promised(by payer: Address) -> UInt256 { entries[payer]?.promised ?? 0 }
+    /// The fees of others' pending transactions that `payer` has signed for, in peb.
+    func promised(by payer: Address) -> UInt256 { entries[payer].map { $0.promised - $0.queued } ?? 0 }
+
+    func canAdd(_ promise: UInt256, of payer: Address) -> Bool { promise <= .max - (entries[payer]?.promised ?? 0) }
+
+    /// Notes that these transactions are behind a nonce gap, or takes that back.
+    mutating func count(_ transactions: ArraySlice<PooledTransaction>, asQueued: Bool) {
+        guard !entries.isEmpty else { return }
+        for pooled in transactions {
+            guard let payer = pooled.transaction.feePayer, payer != pooled.sender, let old = entries[payer]?.queued
+            else { continue }
+            entries[payer]?.queued = asQueued ? old + pooled.promise(of: payer) : old - pooled.promise(of: payer)
+        }
+    }
 
     /// - Parameter known: The states of those that nothing here names yet.
     mutating func insert(_ pooled: PooledTransaction, known: [Address: PartyState]) {

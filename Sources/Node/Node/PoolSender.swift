@@ -19,6 +19,8 @@ struct PoolSender: Sendable {
     private(set) var pendingCount = 0
     /// What all that wait cost. The pool refuses a transaction with which this would overflow.
     private(set) var cost: UInt256 = 0
+    /// Bounds for all transactions that it has had, which usually spare a search for one that cannot run.
+    private(set) var bounds: (gasLimitMax: Gas, feeCapMin: UInt256) = (0, .max)
     /// The pool's version when it was last changed.
     var revision: UInt64 = 0
 
@@ -68,6 +70,9 @@ struct PoolSender: Sendable {
     mutating func insert(_ new: PooledTransaction) -> PooledTransaction? {
         let place = place(of: new.nonce)
         if new.isPreparation { hasPrepared = true }
+        bounds = (
+            max(bounds.gasLimitMax, new.transaction.gasLimit), min(bounds.feeCapMin, new.transaction.maxFeePerGas)
+        )
         if place < waiting.count, waiting[place].nonce == new.nonce {
             let old = waiting[place]
             waiting[place] = new
@@ -98,7 +103,7 @@ struct PoolSender: Sendable {
     }
 
     /// Takes over what a block has left of the account, and drops what cannot run any more.
-    mutating func settle(_ account: Account?) -> [PooledTransaction] {
+    mutating func settle(_ account: Account?, keepsUnaffordable: Bool) -> [PooledTransaction] {
         let included = place(of: account?.nonce ?? 0)
         nonce = account?.nonce ?? 0
         balance = account?.balance ?? .zero
@@ -109,7 +114,7 @@ struct PoolSender: Sendable {
         pendingCount = max(0, pendingCount - included)
         for transaction in gone { cost = cost - transaction.cost }
         // What all cost together is a bound of what each costs.
-        if cost > balance {
+        if cost > balance, !keepsUnaffordable {
             let dear = waiting.filter { $0.cost > balance }
             if !dear.isEmpty {
                 waiting.removeAll { $0.cost > balance }

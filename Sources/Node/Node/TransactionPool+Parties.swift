@@ -23,15 +23,17 @@ extension TransactionPool {
         }
         guard let payer = new.transaction.feePayer, payer != new.sender else { return }
         let (balance, share) = (forecast.state(of: payer).balance, new.promise(of: payer))
-        let others = reserved(of: payer) - (sender.transaction(at: new.nonce)?.promise(of: payer) ?? 0)
-        guard others <= balance, share <= balance - others else {
+        let replaced: PooledTransaction? = sender.wouldBePending(new.nonce) ? sender.transaction(at: new.nonce) : nil
+        let others = reserved(of: payer) - (replaced?.promise(of: payer) ?? 0)
+        guard others <= balance, share <= balance - others, parties.canAdd(share, of: payer) else {
             throw .feePayerOverdraft(payer, balance: balance, waiting: others, cost: share)
         }
     }
 
     /// What an account's pending transactions and the fees that it has signed for may take from it, in peb.
     private func reserved(of account: Address) -> UInt256 {
-        parties.promised(by: account) + (senders[account]?.pendingCost ?? 0)
+        let promised: UInt256 = parties.promised(by: account)
+        return promised + min(senders[account]?.pendingCost ?? 0, .max - promised)
     }
 
     /// Takes over what a block has done to keys, fee payers and recipients, and drops what cannot run for it.
@@ -48,7 +50,7 @@ extension TransactionPool {
             if parties.settle(address, after) { concernsAll = true }
         }
         for address in concernsAll ? senders.keys.sorted() : suspects.sorted() {
-            for transaction in hopeless(of: address).reversed() { remove(transaction) }
+            for hash in withSuccessors(hopeless(of: address).map(\.transaction.hash)).reversed() { remove(hash: hash) }
         }
     }
 

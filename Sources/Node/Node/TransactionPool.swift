@@ -61,7 +61,8 @@ public struct TransactionPool: Sendable {
 
     /// The nonce for a client's next transaction. A sender's own authorization (EIP-7702) uses one too. geth does not count
     /// that, and refuses a second transaction instead.
-    func freeNonce(of address: Address) -> UInt64? {
+    func freeNonce(of address: Address, baseFee: UInt256, gasLimit: Gas) -> UInt64? {
+        if let stuck = firstStuck(of: address, baseFee: baseFee, gasLimit: gasLimit) { return stuck.nonce }
         guard let sender = senders[address], !limits.isDefensive, authorities[address] != nil else {
             return nextNonce(of: address)
         }
@@ -72,6 +73,34 @@ public struct TransactionPool: Sendable {
             for authorization in pooled.transaction.authorizations where authorization.nonce == nonce { nonce += 1 }
         }
         return nonce
+    }
+
+    /// The sender's first pending transaction that the next block would drop, and the funds that are left for its nonce.
+    private func firstStuck(of address: Address, baseFee: UInt256, gasLimit: Gas) -> (nonce: UInt64, funds: UInt256)? {
+        guard limits.dropsUnminable, let sender = senders[address] else { return nil }
+        let feeCapMin: UInt256 = limits.dropsUnderpriced ? baseFee : 0
+        let mayLackFunds: Bool = sender.cost > sender.balance && !mayReceiveFunds(address)
+        guard mayLackFunds || sender.bounds.gasLimitMax > gasLimit || sender.bounds.feeCapMin < feeCapMin else {
+            return nil
+        }
+        var funds: UInt256 = mayLackFunds ? sender.balance : .max
+        for pooled in sender.pending {
+            let transaction: Transaction = pooled.transaction
+            guard pooled.cost <= funds, transaction.gasLimit <= gasLimit, transaction.maxFeePerGas >= feeCapMin else {
+                return (pooled.nonce, funds)
+            }
+            funds = funds - min(transaction.value, funds)
+        }
+        return nil
+    }
+
+    /// Whether an affordable pending transaction pays the account, or calls a contract, which may do so.
+    private func mayReceiveFunds(_ address: Address) -> Bool {
+        senders.values.contains { sender in
+            sender.pending.lazy.prefix { $0.cost <= sender.balance }.contains {
+                $0.transaction.to == address || !$0.transaction.data.isEmpty
+            }
+        }
     }
 
     /// What the pool takes the account for; nil if no waiting transaction names it. A sender's code hash only tells
@@ -187,8 +216,11 @@ public struct TransactionPool: Sendable {
         }
         if let old {
             // The council may have lowered the gas limit below that of the old one.
-            guard mayReplace(old, by: new) || old.transaction.gasLimit > gasLimit else {
-                throw .replacementUnderpriced
+            if !mayReplace(old, by: new), old.transaction.gasLimit <= gasLimit {
+                guard let stuck = firstStuck(of: new.sender, baseFee: 0, gasLimit: gasLimit), stuck.nonce == new.nonce
+                else { throw .replacementUnderpriced }
+                // Otherwise two unaffordable transactions could replace each other without end.
+                guard new.cost <= stuck.funds else { throw .insufficientFunds(balance: stuck.funds, need: new.cost) }
             }
         } else if sender.waiting.count >= limits.perSenderMax {
             throw .senderFull(limit: limits.perSenderMax)
@@ -268,8 +300,10 @@ public struct TransactionPool: Sendable {
     ) -> [PooledTransaction] {
         evictionOrder = nil
         var ready: [PooledTransaction] = []
+        // `unminable` then finds such a transaction together with its successors.
+        let keepsUnaffordable: Bool = limits.dropsUnminable
         for (address, after) in accounts {
-            ready += change(address) { sender in sender.settle(after) }
+            ready += change(address) { sender in sender.settle(after, keepsUnaffordable: keepsUnaffordable) }
         }
         guard takesKlaytn else { return ready }
         settleParties(accounts, keys: keys)
@@ -284,6 +318,13 @@ public struct TransactionPool: Sendable {
                     && $0.transaction.gasLimit <= gasLimit
             }
         }.sorted { $0.order < $1.order }.map(\.transaction.hash)
+    }
+
+    /// Adds the successors of these transactions, if the pool drops them too.
+    func withSuccessors(_ hashes: [Hash32]) -> [Hash32] {
+        guard limits.dropsUnminable else { return hashes }
+        var seen: Set<Hash32> = []
+        return hashes.flatMap { seen.contains($0) ? [] : sequence(from: $0).filter { seen.insert($0).inserted } }
     }
 
     /// The transactions that no block can include under these terms.
@@ -305,6 +346,7 @@ public struct TransactionPool: Sendable {
     }
 
     /// Returns whether the pool had the transaction.
+    @discardableResult
     mutating func remove(hash: Hash32) -> Bool {
         guard let transaction = byHash[hash] else { return false }
         remove(transaction)
@@ -333,7 +375,9 @@ public struct TransactionPool: Sendable {
         guard let place else { return [] }
         queuedCount -= senders.values[place].queuedCount
         let next = senders.values[place].nextNonce
+        parties.count(senders.values[place].queued, asQueued: false)
         let gone = body(&senders.values[place])
+        parties.count(senders.values[place].queued, asQueued: true)
         let ready = senders.values[place].pending(from: next)
         version += 1
         senders.values[place].revision = version

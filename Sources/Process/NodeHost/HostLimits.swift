@@ -15,6 +15,7 @@ extension NodeConfiguration {
         // Real blocks have tips of zero, and several transactions of one delegated account.
         if isFork { (limits.isDefensive, limits.tipMin) = (false, 0) }
         limits.allowsUnprotected = self.allowUnprotected
+        limits.dropsUnminable = emulation.profile.isDevelopmentNode
         limits.dropsUnderpriced = emulation.profile.dropsUnderpriced
         limits.ranking =
             emulation.profile.ordersByArrival ? .arrival : emulation.profile.ordersByFeeCap ? .feeCap : .tip

@@ -14,7 +14,7 @@ from eth_utils import keccak, to_checksum_address
 from support.anvil import ONE_NODE, start_anvil
 from support.bytecode import DEPLOYMENT, REGISTER, REVERTER
 from support.client import DEADLINE, Client, mined, refusal, request, wait_until, word
-from support.constants import CONTRACT, DEV0, DEV1, GWEI, PAYMENT, STRANGER
+from support.constants import CONTRACT, DEV0, DEV1, GWEI, KLAY, PAYMENT, STRANGER
 from support.shared_anvil import SharedNetwork
 from support.signing import KEYS, signed
 
@@ -205,6 +205,28 @@ class Pool(SharedNetwork):
         later = rpc.pay(gas=21_000)
         self.assertEqual((self.mine(), rpc("eth_getBalance", STRANGER)), ([later], "0x2"))
 
+    def test_a_transaction_that_cannot_run_gives_up_its_nonce(self):
+        rpc = self.rpc
+        changes = [("evm_setBlockGasLimit", hex(1_000_000)), ("anvil_setBalance", DEV0, hex(KLAY)),
+                   ("anvil_setNextBlockBaseFeePerGas", hex(10 * GWEI))]
+        for change in changes:
+            with self.subTest(change):
+                snapshot, stuck = rpc("evm_snapshot"), rpc.pay(gas=hex(20_000_000), value=hex(2 * KLAY))
+                rpc(*change)
+                found, later = rpc("eth_getTransactionCount", DEV0, "pending"), rpc.pay()
+                found = (found, self.mine(), self.known(stuck))
+                rpc("evm_revert", snapshot)
+                self.assertEqual(found, ("0x0", [later], [False]))
+
+    def test_an_overdraft_takes_its_successors_with_it_unless_it_is_replaced(self):
+        rpc, large = self.rpc, {"value": hex(6000 * KLAY), "gas": hex(21_000)}
+        sent = [rpc.pay(nonce=0, **large), rpc.pay(nonce=1, **large), rpc.pay(nonce=2)]
+        self.assertEqual((self.mine(), self.known(*sent), self.counts()), (sent[:1], [True, False, False], (0, 0)))
+        sent = [rpc.pay(DEV1, **large), rpc.pay(DEV1, **large)]
+        self.assertIn("Insufficient funds", refusal(rpc, "eth_sendTransaction", PAYMENT | large | {"from": DEV1, "to": DEV0}))
+        later = rpc.pay(DEV1)
+        self.assertEqual(self.mine(), [sent[0], later])
+
     def test_a_revert_restores_it(self):
         rpc = self.rpc
         pending, queued, snapshot, later = rpc.pay(), rpc.pay(nonce=2), rpc("evm_snapshot"), rpc.pay()
@@ -302,10 +324,21 @@ class Options(SharedNetwork):
         funding = rpc.pay(value=10**18, gasPrice=2 * GWEI)
         self.assertEqual((self.counts(), self.mine(), rpc("eth_getBalance", STRANGER)), ((2, 0), [funding, spending], "0x0"))
 
+    def test_an_unaffordable_transaction_keeps_its_nonce_only_while_funds_are_pending(self):
+        rpc = self.rpc
+        for is_automine in (True, False):
+            rpc("evm_setAutomine", is_automine)
+            stuck, later = rpc.pay(value=hex(10**30), gas=hex(21_000)), rpc.pay()
+            if not is_automine:
+                self.mine()
+            self.assertEqual((self.known(stuck, later), self.counts()), ([False, True], (0, 0)))
+        sent = [rpc.pay(value=10**18, gasPrice=3 * GWEI)] + [rpc.pay(STRANGER, to=DEV0, gas=21_000, gasPrice=2 * GWEI) for _ in range(2)]
+        self.assertEqual(self.mine(), sent)
+
     def test_a_block_drops_what_it_cannot_pay_for_or_hold(self):
         rpc = self.rpc
         rpc("evm_setAutomine", False)
-        dropped = [rpc.pay(value=hex(10**30), gas=hex(21_000)), rpc.pay(), rpc.pay(DEV1, gas=hex(20_000_000))]
+        dropped = [rpc.pay(value=hex(10**30), gas=hex(21_000)), rpc.pay(nonce=1), rpc.pay(DEV1, gas=hex(20_000_000))]
         rpc("evm_setBlockGasLimit", hex(10_000_000))
         self.assertEqual((self.mine(), [rpc("eth_getTransactionByHash", sent) for sent in dropped]), ([], [None] * 3))
         later = [rpc.pay(sender, value="0x2") for sender in (DEV0, DEV1)]

@@ -77,6 +77,33 @@ struct `A pool with Klaytn's transactions` {
     }
 
     @Test
+    func `reserves a fee payer's funds only while no nonce gap precedes the transaction`() throws {
+        let stage = try Stage()
+        var gapped = try stage.costing(900, from: 0)
+        gapped.nonce += 1
+        #expect(try stage.offer(gapped) == "taken")
+        #expect(try stage.offer(stage.costing(500, from: 1)) == "taken")
+        #expect(try stage.offer(stage.costing(400, .bySender, from: 9)) == "taken")
+        let first = try stage.chain.candidate(stage.costing(1, .bySender, from: 0))
+        #expect(try stage.offer(stage.entry(first)) == "taken")
+        #expect(try stage.offer(stage.costing(50, from: 2)) == poorPayer)
+        stage.pool.remove(hash: first.transaction.hash)
+        #expect(try stage.offer(stage.costing(50, from: 2)) == "taken")
+    }
+
+    @Test
+    func `drops the successors of a transaction that has lost its fee payer, in anvil's place`() throws {
+        var limits = PoolLimits()
+        limits.dropsUnminable = true
+        let stage = try Stage(limits)
+        var successor = try stage.costing(1, .bySender, from: 0)
+        successor.nonce += 1
+        #expect(try [stage.offer(stage.costing(900, from: 0)), stage.offer(successor)] == ["taken", "taken"])
+        try stage.seal([stage.chain.transfer(from: 9, to: .zero, value: 950 * SampleChain.klay)])
+        #expect(stage.pool.isEmpty)
+    }
+
+    @Test
     func `lets a cancellation replace at any price, and what it has replaced not come back`() throws {
         let stage = try Stage()
         var cancel = try stage.chain.klaytn(.cancel)
