@@ -4,7 +4,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from support.anvil import start_anvil
-from support.client import Client, wait_until
+from support.client import Client, refusal, wait_until
 from support.constants import DEV0, DEV1, KLAY
 
 
@@ -33,6 +33,11 @@ class Votes(unittest.TestCase):
                 self.assertEqual(self.proposals("Key"), [("governance.removevalidator", 1)])
             self.rpc("istanbul_discard", target)
             self.assertEqual(self.proposals("Key"), [])
+
+    def test_an_unfunded_vote_names_the_voting_account(self):
+        [voter] = [one["rewardAddress"] for one in self.rpc("council_members")["members"] if self.records[0]["address"] in one.values()]
+        self.rpc("anvil_setBalance", voter, "0x0")
+        self.assertIn(f"voting account {voter}".lower(), refusal(self.rpc, "governance_vote", "block.gaslimit", 5_000_000).lower())
 
     def test_a_second_vote_replaces_the_first_on_its_parameter_and_height(self):
         self.rpc("governance_vote", "block.gaslimit", 5_000_000)

@@ -8,6 +8,7 @@ import JSON
 import NodeAPI
 import Primitives
 import RPCServer
+import ToolProfiles
 import Validation
 
 /// istanbul_propose and governance_vote with their kin: what Klaytn's operators vote with.
@@ -159,6 +160,9 @@ extension RPCContext {
             outcome = .failure(error)
         }
         await turn.leave()
+        if case .failure(let error) = outcome, case .insufficientFunds = error.toolCause {
+            throw .server("\(error.message): send KLAY to this validator's voting account \(voter)")
+        }
         return try outcome.get()
     }
 

@@ -15,7 +15,7 @@ extension RPCError {
     }
 
     /// A revert that a fork relays from its origin has no cause, but its code and data identify it.
-    var toolCause: ErrorCause? {
+    package var toolCause: ErrorCause? {
         if let known = cause as? ErrorCause { return known }
         guard code == Self.revertedCode, let output = data?.string.flatMap(Bytes.init(hexText:)) else { return nil }
         return .reverted(output)
