@@ -30,12 +30,14 @@ struct GenesisFields: Sendable {
     let document: JSONReader
     let config: JSONReader
     let timestamp: UInt64
+    /// If set, the file needs no chain id, and so no `config`.
+    let defaultChainID: UInt64?
 
-    init(_ document: JSONReader) throws(JSONMismatch) {
-        guard let config = try document.object("config") else {
-            throw document.mismatch("config", expected: "an object")
-        }
-        (self.document, self.config) = (document, config)
+    init(_ document: JSONReader, defaultChainID: UInt64? = nil) throws(JSONMismatch) {
+        let found: JSONReader? = try document.object("config")
+        guard found != nil || defaultChainID != nil else { throw document.mismatch("config", expected: "an object") }
+        config = if let found { found } else { try JSONReader([:]) }
+        (self.document, self.defaultChainID) = (document, defaultChainID)
         timestamp = try document.optional("timestamp", .uint64) ?? 0
     }
 }

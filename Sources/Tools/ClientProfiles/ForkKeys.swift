@@ -44,7 +44,10 @@ struct ForkKeys {
     /// The chain without seals. A fork implies all earlier ones.
     func configuration(of genesis: GenesisFields) throws(JSONMismatch) -> ChainConfiguration {
         let config = genesis.config
-        let chainID: UInt64 = try config.required("chainId", .uint64)
+        let chainID: UInt64 =
+            if let id = genesis.defaultChainID, !config.has("chainId") { id } else {
+                try config.required("chainId", .uint64)
+            }
         var early: [EthereumRules.EarlyFork] = []
         for (name, fork) in byHeight where fork <= latest {
             guard let height = try config.optional(name, .uint64) else { continue }

@@ -92,10 +92,13 @@ public struct GenesisDocument: Sendable {
             guard document.has("config") || document.has("alloc") else {
                 throw document.mismatch("alloc", expected: "an object")
             }
-            // The forks are ignored, so a file for anvil needs no `config`.
-            let empty: JSONReader = try .init([:])
-            let config: JSONReader = try document.object("config") ?? empty
-            manifest.alloc = try accounts(as: Self.client(for: config))
+            let genesis: GenesisFields = try .init(document, defaultChainID: manifest.chainID)
+            let (config, client): (JSONReader, ClientProfile.Client) = (
+                genesis.config, Self.client(for: genesis.config)
+            )
+            let chain: ChainConfiguration = try client.rules.configuration(of: genesis, version: nil)
+            let coinbase: Address = try chain.block(of: genesis, stateRoot: .zero).header.beneficiary
+            manifest.alloc = try accounts(as: client)
             guard manifest.alloc.count <= TestnetManifest.allocMax else {
                 throw document.invalid("alloc", "expected at most \(TestnetManifest.allocMax.counted("account"))")
             }
@@ -104,7 +107,11 @@ public struct GenesisDocument: Sendable {
                 try number("chainId", of: config, in: TestnetManifest.chainIDs) ?? manifest.chainID
             manifest.gasLimit = try number("gasLimit", of: document, in: TestnetManifest.gasLimits) ?? manifest.gasLimit
             manifest.baseFeePerGas = try document.optional("baseFeePerGas", .uint256) ?? manifest.baseFeePerGas
-            let coinbase: Address? = try document.optional("coinbase", .hexAddress)
+            let rules: PermissionedRules? = chain.rules.permissioned?[0]
+            if case .fixed(let fee) = rules?.baseFee { manifest.baseFeePerGas = fee }
+            manifest.codeBytesMax = rules?.codeBytesMax.map {
+                min(max($0, ChainRules.codeBytesUsual), ChainRules.codeBytesLimit)
+            }
             return (try document.optional("number", .uint64), coinbase == .zero ? nil : coinbase)
         } catch {
             throw source.problem(error)

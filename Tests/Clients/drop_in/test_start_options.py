@@ -109,6 +109,22 @@ class Start(unittest.TestCase):
             found = [rpc("eth_chainId"), rpc.head("number"), rpc("eth_getBalance", STRANGER)]
             self.assertEqual(found, [hex(chain), height, hex(2**110)])
 
+    def test_a_genesis_file_of_besu_sets_the_fee_and_the_code_size_and_cannot_replace_the_council(self):
+        file, council = temporary_folder(self.addCleanup) / "genesis.json", f"0x{0x400:040x}"
+        config = {"londonBlock": 0, "zeroBaseFee": True, "contractSizeLimit": 2**31 - 1}
+        file.write_text(json.dumps({"config": config, "alloc": {council: {"code": "0x6000"}}}), encoding="utf-8")
+        # The code returns 32 KiB.
+        creation, rpc = {"data": "0x6180006000f3"}, self.start("--init", file)
+        self.assertEqual((mined(rpc, rpc.pay(gasPrice="0x0"))["status"], rpc.error_code("eth_call", creation)), ("0x1", None))
+        rpc = self.start("--init", file, "--base-fee", "7", "--code-size-limit", "24576")
+        self.assertEqual((rpc.head("baseFeePerGas"), rpc.error_code("eth_call", creation) is None), (7, False))
+        with subprocess.Popen([program_path(), "anvil", *ONE_NODE, "--init", file], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              text=True) as process:
+            line = next(line for line in process.stdout if council in line or line.startswith("Listening on"))
+            process.terminate()
+            process.communicate()
+        self.assertIn(f"{council} is ignored", line)
+
     def test_cheat_codes_apply_to_the_contracts_of_an_origin(self):
         origin, origin_process = self.start(), self.process
         # It returns TIMESTAMP, GASLIMIT, COINBASE and slot 0.

@@ -2,6 +2,7 @@ import Chain
 import ClientProfiles
 import Configuration
 import Fixtures
+import Foundation
 import Primitives
 import Testing
 
@@ -12,7 +13,10 @@ struct `The genesis file of another client` {
     private func accounts(in text: String) throws -> [[GenesisAccount]?] {
         let folder: TemporaryFolder = try .init()
         defer { withExtendedLifetime(folder) {} }
-        let file: String = try folder.write(text, to: "genesis.json")
+        return accounts(inFile: try folder.write(text, to: "genesis.json"))
+    }
+
+    private func accounts(inFile file: String) -> [[GenesisAccount]?] {
         var manifest: TestnetManifest = .init()
         let isApplied: Bool = (try? GenesisDocument(file: file).apply(to: &manifest)) != nil
         return [isApplied ? manifest.alloc : nil, try? EthereumGenesis(file: file).accounts]
@@ -28,9 +32,31 @@ struct `The genesis file of another client` {
         #expect(found[0] == found[1] && found[0]?.map(\.balance) == [42])
     }
 
+    @Test(.enabled(if: Fixtures.include("../clients")))
+    func `gives both the same accounts if it is a public or a recorded one`() throws {
+        let shared: String = Fixtures.path + "/../"
+        func files(in folder: String, _ suffix: String = "/genesis.json") throws -> [String] {
+            try FileManager.default.contentsOfDirectory(atPath: shared + folder).map {
+                "\(shared)\(folder)/\($0)\(suffix)"
+            }
+        }
+        let all: [String] =
+            try files(in: "fixtures/rpc") + files(in: "clients/networks") + files(in: "clients/genesis", "")
+        var acceptedCount: Int = 0
+        // `import` has another reader for Kaia, whose accounts may have keys.
+        for file in all where (try? GenesisDocument(file: file))?.kaiaEvidence(servedBy: []) == nil {
+            let found: [[GenesisAccount]?] = accounts(inFile: file)
+            #expect(found[0] == found[1], "\(file)")
+            if found[0] != nil { acceptedCount += 1 }
+        }
+        #expect(acceptedCount > 50)
+    }
+
     @Test(arguments: [
         "{}", #"{"config": {"chainId": 7}, "alloc": {"a1": {"balance": "1"}}}"#,
         #"{"config": {"chainId": 7}, "alloc": {"\#(account)": "5 KLAY"}}"#,
+        #"{"config": {"chainId": 7, "londonBlock": "soon"}, "alloc": {}}"#,
+        #"{"config": {"chainId": 7}, "extraData": "text", "alloc": {}}"#,
     ])
     func `is refused by both if it is invalid`(text: String) throws { #expect(try accounts(in: text) == [nil, nil]) }
 }

@@ -230,8 +230,8 @@ struct AnvilOptions: ParsableArguments {
         }
         manifest.timestamp = timestamp ?? manifest.timestamp
         (manifest.limitsTransactionGas, manifest.omitsCreate2Deployer) = (enableTxGasLimit, omitsCreate2Deployer)
-        manifest.codeBytesMax = (disableCodeSizeLimit ? .max : codeSizeLimit).map {
-            min(Int(clamping: $0), ChainRules.codeBytesLimit)
+        if let limit = disableCodeSizeLimit ? .max : codeSizeLimit {
+            manifest.codeBytesMax = min(Int(clamping: limit), ChainRules.codeBytesLimit)
         }
         for (address, balance) in try funded() {
             if !manifest.alloc.contains(where: { $0.address == address }) {

@@ -58,7 +58,15 @@ struct AnvilPlan: Sendable {
         return latest
     }
 
+    private func warnOfReplacedAccounts(in genesis: Genesis) {
+        let code: [Address: Bytes] = .init(uniqueKeysWithValues: genesis.accounts.map { ($0.address, $0.code) })
+        for account in manifest.alloc where code[account.address] ?? account.code != account.code {
+            warn("the account given for \(account.address) is ignored, because a system contract has that address")
+        }
+    }
+
     func apply(to network: LocalNetwork) async throws {
+        if state == nil, !manifest.alloc.isEmpty { warnOfReplacedAccounts(in: try network.genesis()) }
         guard hasSetup else { return }
         let chain: ChainClient = network.chainClient()
         if let height, state?.dump.height == nil, case let sealed = try await chain.height(), height > sealed {
