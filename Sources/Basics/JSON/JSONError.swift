@@ -16,6 +16,14 @@ public enum JSONError: Error, Equatable, Sendable, CustomStringConvertible {
     /// Every error of the lenient mode. Lines and columns count from 1, columns in characters.
     indirect case misplaced(line: Int, column: Int, reason: String)
 
+    /// Whether the text may be valid JSON.
+    package var isLimit: Bool {
+        switch self {
+        case .tooDeep, .tooManyValues, .treeTooLarge, .tooManyMarks, .numberTooLong: true
+        default: false
+        }
+    }
+
     public var description: String {
         switch self {
         case .unexpectedEnd: "unexpected end of JSON"

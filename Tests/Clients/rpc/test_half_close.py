@@ -1,9 +1,12 @@
-"""Tests clients that close their sending side and then wait for the responses, as `nc -N` and `socat` do."""
+"""Tests clients that close their sending side and then wait for the responses, as `nc -N` and `socat` do, and requests beyond a limit."""
 
 import json
 import re
 import socket
 import unittest
+
+from websockets.exceptions import ConnectionClosed
+from websockets.sync.client import connect as open_websocket
 
 from support.anvil import ONE_NODE, start_anvil
 from support.client import DEADLINE, request
@@ -65,6 +68,35 @@ class HalfClose(unittest.TestCase):
         body = json.dumps([call] * 4).encode()
         for client, data in (self.http(self.rpc), post(body)), (self.ipc(), body):
             self.assertEqual([len(found) for found in re.findall(rb'"0x(0+)"', last_words(client, data))], [2 << 20] * 4)
+
+    def test_a_request_whose_id_cannot_be_read_ends_the_connection(self):
+        for parameters in ("[" * 100 + "]" * 100, '["a' + "\u0301" * 200 + '"]', f"[{'1' * 200}]", f"[{'0,' * 1_000_000}0]"):
+            text = '{"jsonrpc":"2.0","id":7,"method":"web3_sha3","params":' + parameters + "}"
+            for server in (self.rpc, self.front):
+                with open_websocket(server.url.replace("http", "ws")) as client:
+                    client.send(text)
+                    self.assertIn("error", json.loads(client.recv(DEADLINE)))
+                    self.assertEqual(self.close_code(client), 1009)
+            client = self.ipc()
+            client.sendall(text.encode())
+            with client.makefile() as lines:
+                self.assertIn("error", json.loads(lines.read()))
+
+    def close_code(self, client):
+        with self.assertRaises(ConnectionClosed) as closed:
+            client.recv(DEADLINE)
+        return closed.exception.rcvd.code
+
+    def test_a_batch_that_is_too_large_is_refused_under_each_id_except_over_http(self):
+        text = json.dumps([request("eth_chainId") | {"id": number} for number in range(1001)])
+        found = [last_words(self.ipc(), text.encode())]
+        for server in (self.rpc, self.front):
+            with open_websocket(server.url.replace("http", "ws")) as client:
+                client.send(text)
+                found.append(client.recv(DEADLINE))
+        for body in found:
+            self.assertEqual([one["id"] for one in json.loads(body) if "error" in one], list(range(1001)))
+        self.assertEqual(last_words(self.http(self.rpc), post(text.encode())).count(b"batch too large"), 1)
 
     def test_a_cut_request_gets_a_parse_error_over_ipc(self):
         client, cut = self.ipc(), b'{"id":1,"method":"eth_ch'

@@ -177,7 +177,10 @@ package actor Gateway {
             return _ = Task.immediate { responder.respond(await self.beaconAnswer(to: head)) }
         }
         let request: GatewayRequest
-        do { request = GatewayRequest(client.body, try dispatcher.parse(client.body), from: client.caller) } catch {
+        do {
+            request = GatewayRequest(
+                client.body, try dispatcher.parse(client.body, from: client.caller), from: client.caller)
+        } catch {
             requestCount += 1
             return responder.respond(.json(.ok, dispatcher.answer(error)))
         }

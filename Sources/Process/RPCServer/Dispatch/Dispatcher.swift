@@ -1,6 +1,7 @@
 package import JSON
 package import NIOCore
 package import Primitives
+import Synchronization
 import Waiting
 
 /// One call of a request body, checked to be one.
@@ -81,10 +82,11 @@ package final class Dispatcher: Sendable {
     }
 
     /// The JSON that a body holds, or the error to answer.
-    package func parse(_ body: Bytes) throws(RPCError) -> JSONValue {
+    package func parse(_ body: Bytes, from caller: Caller? = nil) throws(RPCError) -> JSONValue {
         do {
             return try JSONParser.parse(body, limits: limits.json)
         } catch {
+            if error.isLimit { caller?.exceedsLimit.store(true, ordering: .relaxed) }
             throw .parse(error)
         }
     }
@@ -149,7 +151,7 @@ package final class Dispatcher: Sendable {
             return writer.finish()
         }
         writer.beginArray()
-        for value in batch.prefix(limits.batchMax) { refuse(value, with: error, to: &writer) }
+        for value in batch { refuse(value, with: error, to: &writer) }
         writer.endArray()
         return writer.finish()
     }
@@ -159,10 +161,12 @@ package final class Dispatcher: Sendable {
     private func answer(batch: [JSONValue], from caller: Caller?, to writer: inout JSONWriter) async {
         guard !batch.isEmpty else { return writeError(.emptyBatch, id: .null, to: &writer) }
         guard batch.count <= limits.batchMax else {
-            // One error for all, under the first id, as geth does: the protocol has no better place.
-            let first = batch.lazy.compactMap { try? RPCCall($0) }.first { $0.id != nil }
+            let ids: [JSONValue] = batch.compactMap { try? RPCCall($0).id }
             writer.beginArray()
-            writeError(.batchTooLarge, id: first?.id ?? .null, to: &writer)
+            // Over HTTP, one error under the first id, as in geth. Other clients would wait for the remaining ids.
+            for id in caller?.canBeToldLater == true && !ids.isEmpty ? ids : [ids.first ?? .null] {
+                writeError(.batchTooLarge, id: id, to: &writer)
+            }
             return writer.endArray()
         }
         let start = writer.mark

@@ -76,7 +76,7 @@ final class HTTPService: Sendable {
     func begin(_ body: Bytes, from caller: Caller) -> Beginning {
         let (dispatcher, isSuspended): (Dispatcher, Bool) = current.withLock { ($0.dispatcher, $0.suspension != nil) }
         do {
-            let request = try dispatcher.parse(body)
+            let request = try dispatcher.parse(body, from: caller)
             guard !isSuspended else { return .parsed(request) }
             return dispatcher.answerAtOnce(request, from: caller).map(Beginning.answered) ?? .parsed(request)
         } catch {
@@ -88,7 +88,7 @@ final class HTTPService: Sendable {
     func answer(_ body: Bytes, parsed: JSONValue?, from caller: Caller) async -> Answer {
         if let parsed { return await answer(parsed, from: caller) }
         do {
-            return await answer(try dispatcher.parse(body), from: caller)
+            return await answer(try dispatcher.parse(body, from: caller), from: caller)
         } catch {
             return Answer(dispatcher.answer(error))
         }

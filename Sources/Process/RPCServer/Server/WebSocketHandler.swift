@@ -2,6 +2,7 @@ import JSON
 import NIOCore
 import NIOWebSocket
 import Primitives
+import Synchronization
 
 /// One WebSocket connection (RFC 6455): gathers messages, gives their JSON to the dispatcher, writes answers as they
 /// come, and notifications between them.
@@ -195,7 +196,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
             }
         }
         guard let context, connections.enterWorkers() else {
-            return finish(refusal(of: bytes, with: .busy), caller, bytes.count)
+            return finish(refusal(of: bytes, from: caller, with: .busy), caller, bytes.count)
         }
         callCount += 1
         let call = callCount
@@ -216,8 +217,8 @@ final class WebSocketHandler: ChannelDuplexHandler {
     }
 
     /// Without its ids, the client could not tell which of its calls has failed.
-    private func refusal(of body: Bytes, with error: RPCError) -> Answer {
-        Answer(service.dispatcher.refusal(of: try? service.dispatcher.parse(body), with: error))
+    private func refusal(of body: Bytes, from caller: Caller, with error: RPCError) -> Answer {
+        Answer(service.dispatcher.refusal(of: try? service.dispatcher.parse(body, from: caller), with: error))
     }
 
     private func passOn(_ request: ClientRequest, to handler: RequestHandler) {
@@ -231,7 +232,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
             channel.eventLoop.assumeIsolated().execute { self.answered(call, Answer(answer.body, place: answer.place)) }
         }
         if !connections.pass(request, to: handler, from: channel, then: finish) {
-            finish(.json(refusal(of: request.body, with: .busy)))
+            finish(.json(refusal(of: request.body, from: request.caller, with: .busy)))
         }
     }
 
@@ -261,6 +262,8 @@ final class WebSocketHandler: ChannelDuplexHandler {
         } else if answer.body.readableBytes > 0 {
             send(.text, answer.body)
         }
+        // The error has no id, so the client would keep waiting.
+        if caller.exceedsLimit.load(ordering: .relaxed) { return close(saying: .messageTooLarge) }
         announced.formUnion(caller.opened)
         announced.subtract(caller.closed)
         guard !early.isEmpty else { return }
@@ -317,7 +320,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
         for (number, call) in calls where call.timer?.isOver(at: now) == true {
             calls[number] = nil
             call.task?.cancel()
-            finish(refusal(of: call.body, with: .timeout), call.caller, call.body.count)
+            finish(refusal(of: call.body, from: call.caller, with: .timeout), call.caller, call.body.count)
         }
         beginWaiting()
         let backlog = backlog

@@ -70,6 +70,8 @@ package final class Caller: Sendable {
     package let connection: UInt64
     /// What the headers of the request, or of the WebSocket handshake, entitle it to.
     package let access: ClientAccess
+    /// Whether a parser limit has kept the ids of the request from being read.
+    let exceedsLimit: Atomic<Bool> = Atomic(false)
     private let policy: AccessPolicy
     /// nil where nobody can be talked back to: over HTTP.
     private let subscriptions: (any SubscriptionRegistry)?
