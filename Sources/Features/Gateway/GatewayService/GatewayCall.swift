@@ -7,6 +7,7 @@ import GatewayAgents
 import JSON
 import NodeAPI
 import Primitives
+import Providers
 import RPCServer
 
 /// One call of a request. It may be invalid: the node then says why.
@@ -104,9 +105,6 @@ struct GatewayRequest: Sendable {
     /// Nil for the gateway's own calls.
     let caller: Caller?
 
-    /// A longer response to a single call is a result, and is not parsed.
-    private static let errorBytesMax: Int = 16 << 10
-
     init(_ body: Bytes, _ document: JSONValue, from caller: Caller?) {
         (self.body, self.caller, isBatch) = (body, caller, document.array != nil)
         calls = (document.array ?? [document]).map { GatewayCall($0) }
@@ -130,11 +128,12 @@ struct GatewayRequest: Sendable {
         return GatewayReply(status: status, body: (isBatch ? .array(responses) : first).encoded)
     }
 
-    /// Adds an error for each call without a response, if the client has a WebSocket and so sees no HTTP status.
+    /// Adds an error for each call without a response, unless the client sees an HTTP status that reports the failure.
     func completing(_ given: GatewayReply) -> GatewayReply {
         let isLongResult: Bool =
-            given.status == 200 && given.body.count > Self.errorBytesMax && given.body.first == UInt8(ascii: "{")
-        guard isOverWebSocket, isBatch || !isLongResult else { return given }
+            given.status == 200 && given.body.count > UpstreamAttempt.errorBytesMax
+            && given.body.first == UInt8(ascii: "{")
+        guard isOverWebSocket || given.source?.omission != nil, isBatch || !isLongResult else { return given }
         let found: [JSONValue] = given.responses.filter { $0["result"] != nil || $0.error != nil }
         let (asked, answered): (Set<JSONValue?>, Set<JSONValue?>) = (
             Set(calls.compactMap(\.id)), Set(found.map { $0["id"] })
@@ -146,7 +145,7 @@ struct GatewayRequest: Sendable {
         let missing: [GatewayCall] = calls.filter { $0.id != nil && !answered.contains($0.id) }
         return reply(
             found.filter { asked.contains($0["id"]) } + missing.map { $0.response(.failure(error)) },
-            status: given.status)
+            status: given.source?.omission?.cause == .temporary ? 502 : given.status)
     }
 
     func reply(_ error: RPCError, status: Int = 200) -> GatewayReply {

@@ -98,7 +98,11 @@ final class UpstreamPool {
             throw .internalError(error.description)
         }
         if mayExceedLimit(attempt, of: request), let reply = await replyInParts(to: request) { return (reply, false) }
-        if let reply = GatewayReply(attempt) { return (reply, attempt.isRepeated) }
+        if var reply = GatewayReply(attempt) {
+            if attempt.omission != nil { reply = request.completing(reply) }
+            reply.source = attempt
+            return (reply, attempt.isRepeated)
+        }
         guard isRepeatable else { throw .responseTooLarge }
         return (try await largeReply(to: request, from: attempt.index), attempt.isRepeated)
     }

@@ -9,10 +9,40 @@ package struct UpstreamAttempt: Sendable {
     /// Whether an upstream that has failed may have run the request before.
     package fileprivate(set) var isRepeated: Bool = false
 
-    private static let internalErrorCode: Int64 = -32603
+    /// Set if a provider has returned a successful HTTP status, but neither a response to each call nor a refusal of all.
+    package let omission: ProviderError?
 
-    fileprivate init(index: Int, outcome: Result<RPCClient.Relayed, RPCClientError>) {
+    private static let internalErrorCode: Int64 = -32603
+    /// A longer object in response to a single call is taken for its result, and is not parsed.
+    package static let errorBytesMax: Int = 16 << 10
+
+    /// - Parameter request: Nil for a network's own node, whose responses need no check.
+    fileprivate init(index: Int, outcome: Result<RPCClient.Relayed, RPCClientError>, request: Bytes?) {
         (self.index, self.outcome) = (index, outcome)
+        if let request, case .success(let response) = outcome, response.status < 300 {
+            omission = Self.omission(in: response.body, to: request)
+        } else {
+            omission = nil
+        }
+    }
+
+    private static func omission(in body: Bytes, to request: Bytes) -> ProviderError? {
+        var limits: JSONLimits = .init()
+        (limits.depthMax, limits.skipsDeeperValues) = (3, true)
+        guard let calls = try? JSONParser.parse(request, limits: limits),
+            calls.array != nil || body.count <= errorBytesMax || body.first != UInt8(ascii: "{")
+        else { return nil }
+        limits.valuesMax = .max
+        let asked: Set<JSONValue?> = Set((calls.array ?? [calls]).compactMap { $0["id"] })
+        let document: JSONValue = (try? JSONParser.parse(body, limits: limits)) ?? .null
+        let found: [JSONValue] = (document.array ?? [document]).filter {
+            $0["result"] != nil || $0["error"]?.isNull == false
+        }
+        let missing: Set<JSONValue?> = asked.subtracting(found.map { $0["id"] })
+        let isRefused: Bool = found.contains { $0["error"]?.isNull == false && ($0["id"] ?? .null).isNull }
+        guard !missing.isEmpty, !isRefused else { return nil }
+        // Some providers cut a batch off at their limit.
+        return ProviderError(missing.count < asked.count ? .tooLarge : .temporary, "an invalid response")
     }
 
     /// Empty unless the response may contain an error.
@@ -23,12 +53,13 @@ package struct UpstreamAttempt: Sendable {
         return document.array ?? [document]
     }
 
-    /// The JSON-RPC errors in the response, or else its HTTP error.
+    /// The JSON-RPC errors in the response and its omission, or else its HTTP error.
     fileprivate var errors: [ProviderError] {
         guard let status else { return [] }
         let found: [ProviderError] = responses.compactMap { $0["error"] }.filter { !$0.isNull }.map {
             ProviderError(json: $0, status: status)
         }
+        if let omission { return omission.cause == .temporary ? [omission] : found + [omission] }
         return found.isEmpty && status >= 300 ? [ProviderError(.init(status: status), "HTTP status \(status)")] : found
     }
 
@@ -49,7 +80,7 @@ package struct UpstreamAttempt: Sendable {
     package var isUpstreamsFailure: Bool {
         guard case .success = outcome else { return true }
         let causes: [ProviderTrouble] = errors.map(\.cause)
-        return !causes.contains(.execution) && (causes.contains(.throttled) || causes.contains(.temporary))
+        return !causes.contains(.execution) && causes.contains { [.throttled, .temporary, .unauthorized].contains($0) }
     }
 }
 
@@ -60,7 +91,8 @@ extension UpstreamClient {
     /// - Returns: False during a failover, and then nothing is sent.
     package func begin(_ body: Bytes, completion: @escaping (UpstreamAttempt) -> Void) -> Bool {
         guard let index = current, upstreams[index].transport == nil else { return false }
-        nodes[index].client.relay(body) { completion(UpstreamAttempt(index: index, outcome: $0)) }
+        let request: Bytes? = upstreams[index].address.isProvider ? body : nil
+        nodes[index].client.relay(body) { completion(UpstreamAttempt(index: index, outcome: $0, request: request)) }
         return true
     }
 
@@ -112,8 +144,10 @@ extension UpstreamClient {
             var (failure, mayHaveRun): (AttemptFailure, Bool)
             switch attempt.outcome {
             case .success(let (status, _, retryAfter)):
-                failure = .init(reason: "HTTP status \(status)", isDown: 502...504 ~= status, retryAfter: retryAfter)
-                (answered, mayHaveRun) = (attempt, status != 429)
+                failure = .init(
+                    reason: attempt.omission?.description ?? "HTTP status \(status)", isDown: 502...504 ~= status,
+                    retryAfter: retryAfter)
+                (answered, mayHaveRun) = (attempt, ![401, 407, 429].contains(status))
             case .failure(let error):
                 failure = .init(reason: error.description, isDown: true)
                 mayHaveRun = if case .unreachable = error { false } else { true }
@@ -145,7 +179,7 @@ extension UpstreamClient {
             do throws(RPCClientError) {
                 let response: RPCClient.Relayed = try await nodes[index].client.relay(getting: target)
                 answered = response
-                guard hasSeveral, [429, 500, 502, 504].contains(response.status) else { return nil }
+                guard hasSeveral, [401, 407, 429, 500, 502, 504].contains(response.status) else { return nil }
                 return AttemptFailure(
                     reason: "HTTP status \(response.status)", isDown: response.status > 500,
                     retryAfter: response.retryAfter)
@@ -161,10 +195,10 @@ extension UpstreamClient {
 
     /// One attempt, without failover.
     package func send(_ body: Bytes, to index: Int) async -> UpstreamAttempt {
-        do { return UpstreamAttempt(index: index, outcome: .success(try await nodes[index].client.relay(body))) } catch
-        {
-            return UpstreamAttempt(index: index, outcome: .failure(error))
-        }
+        let outcome: Result<RPCClient.Relayed, RPCClientError>
+        do { outcome = .success(try await nodes[index].client.relay(body)) } catch { outcome = .failure(error) }
+        return UpstreamAttempt(
+            index: index, outcome: outcome, request: upstreams[index].address.isProvider ? body : nil)
     }
 }
 
