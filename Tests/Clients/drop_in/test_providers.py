@@ -24,7 +24,7 @@ from support.bytecode import STORE, slot_of, store
 from support.client import DEADLINE, Client, wait_until
 from support.constants import CONTRACT, DEV0
 from support.gateways import gateway
-from support.origins import SECRET
+from support.origins import GETH, SECRET, Proxy
 from support.paths import temporary_folder
 from support.program import program_path, run
 
@@ -74,7 +74,7 @@ class ProviderHandler(http.server.BaseHTTPRequestHandler):
         self.server.seen.append((self.path, self.headers))
         status, headers, document = self.server.on_request(self.path, request) or (
             200, {}, [self.server.answer(call) for call in request] if isinstance(request, list) else self.server.answer(request))
-        body = json.dumps(document).encode()
+        body = document if isinstance(document, bytes) else json.dumps(document).encode()
         self.send_response(status)
         for header in (headers | {"content-length": len(body)}).items():
             self.send_header(*header)
@@ -184,6 +184,59 @@ class Providers(unittest.TestCase):
                     errors = [one["id"] for one in (found if message is calls else [found]) if "error" in one]
                     self.assertEqual(errors, [7, 8] if message is calls else [7], status)
 
+    def test_the_gateway_passes_no_invalid_response_on_and_leaves_its_upstream(self):
+        call, provider = {"jsonrpc": "2.0", "id": 7, "method": "eth_getCode", "params": [CONTRACT, "latest"]}, self.provider()
+        alone = self.gateway(provider.url)
+        for status, body in [(200, b"<html>"), (200, b""), (200, {}), (200, None), (200, {"id": 999, "result": "0x"}), (200, {"id": 7}), (401, b"no")]:
+            with self.subTest(status=status, body=body):
+                provider.on_request = lambda _, request, answer=(status, {}, body): answer if "getCode" in str(request) else None
+                paired = self.gateway(provider.url, self.origin.url)
+                self.assertEqual(requests.post(paired.url, json=call, timeout=DEADLINE).json()["result"], self.origin("eth_getCode", CONTRACT))
+                found = requests.post(alone.url, json=call, timeout=DEADLINE)
+                self.assertEqual(found.status_code, 502 if status == 200 else status)
+                self.assertTrue(status == 401 or (found.json()["id"], found.json()["error"]["code"]) == (7, -32603))
+
+    def test_the_gateway_completes_a_short_batch(self):
+        provider = self.provider()
+        front = self.gateway(provider.url)
+        provider.on_request = lambda _, request: (200, {}, list(map(provider.answer, request[:-1]))) if isinstance(request, list) else None
+        # Reads are repeated in parts, and other calls get an error.
+        for method, last in (("eth_chainId", "result"), ("evm_snapshot", "error")):
+            calls = [{"jsonrpc": "2.0", "id": number, "method": method, "params": []} for number in range(3)]
+            found = requests.post(front.url, json=calls, timeout=DEADLINE).json()
+            self.assertEqual(([one["id"] for one in found], "result" in found[0], last in found[2]), ([0, 1, 2], True, True))
+
+    def test_a_fork_tries_the_next_url_whatever_the_code_of_a_failed_read(self):
+        for code in (-32601, 3, -32015):
+            provider = self.provider()
+            rpc = self.fork(provider.url, self.origin.url, options=["--mnemonic-random", "12"])
+            provider.on_call = lambda call, code=code: refusal(call, code, "no") if call["method"] == "eth_getBalance" else None
+            self.assertEqual(rpc("eth_getBalance", DEV0), self.origin("eth_getBalance", DEV0))
+
+    def test_a_bare_0x_is_an_empty_slot_only_if_the_origin_always_writes_it_so(self):
+        def like_old_ganache(call):
+            is_empty = call["method"] == "eth_getStorageAt" and int(self.origin(call["method"], *call["params"]), 16) == 0
+            return {"result": "0x"} if is_empty else None
+
+        rpc = self.fork(self.provider(on_call=like_old_ganache).url)
+        self.assertEqual([slot_of(rpc, slot) for slot in (1, 9)], [11, 0])
+        provider, turns = self.provider(), itertools.count()
+        rpc = self.fork(provider.url)
+        provider.on_call = lambda call: {"result": "0x"} if call["method"] == "eth_getStorageAt" else None
+        self.assertEqual([rpc.error_code("eth_getStorageAt", CONTRACT, "0x1", tag) for tag in ("latest", "0x3")], [-32000] * 2)
+        provider.on_call = lambda call: {"result": "0x"} if call["method"] == "eth_getStorageAt" and next(turns) == 0 else None
+        self.assertEqual([slot_of(rpc, 1), slot_of(rpc, 1, "0x3")], [11, 11])
+
+    def test_receipts_supply_the_logs_that_a_provider_leaves_out(self):
+        provider, receipt = self.long_origin()
+        later = store(provider.node, 2, 2)
+        provider.node("anvil_mine", 40)
+        for answer in ([], later["logs"]):
+            provider.on_call = lambda call, answer=answer: {"result": answer} if call["method"] == "eth_getLogs" else None
+            rpc = self.fork(provider.url)
+            self.assertEqual(rpc("eth_getLogs", {"fromBlock": "0x0", "toBlock": "latest"}), receipt["logs"] + later["logs"])
+            self.assertEqual(rpc("eth_getLogs", {"blockHash": later["blockHash"]}), later["logs"])
+
     def test_the_nonce_of_a_pruned_node_is_neither_returned_nor_cached(self):
         provider, calls = self.provider(), [("eth_getTransactionCount", DEV0, tag) for tag in ("latest", "0x2")]
         # With other development accounts, the sender is not read at the start.
@@ -197,7 +250,8 @@ class Providers(unittest.TestCase):
 
     def test_the_lone_nonces_in_an_older_cache_are_replaced(self):
         cache, calls = temporary_folder(self.addCleanup) / "cache.sqlite", [("eth_getTransactionCount", DEV0, tag) for tag in ("latest", "0x2")]
-        for options in (["-f", self.origin.url], ["-f", self.origin.url], ["--offline"]):
+        url = self.public_url()
+        for options in (["-f", url], ["-f", url], ["--offline"]):
             is_new = not cache.exists()
             rpc = self.cached_fork(cache, *options)
             self.assertEqual([rpc(*call) for call in calls], ["0x5", "0x2"])
@@ -211,8 +265,8 @@ class Providers(unittest.TestCase):
         node = start_anvil(self.addCleanup, *ONE_NODE)[1]
         node("anvil_setCode", CONTRACT, STORE)
         for bloom in ("00", "11"):
-            def changed(call, bloom=bloom, lags=True):
-                if call["method"] == "eth_getLogs" and lags:
+            def changed(call, bloom=bloom):
+                if call["method"] == "eth_getLogs":
                     return {"result": []}
                 found = node.answer(call["method"], *call["params"])
                 return {"result": found["result"] | {"logsBloom": "0x" + bloom * 256}} if "getBlockBy" in call["method"] else found
@@ -224,9 +278,7 @@ class Providers(unittest.TestCase):
             expected = store(node, 1, 1)["logs"]
             wait_until("the log", lambda logs=logs, front=front, wanted=wanted: logs.extend(front("eth_getFilterChanges", wanted)) or logs)
             rpc = self.fork(provider.url)
-            self.assertEqual((logs, rpc.error_code("eth_getLogs", query)), (expected, -32000))
-            provider.on_call = lambda call, changed=changed: changed(call, lags=False)
-            self.assertEqual(rpc("eth_getLogs", query), expected)
+            self.assertEqual((logs, rpc("eth_getLogs", query)), (expected, expected))
 
     def test_a_lagging_server_is_asked_again_also_for_its_logs(self):
         turns = itertools.cycle([True, False])
@@ -243,19 +295,26 @@ class Providers(unittest.TestCase):
                  ("eth_getRawTransactionByHash", self.hashes[2]), ("eth_getTransactionByBlockNumberAndIndex", "0x4", "0x0")]
         return [rpc.answer(*call).get("result", "error") for call in calls]
 
+    def public_url(self):
+        """The origin under geth's name, because a fork of a development node reads no earlier cache."""
+        proxy = Proxy(self.origin)
+        proxy.client_version = GETH
+        self.addCleanup(proxy.close)
+        return proxy.url
+
     def cached_fork(self, cache, *options):
         return start_anvil(self.addCleanup, *ONE_NODE, "--fork-retry-backoff", "1", "--fork-cache", cache, *options)[1]
 
     def test_calls_that_lag_within_a_batch_fail_or_move_on_and_are_not_cached(self):
         front, expected = self.gateway(self.origin.url), self.history(self.origin)
         alone, paired = self.fork(front.url), self.fork(front.url, self.origin.url, options=["--retries", "0"])
-        front("gateway_setFaults", "lag blocks=3 methods=eth_getLogs,eth_getTransaction*,eth_getRaw*")
+        front("gateway_setFaults", "lag blocks=3 methods=eth_getLogs,eth_getBlockReceipts,eth_getTransaction*,eth_getRaw*")
         # The last one is derived from the block.
         self.assertEqual(self.history(alone), ["error"] * 4 + expected[4:])
         self.assertEqual(self.history(paired), expected)
         self.assertIsNone(alone("eth_getTransactionReceipt", "0x" + "12" * 32))
         front("gateway_setFaults", "missing-logs")
-        self.assertIn("lacks the logs of block 5", alone.answer("eth_getLogs", ALL_LOGS)["error"]["message"])
+        self.expect_logs(alone)
         front("gateway_setFaults", "")
         self.assertEqual(self.history(alone), expected)
 
@@ -268,12 +327,12 @@ class Providers(unittest.TestCase):
         provider.methods.clear()
         self.assertEqual((self.history(rpc), provider.methods), (self.history(self.origin), set()))
 
-    def long_origin(self):
-        """A provider whose only log is in block 1, 80 blocks below its head, and the receipt of that log."""
+    def long_origin(self, distance=80):
+        """A provider whose only log is in block 1, far below its head, and the receipt of that log."""
         node = start_anvil(self.addCleanup, *ONE_NODE)[1]
         node("anvil_setCode", CONTRACT, STORE)
         receipt = store(node, 1, 1)
-        node("anvil_mine", 80)
+        node("anvil_mine", distance)
         return self.provider(node), receipt
 
     def test_lag_is_noticed_at_any_distance_from_the_head(self):
@@ -293,8 +352,8 @@ class Providers(unittest.TestCase):
             self.assertEqual(([rpc(*call) for call in calls], provider.methods), (expected, set()))
 
     def test_logs_of_a_range_too_wide_to_check_are_repaired_and_never_lost(self):
-        provider, receipt = self.long_origin()
-        cache, wide = temporary_folder(self.addCleanup) / "cache.sqlite", {"fromBlock": "0x0", "toBlock": "0x51"}
+        provider, receipt = self.long_origin(300)
+        cache, wide = temporary_folder(self.addCleanup) / "cache.sqlite", {"fromBlock": "0x0", "toBlock": hex(301)}
         rpc, found = self.cached_fork(cache, "-f", provider.url), []
         for lags in (True, False, True):
             provider.on_call = lambda call, lags=lags: {"result": []} if lags and call["method"] == "eth_getLogs" else None
@@ -303,9 +362,9 @@ class Providers(unittest.TestCase):
         self.assertEqual(found[1:], [receipt["logs"]] * 3)
 
     def test_cached_logs_of_a_wide_range_do_not_depend_on_the_origin(self):
-        provider, _ = self.long_origin()
+        provider, _ = self.long_origin(300)
         store(provider.node, 2, 2)
-        wide, released = {"fromBlock": "0x0", "toBlock": "0x52"}, threading.Event()
+        wide, released = {"fromBlock": "0x0", "toBlock": hex(302)}, threading.Event()
         self.addCleanup(released.set)
         rpc, expected = self.fork(provider.url), provider.node("eth_getLogs", wide)
         self.assertEqual(rpc("eth_getLogs", wide), expected)
@@ -330,13 +389,13 @@ class Providers(unittest.TestCase):
         self.expect_logs(rpc)
 
     def test_the_lagging_answers_in_an_older_cache_are_replaced(self):
-        cache = temporary_folder(self.addCleanup) / "cache.sqlite"
-        expected = self.history(self.cached_fork(cache, "-f", self.origin.url))
+        cache, url = temporary_folder(self.addCleanup) / "cache.sqlite", self.public_url()
+        expected = self.history(self.cached_fork(cache, "-f", url))
         with contextlib.closing(sqlite3.connect(cache)) as database, database:
             for pattern, value in (("confirmed eth_getLogs %", b"[]"), ("eth_getTransactionByHash %", b'{"blockNumber":null}')):
                 database.execute("UPDATE records SET key = replace(key, 'confirmed ', ''), value = ? WHERE key LIKE ?", (value, pattern))
         self.assertEqual(self.history(self.cached_fork(cache, "--offline"))[:2], [[], None])
-        for options in (["-f", self.origin.url], ["--offline"]):
+        for options in (["-f", url], ["--offline"]):
             self.assertEqual(self.history(self.cached_fork(cache, *options)), expected)
 
     def test_a_send_that_a_failed_upstream_has_passed_on_succeeds(self):

@@ -6,6 +6,7 @@ import http.client
 import json
 import os
 import random
+import re
 import shutil
 import signal
 import sqlite3
@@ -13,14 +14,17 @@ import subprocess
 import sys
 from unittest import mock
 
+from websockets.sync.client import connect
+
 from support import fixtures
 from support.anvil import ONE_NODE, expect_no_remains, start_anvil
+from support.blob_transactions import Sidecar
 from support.bytecode import slot_of, store
-from support.client import DEADLINE, Client, wait_until, word
-from support.constants import CONTRACT, DEV0, DEV1, STRANGER
+from support.client import DEADLINE, Client, request, wait_until, word
+from support.constants import CONTRACT, DEV0, DEV1, PAYMENT, STRANGER
 from support.gateways import gateway
 from support.origins import GETH, SECRET, Proxy, WithCache, WithOrigin
-from support.paths import STORES
+from support.paths import REPOSITORY, STORES
 from support.ports import free_port
 from support.program import program_path, run
 
@@ -185,13 +189,16 @@ class DevelopmentOrigin(WithCache):
         self.assertEqual(self.fork("--fork-chain-id", "31337")("eth_getBalance", STRANGER), "0x2")
         self.assertIn("--fork-cache", self.refusal("--offline"))
 
-    def test_a_cache_file_from_before_a_restart_serves_only_offline(self):
+    def test_a_cache_file_records_the_present_state_and_serves_only_offline(self):
         options = ("--fork-cache", self.folder / "run.sqlite")
-        for _ in range(2):
-            self.assertEqual(self.fork(*options)("eth_getBalance", STRANGER), "0x1")
-        self.restart(2)
-        self.assertIn("restarted or reset", self.refusal(*options))
-        self.assertEqual(self.fork(*options, "--offline")("eth_getBalance", STRANGER), "0x1")
+        self.assertEqual(self.fork(*options)("eth_getBalance", CONTRACT), "0x0")
+        for balance, more in (("0x1", []), ("0x2", []), ("0x3", ["--fork-chain-id", "31337"])):
+            self.proxy.origin("anvil_setBalance", STRANGER, balance)
+            self.assertEqual(self.fork(*options, *more)("eth_getBalance", STRANGER), balance)
+        self.restart(4)
+        self.assertEqual(self.fork(*options)("eth_getBalance", STRANGER), "0x4")
+        rpc = self.fork(*options, "--offline")
+        self.assertEqual([rpc("eth_getBalance", account) for account in (STRANGER, CONTRACT)], ["0x4", "0x0"])
 
     def test_a_lasting_fork_resumes_from_its_own_cache(self):
         options = ("--validators", 1, "--rangers", 0, "--like", "anvil", "--fork-url", self.proxy.url)
@@ -266,6 +273,16 @@ class BadOrigin(WithOrigin):
         faults = ["lag blocks=2", "null-receipt", "missing-logs", "latency delay=5ms", "rate-limit delay=0", "bad-gateway",
                   "timeout delay=10ms", "truncate", "log-range limit=2", "log-range limit=1 like=quicknode", "log-count limit=1",
                   "batch-limit limit=2", "reorder-batch", "finality-lag"]
+        # These need other traffic: a fork sends no transaction, subscribes to nothing, and reads no blob.
+        indirect = ["lost-transaction", "timeout-after-send delay=10ms", "late-blobs", "missing-blobs", "ws-drop", "ws-silence delay=10ms",
+                    "ws-skip", "ws-repeat", "reorg depth=2", "fee-spike delay=50ms"]
+        faults += indirect
+        [names] = re.findall(r'^\| `fault` \|(.*"lag".*?)\|', (REPOSITORY / "docs/reference/json-rpc-objects.md").read_text("utf-8"), re.M)
+        self.assertEqual({fault.split()[0] for fault in faults}, set(re.findall(r'"([a-z-]+)"', names)))
+        self.origin.pay(**Sidecar.of(1).fields())
+        # No reorganization reaches the blob or the pinned block.
+        for _ in range(8):
+            self.origin("evm_mine")
         calls = [("eth_getLogs", {"fromBlock": hex(first), "toBlock": "0x5"}) for first in (0, 3, 5)]
         for number, receipt in enumerate(self.receipts, start=1):
             calls += [("eth_getStorageAt", CONTRACT, hex(number), "0x5"), ("eth_getStorageAt", CONTRACT, "0x3", hex(number)),
@@ -279,11 +296,28 @@ class BadOrigin(WithOrigin):
             with self.subTest(seed=seed, rules=rules), contextlib.ExitStack() as stack:
                 options = [f"--fault={rule}" for rule in rules]
                 front = stack.enter_context(gateway(program_path(), "--upstream", self.origin.url, "--seed", str(seed), *options))
-                online = ["-f", front.url, "-f", self.origin.url, "--fork-block-number", "5", "--fork-retry-backoff", "1"]
+                uses_websocket = rules[0].startswith("ws-") or (rules is mixed and seed % 2 == 0)
+                online = ["-f", front.url.replace("http", "ws") if uses_websocket else front.url, "-f", self.origin.url, "--fork-block-number", "5", "--fork-retry-backoff", "1"]
                 for mode in (online, ["--offline"]):
                     rpc = start_anvil(stack.callback, *ONE_NODE, "--fork-cache", self.folder / f"{seed}.sqlite", *mode)[1]
-                    for index in random.Random(seed).sample(range(len(calls)), len(calls)):
+                    for turn, index in enumerate(random.Random(seed).sample(range(len(calls)), len(calls))):
+                        if mode is online and (rules is mixed or rules[0] in indirect) and turn % 20 == 0:
+                            self.disturb(front, stack, rules[0].split()[0] if len(rules) == 1 else None)
                         self.assertEqual(rpc(*calls[index]), expected[index], calls[index])
+
+    def disturb(self, front, stack, fault):
+        """Subscribes, sends a transaction and reads a blob through the gateway, and mines until the fault, if any, has struck."""
+        socket, control = stack.enter_context(connect(front.url.replace("http", "ws"), close_timeout=0, max_queue=None)), Client(front.url)
+        socket.send(json.dumps(request("eth_subscribe", "newHeads")))
+        for call in (("eth_sendTransaction", PAYMENT), ("eth_getBlobSidecars", "0x6")):
+            with contextlib.suppress(OSError, http.client.HTTPException):
+                control.answer(*call)
+
+        def has_struck():
+            self.origin("evm_mine")
+            return fault is None or fault in [entry["fault"] for entry in control("gateway_log")]
+
+        wait_until("the fault", has_struck)
 
     def test_https_needs_a_trusted_certificate(self):
         file = self.folder / "origin.pem"

@@ -10,7 +10,7 @@ struct DevelopmentOrigin: Sendable {
     /// The name that the origin reports, if it is not that of a `Hardfork`.
     var unsupportedHardfork: String?
     var blobSchedule: BlobSchedule?
-    /// It changes with each reset of the origin, after which a block may have the same hash and another state.
+    /// Only a development node has one.
     var instance: Hash32?
 
     static let nodeInfo: MethodDeclaration<Void, JSONValue> = .init(

@@ -14,11 +14,15 @@ package final class OriginCache: Sendable {
     let locks: String
     private let block: Hash32
     private let records: Mutex<SharedRecords>
+    /// The user's file, which records a development node's values for offline runs. Cheat codes may have outdated it.
+    private let recording: OriginCache?
 
     /// Where a fork keeps its cache.
     struct Place {
         private let file: String?
         private let directory: String
+        /// The directory for a development node's values.
+        private let own: String?
         /// Whether it is the cache that all forks use by default.
         let isShared: Bool
 
@@ -31,14 +35,17 @@ package final class OriginCache: Sendable {
             file = settings.cacheFile ?? (isLocal ? "\(network)/\(ForkSettings.cacheName)" : nil)
             // Runs that share a named file do not share locks. They may fetch a value twice, and keep the first.
             directory = file != nil ? network : own ?? settings.cacheDirectory ?? OriginCache.usualDirectory
-            isShared = file == nil && own == nil
+            (isShared, self.own) = (file == nil && own == nil, own)
         }
 
         /// Whether the user has chosen the file, so that it needs no URL to say which chain is meant.
         var isOneFile: Bool { file != nil }
 
         func open(chainID: UInt64, block: Hash32) throws(OriginUnavailable) -> OriginCache {
-            try open(named: "\(chainID)-\(block.hex)", block)
+            let name: String = "\(chainID)-\(block.hex)"
+            let cache: OriginCache = try open(named: name, block)
+            guard let own, isOneFile else { return cache }
+            return try OriginCache("\(own)/\(name).sqlite", of: block, in: own, isOneFile: false, recording: cache)
         }
 
         /// It says which block a URL and a number have meant.
@@ -58,8 +65,10 @@ package final class OriginCache: Sendable {
         return variable("FIRETOWER_CACHE") ?? "\(base)/firetower"
     }
 
-    private init(_ path: String, of block: Hash32, in directory: String, isOneFile: Bool) throws(OriginUnavailable) {
-        (self.path, self.block, locks) = (path, block, "\(directory)/.fork-locks")
+    private init(_ path: String, of block: Hash32, in directory: String, isOneFile: Bool, recording: OriginCache? = nil)
+        throws(OriginUnavailable)
+    {
+        (self.path, self.block, locks, self.recording) = (path, block, "\(directory)/.fork-locks", recording)
         do {
             try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
             records = Mutex(try SharedRecords(path: path, locks: locks, isOneFile: isOneFile))
@@ -101,6 +110,7 @@ package final class OriginCache: Sendable {
 
     func add(_ values: [SharedRecords.Record], replaces: Bool = false) throws(OriginUnavailable) {
         guard !values.isEmpty else { return }
+        try recording?.add(values, replaces: true)
         try access { records throws(StorageError) in try records.add(values, of: block, replaces: replaces) }
     }
 

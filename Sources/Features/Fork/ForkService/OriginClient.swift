@@ -42,8 +42,9 @@ final class OriginClient: Sendable {
     var source: Int { client.latest }
 
     /// From now on, only URLs that have this block are used.
-    func pinned(to pin: Origin.Pin) -> OriginClient {
+    func pinned(to pin: Origin.Pin, refusesBareSlots: Bool = false) -> OriginClient {
         client.pin(pin.hash, at: pin.number)
+        if refusesBareSlots { client.refuseBareSlots() }
         return self
     }
 

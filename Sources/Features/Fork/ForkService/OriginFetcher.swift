@@ -35,7 +35,8 @@ final class OriginFetcher: Sendable {
         _ pin: Origin.Pin, cache: OriginCache, client: @escaping @Sendable () throws(OriginUnavailable) -> OriginClient?
     ) {
         (self.pin, self.cache) = (pin, cache)
-        self.client = { () throws(OriginUnavailable) in try client()?.pinned(to: pin) }
+        let isStrict: Bool = (try? cache.value(PinnedBlock.zeroSlotRecord)) != nil
+        self.client = { () throws(OriginUnavailable) in try client()?.pinned(to: pin, refusesBareSlots: isStrict) }
     }
 
     // MARK: The cache

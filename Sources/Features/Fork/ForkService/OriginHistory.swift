@@ -189,6 +189,9 @@ enum OriginHistory {
             case .confirmed:
                 key = confirmedPrefix + name
                 break checking
+            case .completed(let logs):
+                (key, outcome) = (confirmedPrefix + name, .success(.array(logs)))
+                break checking
             case .unconfirmed:
                 // Another process may have cached a longer list during the check.
                 if try longerList(than: result, name, in: cache) != nil { continue }

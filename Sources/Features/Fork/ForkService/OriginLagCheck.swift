@@ -23,6 +23,8 @@ struct OriginLagCheck {
         case unconfirmed
         /// What the answer lacks.
         case lacks(String)
+        /// The final answer, with the logs that the origin had left out.
+        case completed([JSONValue])
     }
 
     private struct CheckedBlock {
@@ -38,6 +40,8 @@ struct OriginLagCheck {
 
     /// One answer is compared with at most this many blocks. An answer that covers more stays unconfirmed.
     private static let blocksMax: Height = 32
+    /// The limit for logs, if most blocks are empty or logs have turned out to be missing.
+    private static let logBlocksMax: Height = 256
 
     /// Whether a server that lacks a block could return this, without an error.
     static func isSuspect(_ result: JSONValue, of request: RawRequest) -> Bool {
@@ -124,27 +128,49 @@ struct OriginLagCheck {
             heights = height...height
         default: return .unconfirmed
         }
-        let blocks: [CheckedBlock] = try await newestBlocks(in: heights)
-        if case .hash(let hash) = filter.bounds.0, blocks.first?.hash != hash { return .unconfirmed }
-        let shown: Set<Height> = Set(logs.compactMap { $0["blockNumber"]?.word?.asUInt64 })
-        var isComplete: Bool = blocks.last?.height == heights.lowerBound
-        for block in blocks
-        where !shown.contains(block.height) && !(block.transactions.isEmpty && block.json.bloom == .empty) {
-            let missing: Verdict = .lacks("the logs of block \(block.height)")
-            switch try await self.logs(of: block) {
-            case .failure(let error):
-                if error.cause == .lagging { return missing }
-                guard error.isAnswer || error.cause == .unknown else {
-                    throw client.failure("the logs of block \(block.height)", error)
+        let newest: [CheckedBlock] = try await newestBlocks(in: heights)
+        if case .hash(let hash) = filter.bounds.0, newest.first?.hash != hash { return .unconfirmed }
+        return try await verdict(onLogs: logs, matching: filter, in: heights, newest)
+    }
+
+    /// Walks back from the newest blocks, and reads the logs of each that the answer does not mention.
+    private func verdict(
+        onLogs logs: [JSONValue], matching filter: LogFilter, in heights: ClosedRange<Height>, _ newest: [CheckedBlock]
+    ) async throws(OriginUnavailable) -> Verdict {
+        func height(of log: JSONValue) -> Height { log["blockNumber"]?.word?.asUInt64 ?? .max }
+        let (shown, fits): (Set<Height>, Bool) = (
+            Set(logs.map(height)), heights.upperBound - heights.lowerBound < Self.logBlocksMax
+        )
+        var (blocks, omitted): (ArraySlice<CheckedBlock>, [JSONValue]) = (newest[...], [])
+        var (busyCount, isSure, isComplete): (Int, Bool, Bool) = (0, true, false)
+        walk: while let block = blocks.popFirst() {
+            if !block.transactions.isEmpty || block.json.bloom != .empty {
+                busyCount += 1
+                switch shown.contains(block.height) ? .success(([], true)) : try await self.logs(of: block) {
+                case .failure(let error):
+                    if error.cause == .lagging { return .lacks("the logs of block \(block.height)") }
+                    guard error.isAnswer || error.cause == .unknown else {
+                        throw client.failure("the logs of block \(block.height)", error)
+                    }
+                    break walk
+                case .success(let (all, isConfirmed)):
+                    let read: [Log?] = all.map { try? ChainLog(json: $0).log }
+                    omitted += zip(all, read).filter { $1.map(filter.matches) ?? false }.map(\.0)
+                    isSure = isSure && isConfirmed && read.allSatisfy { $0 != nil }
                 }
-                return .unconfirmed
-            case .success(let (all, isConfirmed)):
-                let read: [Log] = all.compactMap { try? ChainLog(json: $0).log }
-                if read.contains(where: filter.matches) { return missing }
-                if !isConfirmed || read.count < all.count { isComplete = false }
+            }
+            isComplete = isSure && block.height == heights.lowerBound
+            guard block.height > heights.lowerBound, heights.upperBound - block.height + 1 < Self.logBlocksMax,
+                omitted.isEmpty ? busyCount < Self.blocksMax : fits
+            else { break }
+            if blocks.isEmpty, let parent = block.json["parentHash"]?.word?.hash {
+                blocks = try await newestBlocks(in: heights.lowerBound...block.height - 1, endingWith: parent)[...]
             }
         }
-        return isComplete ? .confirmed : .unconfirmed
+        guard let first = omitted.first else { return isComplete ? .confirmed : .unconfirmed }
+        guard isComplete else { return .lacks("the logs of block \(height(of: first))") }
+        // The sort is stable, so each block's logs keep their order.
+        return .completed((logs + omitted).sorted { height(of: $0) < height(of: $1) })
     }
 
     private func logs(of block: CheckedBlock) async throws(OriginUnavailable) -> Result<
@@ -161,14 +187,19 @@ struct OriginLagCheck {
     }
 
     /// The last `blocksMax` of these blocks, newest first, as far as the origin serves them.
-    private func newestBlocks(in heights: ClosedRange<Height>) async throws(OriginUnavailable) -> [CheckedBlock] {
+    ///
+    /// - Parameter known: The hash of the last one.
+    private func newestBlocks(in heights: ClosedRange<Height>, endingWith known: Hash32? = nil)
+        async throws(OriginUnavailable) -> [CheckedBlock]
+    {
         let (pin, last): (Origin.Pin, Height) = (fetcher.pin, heights.upperBound)
         guard last <= pin.number else { return [] }
         let first: Height = max(heights.lowerBound, last - min(last, Self.blocksMax - 1))
         // Near the pinned block, a server may be on another branch, so parent hashes must lead to the blocks.
-        let top: Height = pin.number - last < Self.blocksMax ? pin.number : last
-        let anchor: JSONValue? = top == pin.number ? Optional.none : await download(top...top).first
-        guard var hash = top == pin.number ? pin.hash : anchor?["hash"]?.word?.hash else { return [] }
+        let top: Height = known == nil && pin.number - last < Self.blocksMax ? pin.number : last
+        let topHash: Hash32? = top == pin.number ? pin.hash : known
+        let anchor: JSONValue? = topHash != nil ? Optional.none : await download(top...top).first
+        guard var hash = topHash ?? anchor?["hash"]?.word?.hash else { return [] }
         var (blocks, fetched): ([CheckedBlock], [JSONValue]?) = ([], first == top ? anchor.map { [$0] } : nil)
         for height in (first...top).reversed() where hash != .zero {
             let request: RawRequest = EthAPI.block(.hash(hash)).raw

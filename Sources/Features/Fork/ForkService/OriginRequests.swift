@@ -54,7 +54,7 @@ enum OriginField: Hashable, Sendable {
         case .balance: result.word?.hash.bytes
         case .nonce: result.word.flatMap { $0.asUInt64 == nil ? nil : $0.hash.bytes }
         case .code: result.string.flatMap(Bytes.init(hexText:))
-        // Some clients answer so for a slot that was never written.
+        // The client lets this through only from an origin that returns it for an empty slot.
         case .slot: result == .string("0x") ? Hash32.zero.bytes : result.word?.hash.bytes
         case .blockHash(let number): result["number"]?.word == UInt256(number) ? result["hash"]?.word?.hash.bytes : nil
         case .accountKey: Self.validKey(in: result)?.encoding

@@ -23,6 +23,9 @@ struct PinnedBlock: Sendable {
             || ["anvil", "hardhat", "ganache", "firetower"].contains { clientVersion.lowercased().contains($0) }
     }
 
+    /// A cache has this record if the origin returns a number for an empty storage slot.
+    static let zeroSlotRecord: String = "zero slot"
+
     private static let versionMethod: MethodDeclaration<Void, String> = .init(
         EthMethod.web3_clientVersion, "Returns the name and version of the origin's software.", result: "text", .string)
 
@@ -73,7 +76,8 @@ struct PinnedBlock: Sendable {
             if place.isShared, cached?.isDevelopmentNode == true { cached = nil }
         }
         var (fetched, warning): (PinnedBlock?, String?) = (nil, nil)
-        if let client, cached == nil || !settings.prefersCache {
+        let mayBeStale: Bool = cached?.isDevelopmentNode == true && settings.developmentCache == nil
+        if let client, cached == nil || mayBeStale || !settings.prefersCache {
             do throws(OriginUnavailable) {
                 fetched = try await ask(client, for: settings.blockNumber, retries: cached == nil ? nil : 1)
             } catch {
@@ -90,17 +94,10 @@ struct PinnedBlock: Sendable {
         if let fetched {
             // A cheat code changes the node's state without a trace, so each fork starts with an empty cache.
             let name: Hash32 = UInt256(UInt64.random(in: 1 ... .max)).hash
-            settings.developmentCache = fetched.isDevelopmentNode && settings.cacheFile == nil ? name : nil
+            settings.developmentCache = fetched.isDevelopmentNode ? name : nil
             place = OriginCache.Place(settings, network: network)
         }
         let cache: OriginCache = try place.open(chainID: block.chainID, block: block.pin.hash)
-        if let instance = fetched?.development.instance,
-            try read(from: cache)?.development.instance ?? instance != instance
-        {
-            throw OriginUnavailable(
-                "the origin was restarted or reset after \(cache.path) had cached block \(block.pin.number): delete that file"
-            )
-        }
         if client != nil {
             try block.write(to: cache)
             try PinIndex(place, url: settings.url).remember(
@@ -109,7 +106,20 @@ struct PinnedBlock: Sendable {
         if let client, !settings.readsAsEthereum, fetched != nil || (warning == nil && block.resemblesKaia) {
             try await block.detectAccountKeys(at: client.pinned(to: block.pin), recordingIn: cache)
         }
+        if let client { try await fetched?.detectZeroSlots(at: client.pinned(to: block.pin), recordingIn: cache) }
         return (block, OriginFetcher(block.pin, cache: cache) { client }, warning)
+    }
+
+    /// Older versions of Ganache and Nethermind return "0x" for an empty slot. From other origins, that is a failure.
+    private func detectZeroSlots(at client: OriginClient, recordingIn cache: OriginCache)
+        async throws(OriginUnavailable)
+    {
+        guard try cache.value(Self.zeroSlotRecord) == nil else { return }
+        let unused: OriginField = .slot(Address(lastBytesOf: pin.hash), 0)
+        guard case .success(let result) = await client.askUnlessRefused(unused.request(at: pin, byHash: false)),
+            result.word != nil
+        else { return }
+        try cache.add([(Self.zeroSlotRecord, [1])])
     }
 
     private static func ask(_ client: OriginClient, for asked: Int64?, retries: Int?) async throws(OriginUnavailable)

@@ -1,6 +1,7 @@
 package import JSON
 import NodeAPI
 package import Providers
+import Synchronization
 
 // Calls that only read, so that they can be repeated at any upstream.
 extension UpstreamClient {
@@ -88,7 +89,7 @@ extension UpstreamClient {
             // An upstream that will never answer must not end the retries at one that may.
             let keepsEarlier: Bool =
                 earlier.cause == .throttled || earlier.isResult(of: RequestKind(of: calls[position].method))
-                || !policy.causes.contains(error.cause)
+                || (!policy.causes.contains(error.cause) && !error.isAnswer)
             errors[position] = keepsEarlier ? earlier : error
             errors[position]?.description = "\(earlier); \(error)"
         }
@@ -100,7 +101,9 @@ extension UpstreamClient {
                     return AttemptFailure(reason: error.description)
                 }
                 let found: [Outcome] = await nodes[index].client.sendInBatches(open.map { calls[$0] })
-                for (position, outcome) in zip(open, found) { outcomes[position] = outcome }
+                for (position, outcome) in zip(open, found) {
+                    outcomes[position] = checkingSlot(outcome, of: calls[position])
+                }
                 let common: ProviderError? = open.lazy.compactMap { [outcomes] in
                     self.missingPin(in: outcomes[$0], of: calls[$0], at: index)
                 }.first
@@ -142,16 +145,28 @@ extension UpstreamClient {
         return found
     }
 
+    /// From now on, "0x" is no value of a storage slot, but a temporary error.
+    package func refuseBareSlots() { state.withLock { $0.refusesBareSlots = true } }
+
+    private func checkingSlot(_ outcome: Outcome, of call: RawRequest) -> Outcome {
+        guard case .success(.string("0x")) = outcome, state.withLock({ $0.refusesBareSlots }),
+            MethodCatalog.identity(of: call.method).originalName == EthAPI.storage.name
+        else { return outcome }
+        return .failure(ProviderError(.temporary, "\(call.method) returned \"0x\" instead of a value"))
+    }
+
     /// Nil if the outcome is final.
     private func trouble(with outcome: Outcome, of call: RawRequest, _ policy: RetryPolicy) -> ProviderError? {
         switch outcome {
         case .success(let result):
             return result.isNull && mustHaveResult(call) ? ProviderError(.lagging, "\(call.method) returned null") : nil
         case .failure(let error):
-            guard error.cause == .unknown else { return error.isAnswer || error.cause == .tooLarge ? nil : error }
-            // A smaller range is tried first. A call's own failure goes to each URL once, because one may have pruned.
-            let isRange: Bool = LogRangeCall(call).map { $0.first != $0.last } ?? false
-            return isRange || !policy.causes.contains(.unknown) ? nil : error
+            guard error.isAnswer || error.mayBeLimit else { return error }
+            let hasRun: Bool = error.cause == .execution && RequestKind(of: call.method) != .read
+            // A smaller range is tried first.
+            let isRange: Bool = error.mayBeLimit && LogRangeCall(call).map { $0.first != $0.last } ?? false
+            // Even a refusal that is not retried goes to each URL once: one may have pruned, or lack the method.
+            return hasRun || isRange || error.cause == .tooLarge || !policy.causes.contains(.unknown) ? nil : error
         }
     }
 }

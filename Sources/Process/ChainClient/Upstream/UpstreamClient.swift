@@ -41,6 +41,7 @@ package final class UpstreamClient: Sendable {
         var chainID: UInt64?
         /// The upstreams that have shown the pinned block, or the chain id while there is none.
         var admitted: Set<Int> = []
+        var refusesBareSlots: Bool = false
         var isChoosing: Bool = false
         /// The upstreams that a probe has last seen on another chain.
         var strangers: Set<Int> = []
