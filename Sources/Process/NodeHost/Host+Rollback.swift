@@ -74,8 +74,11 @@ extension Host {
         stranded = StrandedTransactions(
             blocksLeft: StrandedTransactions.blocksMax, contracts: isKept ? end.contracts.union(stranded.contracts) : []
         )
-        let discarded: ReplayQueue = board.chain.eras.latest?.repeatsBlocks == true ? end.replay : ReplayQueue()
-        let replay: ReplayQueue = isKept ? discarded.followed(by: node.replay, node.pendingOverrides) : ReplayQueue()
+        var replay: ReplayQueue = .init()
+        // After a fork, pending cheat codes belong to their branch, so only a node at the end of the kept one has any.
+        if let record = board.chain.eras.latest, isKept, record.repeatsBlocks || end.head.height == record.height {
+            replay = (record.repeatsBlocks ? end.replay : replay).followed(by: node.replay, node.pendingOverrides)
+        }
         if !replay.isEmpty { store(replay) }
         handle(.rolledBack(end.head, end.councils))
         if isKept { handle(.replay(replay)) }
