@@ -115,7 +115,11 @@ extension Conflicts {
         if branches.count == 1 { lines.append("  No responding node has the other branch. A fault proof shows it.") }
         if !balances.isEmpty { lines.append("Balances, by branch:") }
         lines += balances.prefix(Self.entriesShownMax).map {
-            "  \($0.account): \($0.values.map(\.formattedKLAY).joined(separator: " | "))"
+            // Rounding must not hide the difference.
+            let rounded: [String] = $0.values.map(\.formattedKLAY)
+            let isClear: Bool = rounded.distinct.count == $0.values.distinct.count
+            let texts: [String] = isClear ? rounded : $0.values.map { "\($0.grouped) peb" }
+            return "  \($0.account): \(texts.joined(separator: " | "))"
         }
         lines += Self.rest(of: balances.count, "balance")
         if !unchecked.isEmpty { lines.append("Not compared: \(unchecked.enumeration).") }
