@@ -37,6 +37,19 @@ package struct NetworkInquiry: Sendable {
         return HeightExplanation(of: height, answers.map(\.view), in: diagnosis)
     }
 
+    /// Why no branch of a fork can be kept. All nodes are asked, because the signers of an invalid block may lack its proof.
+    package func objectionToKeepingBranch() async throws(ChainError) -> String? {
+        let answers: [Answer] = try await ask { client, answer throws(ChainError) in
+            if answer.view.absence == nil { try await answer.view.readProofs(client, verify) }
+        }
+        let invalid: [ProofSummary] = answers.flatMap(\.view.proofs).filter {
+            $0.isSealed && !$0.isDiscarded && ![.fork, .pair].contains($0.kind)
+        }
+        return invalid.map(\.height).min().map {
+            "a block at height \($0) is proven invalid, so recover from the common block"
+        }
+    }
+
     /// The unresolved injections first, and otherwise the latest first.
     package func injections() async throws(ChainError) -> [InjectionSummary] {
         let answers: [Answer] = try await ask { client, answer throws(ChainError) in

@@ -16,6 +16,8 @@ package struct Contact: Sendable {
     package let process: LaunchedProcess?
     /// Its HTTP port, which shows whether it runs if no launcher knows that.
     package var endpoint: Endpoint?
+    /// True if it only passes on what the chain has, and so commits to nothing.
+    package var isRelay: Bool = false
     package let ask: @Sendable (PositionRequest) async -> PositionReport
 
     /// Longer than a participant holds a request.

@@ -2,7 +2,7 @@ import Chain
 import Coordination
 import Crypto
 import EthRPC
-import FaultProofs
+import IncidentClient
 import Logging
 import Node
 import NodeAPI
@@ -72,17 +72,14 @@ struct NetworkRollbacks: RollbackService {
 
     /// The request with this node's head in place of the last common block.
     private func keepingBranch(_ request: RollbackRequest) async throws(RPCError) -> RollbackRequest {
-        let (stop, head, eras): (Standstill?, ChainHead, Eras) = await host.moment {
-            ($0.standstill?.1, $0.tail, $0.eras)
-        }.answer
+        let (stop, head): (Standstill?, ChainHead) = await host.moment { ($0.standstill?.1, $0.tail) }.answer
         guard let stop, stop.cause == .fork, stop.height == request.height + 1, head.height >= stop.height else {
             throw .server("this node has no branch of a proven fork after block \(request.height)")
         }
-        let faults: [ProvenFault] = host.board.faults.entries.map(\.record.fault)
-        if let invalid = faults.first(where: { $0.isSealed && $0.kind != .fork && eras.isOpen($0) }) {
-            throw .server("a block at height \(invalid.height) is proven invalid, so recover from the common block")
+        if let reason = try await coordinator.inquire({ try await $0.objectionToKeepingBranch() }) {
+            throw .server(reason)
         }
-        if let service = try coordinator.dependents(for: .rollback).first?.participant.name {
+        if let service = try coordinator.dependents(for: .rollback).first(where: { !$0.isRelay })?.participant.name {
             throw .server("\(service) may have acted on the other branch, so recover from the common block")
         }
         var kept: RollbackRequest = request

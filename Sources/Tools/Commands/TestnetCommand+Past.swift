@@ -44,7 +44,7 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
         let preferred: NodeRecord? = try prefer.map(network.record.node)
         let plan: (Height, [NodeRecord])? = try await plan(way, in: network)
         var branchHead: Height?
-        if let preferred { branchHead = try way.head(ofBranchAt: preferred, in: await network.diagnosis()) }
+        if let preferred { branchHead = try await way.head(ofBranchAt: preferred, in: await network.diagnosis()) }
         guard let (common, guilty) = plan else {
             say("nothing to recover from: no node has halted because of a fault")
             let diagnosis: Diagnosis = await network.diagnosis()

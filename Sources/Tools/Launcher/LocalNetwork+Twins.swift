@@ -36,7 +36,7 @@ extension LocalNetwork {
         if hasParent {
             try refuse("both branches of a child chain would send checkpoints and withdrawals to its parent")
         }
-        if let name = descendantNames.first ?? folder.services.first?.name {
+        if let name = follower {
             try refuse("\(name) follows this chain, and would act on a branch that may be discarded")
         }
         if try rules().economy != nil {
@@ -51,6 +51,9 @@ extension LocalNetwork {
             }
         }
     }
+
+    /// A child chain or a service, which acts on this chain's blocks outside of it.
+    var follower: String? { descendantNames.first ?? folder.services.first?.name }
 
     /// Writes the twins' directories, without data.
     ///

@@ -15,12 +15,20 @@ extension NetworkRollback {
     }
 
     /// The last block that stays if this node's branch is preferred.
-    package func head(ofBranchAt node: NodeRecord, in diagnosis: Diagnosis) throws(TestnetError) -> Height {
+    package func head(ofBranchAt node: NodeRecord, in diagnosis: Diagnosis) async throws(TestnetError) -> Height {
         let failure: String = "cannot prefer \(node.name)"
         guard let stop = diagnosis.stop?.report, stop.cause == .fork else {
             throw .operation(failure, reason: "the chain has no proven fork")
         }
+        if let name = network.local?.follower {
+            throw .operation(failure, reason: "\(name) may have acted on the other branch, so recover without --prefer")
+        }
         try network.requireReachable(node)
+        let inquiry: NetworkInquiry = try FaultLab(network).inquiry()
+        let objection: String? = try await onChain { () throws(ChainError) in
+            try await inquiry.objectionToKeepingBranch()
+        }
+        if let objection { throw .operation(failure, reason: objection) }
         guard let status = diagnosis.current.first(where: { $0.name == node.name })?.status, status.stopped != nil
         else {
             throw .operation(failure, reason: "it has not halted at the fork; see \(network.command("status"))")

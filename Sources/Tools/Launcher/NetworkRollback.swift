@@ -240,8 +240,7 @@ public struct NetworkRollback: Sendable {
         }
         let running: [NodeRecord] = participants(in: diagnosis)
         let guides: [NodeRecord] = preferred.map { [$0] } ?? running.filter { diagnosis.isCurrent($0.name) }
-        let height: Height =
-            try preferred.map { node throws(TestnetError) in try head(ofBranchAt: node, in: diagnosis) } ?? common
+        let height: Height = if let preferred { try await head(ofBranchAt: preferred, in: diagnosis) } else { common }
         let fork: Conflicts? = diagnosis.stop?.report.cause == .fork ? try await conflicts() : nil
         guard
             let guide = await network.preferringSynced(

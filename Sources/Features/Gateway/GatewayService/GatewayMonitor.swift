@@ -62,19 +62,19 @@ package func gatewayExtension(in node: NodeContext) -> NodeExtension {
     var result: NodeExtension = NodeExtension(methods: { _ in [method] })
     result.dependents = { purpose in
         guard purpose != .timeJump, FileManager.default.fileExists(atPath: file.path) else { return [] }
-        return [
-            Contact("the gateway", .dependent(stage: 1)) { request in
-                let url: String?
-                do throws(RPCClientError) { url = try await file.status()?.url } catch {
-                    return PositionReport(.behind(error.description))
-                }
-                guard let url, let address = try? RPCAddress(parsing: url) else {
-                    return PositionReport(.blocked(ProcessAbsence.stopped.rawValue))
-                }
-                return await RPCClient(address.endpoint, timeout: Contact.timeout).reportOrFailure(
-                    on: request, method: GatewayAPI.position)
+        var gateway: Contact = .init("the gateway", .dependent(stage: 1)) { request in
+            let url: String?
+            do throws(RPCClientError) { url = try await file.status()?.url } catch {
+                return PositionReport(.behind(error.description))
             }
-        ]
+            guard let url, let address = try? RPCAddress(parsing: url) else {
+                return PositionReport(.blocked(ProcessAbsence.stopped.rawValue))
+            }
+            return await RPCClient(address.endpoint, timeout: Contact.timeout).reportOrFailure(
+                on: request, method: GatewayAPI.position)
+        }
+        gateway.isRelay = true
+        return [gateway]
     }
     return result
 }
