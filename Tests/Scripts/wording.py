@@ -39,7 +39,7 @@ REJECTED = {
     r"hundredths": "percent",
     r"chains? (?:above|below)": "parent chain, child chain",
     r"family of chains": "chain tree",
-    r"twins?": "wrapped token",
+    r"twin tokens?|token's twins?|twins? of (?:a|the) token": "wrapped token",
     r"seats?": "council membership",
     r"game of halving": "bisection game",
     r"call(?:s|ed)? off": "cancel",
@@ -234,6 +234,9 @@ class CheckerTests(unittest.TestCase):
     def test_rejected_phrases_are_found(self):
         text = "Whoever sends a letter waits while the chain stands\nstill. Then it goes on anew."
         self.assertCountEqual(["Whoever", "letter", "stands still", "goes on", "anew"], self.phrases(text))
+
+    def test_only_a_process_is_a_twin(self):
+        self.assertEqual(["twin token"], self.phrases("The colluder's twin mints a twin token."))
 
     def test_names_and_ordinary_english_pass(self):
         text = 'Use `letters`, --patience, "twin", standstill.js or letterReturned in any letter case. We recommend it.'
