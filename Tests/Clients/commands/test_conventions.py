@@ -20,8 +20,8 @@ WITHOUT_RESULT = {
     # These print a file, a text for people, or another program's output.
     "logs", "example", "completions", "demo", "bench", "chaos", "help",
 }
-# Always a destination, an interval, and the feature, but each command has its own kind of value.
-SEVERAL_VALUES = {"to", "checkpoint-interval", "shards"}
+# Always a destination, an interval, the feature, and validators, but each command has its own kind of value.
+SEVERAL_VALUES = {"to", "checkpoint-interval", "shards", "colluders"}
 
 
 def run(*words, cwd=None):

@@ -45,6 +45,7 @@ FORK = f"""
     trace {{transaction}}
     mine 2
     explain
+    conflicts
     watch  # until
     load --tps 10 --duration 200ms --senders 2
     vote block.gaslimit 90000000

@@ -104,6 +104,20 @@ def proven(r: Recorder, injection: str) -> None:
         path.unlink()
 
 
+def forked(r: Recorder) -> None:
+    r.up(rangers=2)
+    r.command("conflicts", "partition rn1 / rn2 --colluders cn1")
+    for node, recipient in ("rn1", DEV1), ("rn2", STRANGER):
+        sent = r.call(node, "eth_sendTransaction", {"from": DEV0, "to": recipient, "value": "0x1"})
+        r.until("a receipt", lambda node=node, sent=sent: r.ask(node, "eth_getTransactionReceipt", sent))
+    r.command("conflicts")
+    r.call("rn1", "testnet_conflicts")
+    r.call("rn2", "council_branch", "0x1", "0x1", [STRANGER])
+    r.command("heal")
+    r.until("the halt", lambda: all(r.ask(node, "council_status")["stopped"] for node in ("rn1", "rn2")))
+    r.command("recover --prefer rn2 --keep-validators")
+
+
 def operations(r: Recorder) -> None:
     r.up()
     r.command("mine 4", "rollback 3", "vote block.gaslimit 50000000", "vote reward.ratio 50/30/20", "vote unknown 1")
@@ -156,5 +170,7 @@ def record(r: Recorder) -> None:
     with r.during("requests"):
         requests(r)
         r.call("cn1", "testnet_proposeBlock", CUSTOM_FAULT, "proposal")
+    with r.during("fork"):
+        forked(r)
     with r.during("operations"):
         operations(r)
