@@ -1,8 +1,12 @@
 """`recover` after a partition with colluders, with and without `--prefer`."""
 
 from colluders.forks import AMOUNTS, COLLUDERS, PAYEES, SIDES, VALIDATORS, ForkCase, balance, hashes
-from support.client import mined, wait_until
+from support.client import Client, mined, wait_until
 from support.constants import DEV1
+from support.gateways import gateway
+from support.program import program_path
+
+CHEATED = ["0x" + "c3" * 20, "0x" + "d4" * 20]
 
 
 class Recovery(ForkCase):
@@ -36,6 +40,32 @@ class Prefer(Recovery):
 
     def test_the_longer_branch_of_the_twins(self):
         self.check_side(1, "rn2")
+
+
+class Branches(Recovery):
+    def test_only_the_kept_side_keeps_its_pending_cheat_codes_and_a_gateway_follows(self):
+        self.start()
+        fork = self.fork()
+        for node, account, peb in ("cn1", CHEATED[0], 1), ("cn2", CHEATED[0], 2), ("cn2", CHEATED[1], 3):
+            self.nodes[node]("anvil_setBalance", account, hex(peb))
+        self.heal()
+        with gateway(program_path(), "--validated-by", "2", directory=self.network.directory) as safe:
+            self.prefer(fork, 0, "cn1")
+            self.assert_kept(fork, 0)
+            mined(Client(safe.url), fork.spends[0])
+        for name, rpc in self.nodes.items():
+            self.assertEqual([balance(rpc, account) for account in CHEATED], [1, 0], name)
+
+    def test_no_branch_is_kept_after_an_invalid_block(self):
+        self.start()
+        fork = self.fork()
+        self.network.run("inject", "hidden-mint", "--colluders", "cn1,cn3,cn4", "--wait", "60s")
+        self.heal(["cn2", "rn2"])
+        for options in ["cn1"], ["cn1", "--dry-run"], ["rn2"]:
+            self.assertEqual(self.network.exit_code("recover", "--prefer", *options), 1, options)
+        order = {"block": hex(fork.height - 1), "keepBranch": True}
+        self.assertIn("invalid", self.nodes["cn1"].answer("testnet_goOn", order)["error"]["message"])
+        self.assertEqual(self.network.json("recover")["height"], fork.height - 1)
 
 
 class StoppedNodes(Recovery):
