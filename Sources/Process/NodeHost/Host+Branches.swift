@@ -1,6 +1,7 @@
 import Calls
 import Chain
 import ChainClient
+import Crypto
 import EVM
 import EthRPC
 import FaultProofs
@@ -18,6 +19,11 @@ extension Host {
         ledger.afterAppends { [crew] in
             crew.read { self.post(.headersRead(query, $0.certifiedHeaders(at: query.heights))) }
         }
+    }
+
+    /// A twin that the user has asked for is no finding.
+    func noteClash(of key: NodePublicKey, at endpoint: Endpoint) {
+        if !doubledKeys.current.contains(key.address) { handle(.keyClash(key, endpoint: endpoint.description)) }
     }
 
     func branch(from first: Height, count: UInt64, balancesOf accounts: [Address]) async throws(RPCError)
@@ -80,8 +86,11 @@ extension StoreView {
 struct DoubledKeys {
     private var era: UInt64 = 0
     private var keys: Set<Address> = []
+    /// Those of the present partition.
+    private(set) var current: [Address] = []
 
-    mutating func add(_ new: [Address], in era: UInt64) {
+    mutating func update(_ new: [Address], in era: UInt64) {
+        current = new
         guard !new.isEmpty else { return }
         (self.era, keys) = (era, era == self.era ? keys.union(new) : Set(new))
     }

@@ -46,7 +46,7 @@ final class HostNetwork: NetworkEvents {
             let isNewRefusal: Bool = host.peerRefusals.note(reason, at: endpoint)
             host.log.log(level: isNewRefusal ? .warning : .debug, "cannot connect to \(endpoint): \(reason)")
             if case .selfConnection = reason {
-                host.handle(.keyClash(host.publicKey, endpoint: endpoint.description))
+                host.noteClash(of: host.publicKey, at: endpoint)
             }
             host.handle(.connectFailed(endpoint: endpoint.description))
             if case .duplicate(let peer?) = reason { host.handle(.reached(endpoint: endpoint.description, peer.value)) }
@@ -60,7 +60,7 @@ final class HostNetwork: NetworkEvents {
             host.log.log(level: level, "refused a connection from \(remote): \(reason)")
             guard let key else { return }
             switch reason {
-            case .duplicate, .selfConnection: host.handle(.keyClash(key, endpoint: remote.description))
+            case .duplicate, .selfConnection: host.noteClash(of: key, at: remote)
             default: break
             }
         }
