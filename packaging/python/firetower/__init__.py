@@ -13,12 +13,17 @@ import shutil
 import string
 import subprocess
 import tempfile
+import threading
 import urllib.request
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 _ORIGIN_OPTIONS = ("-f", "--fork-url", "--rpc-url", "--fork-header")
+_SECRET_OPTIONS = (*_ORIGIN_OPTIONS, "--upstream", "--header")
+_FALSE = 1
 _UNKNOWN = 2
+# Becomes the command, and ends it when the standard input closes, so also when this process is killed.
+_UNTIL_INPUT_ENDS = 'exec 3<&0; (read -r _ <&3; kill 0) >/dev/null 2>&1 & exec "$@"'
 
 
 class FiretowerError(Exception):
@@ -86,15 +91,15 @@ class Network:
         """Runs a command for this network, such as `run("inject", "fork")`, and returns what it prints."""
         # pytest then shows the line of the test.
         __tracebackhide__ = True
-        done = subprocess.run(
+        done = self._execute(command)
+        if done.returncode != 0:
+            raise _failure(command, done.returncode, done.stdout, done.stderr)
+        return done.stdout
+
+    def _execute(self, command: tuple[str, ...]) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(
             [program(), *command, "--dir", str(self.folder)], stdin=subprocess.DEVNULL,
             capture_output=True, encoding="utf-8", check=False)
-        if done.returncode != 0:
-            message = f"firetower {shlex.join(_without_secrets(command))} exited with code {done.returncode}:\n{done.stdout}{done.stderr}"
-            if done.returncode == _UNKNOWN:
-                raise UnknownOutcomeError(message, done.stdout if "--json" in command else "")
-            raise FiretowerError(message, done.returncode)
-        return done.stdout
 
     def rpc(self, method: str, *parameters: Any, node: str | None = None) -> Any:
         """Calls a JSON-RPC method on `node` or "router", by default on the first node, and returns the result."""
@@ -113,18 +118,88 @@ class Network:
             raise FiretowerError(f"{method}: {answer['error']['message']}")
         return answer["result"]
 
-    def inject(self, fault: str | dict[str, Any], *options: str, wait: str = "60s") -> str:
+    def inject(
+        self, fault: str | dict[str, Any], *options: str, wait: str = "60s", colluders: int | Sequence[str] | None = None
+    ) -> str:
         """Injects a fault, waits until a node has detected it, and returns the report.
 
-        `fault` is a name or the content of a fault file. `options` are those of `inject`.
+        `fault` is a name or the content of a fault file. `options` are those of `inject`. `colluders` is the number or
+        the names of the validators that take part. If they are too few, the attempt fails, which raises nothing.
         """
         __tracebackhide__ = True
+        if colluders is not None:
+            options = (*options, "--colluders", str(colluders) if isinstance(colluders, int) else _listing(colluders))
         if isinstance(fault, str):
             return self.run("inject", fault, "--wait", wait, *options)
         with tempfile.NamedTemporaryFile("w", suffix=".json", encoding="utf-8") as file:
             json.dump(fault, file)
             file.flush()
             return self.inject("custom", "--file", file.name, *options, wait=wait)
+
+    def partition(self, *sides: Sequence[str], colluders: Sequence[str] = ()) -> dict[str, str]:
+        """Cuts the links between `sides`, which are lists of node names.
+
+        Each of `colluders` stays on the first of two sides, and its twin, a second process with its key, joins the second.
+        Returns the twins' URLs by name, such as "twin-cn3".
+        """
+        __tracebackhide__ = True
+        options = ["--colluders", _listing(colluders)] if colluders else []
+        result = json.loads(self.run("partition", " / ".join(map(_listing, sides)), *options, "--json"))
+        return {twin["name"]: twin["url"] for twin in result["twins"]}
+
+    def heal(self) -> None:
+        """Removes all partitions, delays and twins. If the chain has forked, the nodes then halt."""
+        __tracebackhide__ = True
+        self.run("heal")
+
+    def conflicts(self) -> dict[str, Any]:
+        """Compares the nodes' branches, and returns the JSON of `conflicts`. A fork sets `forked`, and raises nothing.
+
+        Raises `UnknownOutcomeError` if a node that might have another branch could not be compared.
+        """
+        __tracebackhide__ = True
+        command = ("conflicts", "--json")
+        done = self._execute(command)
+        result: dict[str, Any] = json.loads(done.stdout) if done.stdout.startswith("{") else {}
+        if done.returncode != (_FALSE if result.get("forked") else 0):
+            raise _failure(command, done.returncode, done.stdout, done.stderr)
+        return result
+
+    def recover(self, prefer: str | None = None, keep_validators: bool = False) -> dict[str, Any]:
+        """Resumes the chain after an invalid block or a fork, and returns the JSON of `recover`.
+
+        `prefer` names the node whose branch of a fork is kept. `keep_validators` leaves the guilty ones in the council.
+        """
+        __tracebackhide__ = True
+        options = ([] if prefer is None else ["--prefer", prefer]) + (["--keep-validators"] if keep_validators else [])
+        return json.loads(self.run("recover", *options, "--json"))
+
+    @contextlib.contextmanager
+    def gateway(self, *options: str, validated_by: int | None = None) -> Iterator[str]:
+        """Runs a gateway on a free port, and yields its URL. `options` are those of `gateway`.
+
+        With `validated_by`, it serves only the blocks that this many rangers have validated with the same hash.
+        """
+        __tracebackhide__ = True
+        command = ("gateway", "--port", "0", *options, *([] if validated_by is None else ["--validated-by", str(validated_by)]))
+        # In its own session, `kill 0` reaches nothing else, and Ctrl-C is for pytest.
+        with subprocess.Popen(
+            ["/bin/sh", "-c", _UNTIL_INPUT_ENDS, "firetower", program(), *command, "--dir", str(self.folder)],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8", start_new_session=True,
+        ) as process:
+            output = ""
+            while not (line := process.stdout.readline()).startswith("gateway: http"):
+                if not line:
+                    raise _failure(command, process.wait(), "", output)
+                output += line
+            # The gateway prints each request that it disturbs, and a full pipe would block it.
+            reader = threading.Thread(target=process.stdout.read, daemon=True)
+            reader.start()
+            try:
+                yield line.split()[1].removesuffix(",")
+            finally:
+                process.stdin.close()
+                reader.join()
 
     def stop(self, node: str) -> None:
         """Stops a node gracefully."""
@@ -148,7 +223,10 @@ class Network:
 
     @contextlib.contextmanager
     def isolated(self) -> Iterator[Network]:
-        """Takes a snapshot. On exit, restarts stopped and paused processes, heals the links, and reverts to the snapshot."""
+        """Takes a snapshot. On exit, restarts stopped and paused processes, heals the links, and reverts to the snapshot.
+
+        That also removes twins and forks, and restores the council.
+        """
         snapshot = self.rpc("evm_snapshot")
         try:
             yield self
@@ -160,8 +238,8 @@ class Network:
     def _repair(self) -> None:
         nodes = json.loads(self.run("status", "--json"))
         self._restart(nodes)
-        if self.rpc("testnet_network")["links"]:
-            self.run("heal")
+        if nodes[0]["twins"] or self.rpc("testnet_network")["links"]:
+            self.heal()
         for name in nodes[0]["childChains"]:
             if "/" not in name:
                 self.child(name)._repair()
@@ -175,12 +253,24 @@ class Network:
                 self.run(command, process["name"])
 
 
+def _listing(names: Sequence[str]) -> str:
+    """A string is taken as the command line's form, such as "cn1,cn2"."""
+    return names if isinstance(names, str) else ",".join(names)
+
+
+def _failure(command: tuple[str, ...], exit_code: int, output: str, errors: str) -> FiretowerError:
+    message = f"firetower {shlex.join(_without_secrets(command))} exited with code {exit_code}:\n{output}{errors}"
+    if exit_code == _UNKNOWN:
+        return UnknownOutcomeError(message, output if "--json" in command else "")
+    return FiretowerError(message, exit_code)
+
+
 def _without_secrets(command: tuple[str, ...]) -> list[str]:
-    """The URL and the headers of a fork's origin may hold keys, and test reports are often public."""
+    """The URL and the headers of a fork's origin or of a gateway's upstream may hold keys, and test reports are often public."""
     words: list[str] = []
     for before, word in zip(("", *command), command):
         name = word.partition("=")[0]
-        words.append("…" if before in _ORIGIN_OPTIONS else name + "=…" * ("=" in word) if name in _ORIGIN_OPTIONS else word)
+        words.append("…" if before in _SECRET_OPTIONS else name + "=…" * ("=" in word) if name in _SECRET_OPTIONS else word)
     return words
 
 
