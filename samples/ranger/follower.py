@@ -31,6 +31,7 @@ from tries import Store
 from votes import Era
 
 NEW_RECORDS_MAX: int = 10_000
+HEIGHT_MAX: int = 2**64 - 1
 
 
 class Verdict(NamedTuple):
@@ -48,6 +49,8 @@ class Follower:
         # None at the start and after a rollback. The next block then names its parent.
         self.head: SealedBlock | None = None
         self.eras: list[Era] = [Era(genesis)]
+        # The latest era that the node has reported. It may start above `height`.
+        self.announced: Era = self.eras[0]
         self.first_unverified: int | None = None
 
     def era_at(self, height: int) -> Era:
@@ -56,8 +59,8 @@ class Follower:
     def skip_to_latest(self) -> None:
         """Makes the node's last block the next one. The node could conceal a later change of the council."""
         latest = int(self.rpc("eth_blockNumber"), 16)
-        for era, seals in self._new_records(latest + 1):
-            self._enter(era, seals)
+        for era, seals in self._new_records(latest + 1, self.eras[-1]):
+            self.announced = self._enter(era, seals)
         if self.height < latest:
             self.height = latest - 1 if self.fetch(latest) else latest
         for change in parse(list[proofs.CouncilChange], decode(as_bytes(self.rpc("council_history", hex(self.height + 1))))):
@@ -65,13 +68,40 @@ class Follower:
 
     def follow_record(self) -> Era | None:
         """Rolls back for the oldest new recovery record. A later record waits until the blocks before it are checked."""
-        new = self._new_records(self.height + 1)
-        return self._enter(*new[0]) if new else None
+        new = self._new_records(self.height + 1, self.eras[-1])
+        # This comes second, so that it sees every record in `new`.
+        self._return_to_fork()
+        return self._enter(*new[0]) if new and new[0][0].first_height <= self.height + 1 else None
 
-    def _new_records(self, height: int) -> list[tuple[Era, list[Seal]]]:
-        """Those below `height`, the oldest first."""
+    def _return_to_fork(self) -> None:
+        """Rolls back to the common block if a record keeps one branch of a fork, because this may be the other branch."""
+        for era, seals in self._new_records(HEIGHT_MAX, self.announced):
+            common = era.record.common_height if era.record else None
+            if common is not None and common <= self.height:
+                require(self.era_at(common + 1).authorizes(era, seals), f"the record of era {era.number} is not authorized")
+                self._roll_back(common)
+            self.announced = era
+        # A node may report the record before it has discarded its own branch.
+        record = self.announced.record
+        common = record.common_height if record and record.era > self.eras[-1].number else None
+        if record and common is not None and common < self.height and self.head:
+            block, served = self.head.block, self.fetch(self.head.certificate.height)
+            misses_record = self.height >= record.height and block.extension.last_hash(block.header) != record.block
+            if misses_record or not served or served.certificate.block != self.head.certificate.block:
+                self._roll_back(common)
+
+    def _roll_back(self, height: int) -> None:
+        self.eras = [one.through(height) for one in self.eras if one.first_height <= height + 1]
+        self._continue_after(height)
+
+    def _continue_after(self, height: int) -> None:
+        self.height, self.head = height, None
+        if self.first_unverified and self.first_unverified > height:
+            self.first_unverified = None
+
+    def _new_records(self, height: int, latest: Era) -> list[tuple[Era, list[Seal]]]:
+        """Those below `height` that supersede `latest`, the oldest first."""
         new: list[tuple[Era, list[Seal]]] = []
-        latest = self.eras[-1]
         while answer := self.rpc("council_decision", hex(height)):
             record, seals = parse(SignedRecord, decode(as_bytes(answer)))
             era = Era(self.genesis, record)
@@ -92,9 +122,7 @@ class Follower:
             changes = before.history[:sum(before.first_height < start <= era.first_height for start in before.councils)]
             era.authority = [*before.authority, [changes, [era.record, seals]]]
         self.eras = [*(one for one in self.eras if one.first_height < era.first_height), era]
-        self.height, self.head = era.first_height - 1, None
-        if self.first_unverified and self.first_unverified > self.height:
-            self.first_unverified = None
+        self._continue_after(era.first_height - 1)
         return era
 
     def fetch(self, height: int) -> SealedBlock | None:

@@ -82,8 +82,11 @@ def follow(genesis: Genesis, options: argparse.Namespace) -> int:
     halted_in, failures, pause = None, 0, POLL_SECONDS
     while last is None or follower.height < last:
         try:
+            checked = follower.height
             if era := follower.follow_record():
                 say(f"era {era.number} starts at block {era.first_height}")
+            elif follower.height < checked:
+                say(f"a recovery keeps one branch of a fork; checking it from block {follower.height + 1}")
             era = follower.era_at(follower.height + 1)
             if era is halted_in or not (sealed := follower.fetch(follower.height + 1)):
                 require(not options.once, "the node does not serve it")

@@ -65,6 +65,13 @@ class Era:
             self.identity = hash_of([b"firetower/continuation/1", genesis.rules.chain_id, genesis.hash, record])
             self.councils[self.first_height] = Council(record.council)
 
+    def through(self, height: int) -> "Era":
+        """A copy without the changes of the council that the blocks above `height` have made."""
+        era = Era(self.genesis, self.record)
+        era.councils = {start: council for start, council in self.councils.items() if start <= height + 1}
+        era.history, era.authority = self.history[:sum(start > self.first_height for start in era.councils)], self.authority
+        return era
+
     def record_starting(self, height: int) -> Record | None:
         return self.record if height == self.first_height else None
 
