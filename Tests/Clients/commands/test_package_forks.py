@@ -75,21 +75,17 @@ class Forks(unittest.TestCase):
             self.package.kill("cn2")
         self.assert_restored()
 
-    def test_a_gateway_serves_neither_branch(self) -> None:
+    def test_a_gateway_serves_only_the_branch_that_the_recovery_keeps(self) -> None:
         with self.package.isolated(), self.package.gateway(validated_by=2) as url:
-            self.assertEqual([Client(url)("eth_getTransactionReceipt", sent) for sent in self.double_spend()], [None, None])
-        self.assertFalse(is_listening(url))
-        self.assert_restored()
-
-    def test_isolation_undoes_a_recovery_that_keeps_a_branch(self) -> None:
-        with self.package.isolated():
             lost, kept = self.double_spend()
+            self.assertEqual([Client(url)("eth_getTransactionReceipt", sent) for sent in (lost, kept)], [None, None])
             # The branches' first blocks may be of different rounds, which convicts nobody.
             poll_command("both have sealed twice in one round", lambda: self.package.conflicts()["signedBoth"] == COLLUDERS)
             self.package.heal()
             result = self.package.recover(prefer="cn2")
             self.assertEqual((result["removed"], result["dropped"]), (COLLUDERS, [lost]))
-            self.assertEqual(mined(self.nodes["cn1"], kept)["status"], "0x1")
+            self.assertEqual((mined(Client(url), kept)["status"], Client(url)("eth_getTransactionReceipt", lost)), ("0x1", None))
+        self.assertFalse(is_listening(url))
         self.assert_restored()
 
     def test_a_fork_needs_two_colluders(self) -> None:
