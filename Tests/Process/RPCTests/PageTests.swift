@@ -138,6 +138,7 @@ import Testing
                 #"["reset"]"#, #"["pause","cn1","--dir","/"]"#, "[]", "[1]", #""pause""#,
                 #"["start","--executable=x"]"#, #"["up"]"#, #"["up","--child","--manifest=x"]"#,
                 #"["kill","cn1","--child","shop"]"#, #"["task","post","file"]"#, #"["add","ranger"]"#,
+                #"["recover","--without","cn1"]"#, #"["recover","--prefer","--dir=/"]"#,
             ] { #expect(try await world.error("testnet_command", "[\(words)]").code == -32602, "\(words)") }
         }
     }

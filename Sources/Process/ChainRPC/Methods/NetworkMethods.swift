@@ -43,7 +43,11 @@ private struct AcceptedCommands: Sendable {
     let summary: String
 
     init(features: [String]) {
-        let lines: [String] = ["add validator NODE", "up --child NAME"] + features
+        let lines: [String] =
+            [
+                "add validator NODE", "up --child NAME", "recover --prefer NODE",
+                "recover --prefer NODE --keep-validators",
+            ] + features
         fixedForms = lines.map { line in line.split(separator: " ").map { String($0) } }
         var names: [String] = Self.freeForm
         for form in fixedForms where !names.contains(form[0]) { names.append(form[0]) }

@@ -16,6 +16,7 @@ public struct FaultDescription: Sendable {
         fields.derived("code", FaultLevel.format) { $0 }
         fields.derived("name", .string) { $0.name }
         fields.derived("summary", .string) { $0.summary }
+        fields.derived("takesColluders", .bool) { $0.takesColluders }
     }
 
     static let format: JSONFormat<Self> = .output("FaultDescription") { fields in

@@ -1,6 +1,7 @@
 // The part of the injection form that is specific to `inject censorship`.
 
 import { actionButton, castCommand, commandAction, commandOutput } from "./actions.js";
+import { validatorNames } from "./colluders.js";
 import { el, field } from "./dom.js";
 import { grouped, isAddress, number } from "./format.js";
 import { network } from "./network.js";
@@ -11,8 +12,6 @@ import { call } from "./rpc.js";
 const defaultAccount = "1";
 /** `spared` has the names of the validators that do not censor. */
 const form = { account: defaultAccount, spared: new Set() };
-
-const validatorNames = () => network.nodes.filter(({ address }) => network.council.has(address)).map(({ name }) => name);
 
 /**
  * Does not wait for the fault to occur, because that takes a transaction of the account.

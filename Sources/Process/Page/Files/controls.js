@@ -2,6 +2,7 @@
 
 import { actionButton, commandAction, readOnlyReason, signingObstacle, transact } from "./actions.js";
 import { drawBlockEditor } from "./block-editor.js";
+import { colluderChoice, validatorNames } from "./colluders.js";
 import { drawDemoList } from "./demos.js";
 import { card, choice, el, field, heading, hint } from "./dom.js";
 import { extensions, register } from "./extensions.js";
@@ -15,7 +16,7 @@ import { connection } from "./rpc.js";
 /** A command has to end within 20 seconds for its result to be shown. */
 const loadDuration = "15s";
 
-const form = { from: "0", to: "", amount: "1", rate: "100", kind: "transfer" };
+const form = { from: "0", to: "", amount: "1", rate: "100", kind: "transfer", colluders: new Set() };
 
 /** @returns {import("./actions.js").Action} */
 function paymentAction() {
@@ -85,28 +86,36 @@ const drawLoad = () =>
     actionButton(commandAction("Start", "load", "--tps", form.rate, "--kind", form.kind, "--duration", loadDuration)),
   );
 
-export function partitionAction() {
-  const names = network.nodes.filter(({ address }) => network.council.has(address)).map(({ name }) => name);
-  const half = Math.ceil(names.length / 2);
-  const action = commandAction(
-    "Split the council",
-    "partition",
-    names.slice(0, half).join(),
-    "/",
-    names.slice(half).join(),
-  );
-  return { ...action, obstacle: names.length < 2 && "A partition needs two validators." };
+/**
+ * Divides the honest validators evenly. With colluders, it divides the other nodes too, because a node that keeps its
+ * links would expose the fork at once.
+ * @param {string[]} colluders @returns {import("./actions.js").Action}
+ */
+export function partitionAction(colluders = []) {
+  const validators = validatorNames();
+  const honest = validators.filter((name) => !colluders.includes(name));
+  const others = colluders.length ? network.nodes.map(({ name }) => name).filter((name) => !validators.includes(name)) : [];
+  const [half, otherHalf] = [Math.ceil(honest.length / 2), Math.floor(others.length / 2)];
+  const first = [...honest.slice(0, half), ...others.slice(0, otherHalf)].join();
+  const second = [...honest.slice(half), ...others.slice(otherHalf)].join();
+  const options = colluders.length ? ["--colluders", colluders.join()] : [];
+  const action = commandAction("Split the council", "partition", first, "/", second, ...options);
+  const lack = colluders.length ? "Each side needs a node that is not a colluder." : "A partition needs two validators.";
+  return { ...action, obstacle: !(first && second) && lack };
 }
 
-const drawLinks = () =>
-  card(
+function drawLinks() {
+  const { boxes, chosen } = colluderChoice("twins", form.colluders, true, "Colluders vote on both sides of the partition.");
+  return card(
     "links",
     "Disrupt the links",
-    actionButton(partitionAction()),
+    el("div", { class: "fields" }, boxes),
+    actionButton(partitionAction(chosen)),
     actionButton(commandAction("Delay all links", "delay", "all", "200ms")),
     actionButton(commandAction("Heal all links", "heal")),
     hint("To pause, kill, restart, isolate or readmit one node, click it in the overview."),
   );
+}
 
 function drawControls() {
   if (!network.canCommand) return heading("Controls", readOnlyReason);

@@ -20,6 +20,7 @@
  * @property {string} [advice] What to do. Text in backticks is a command.
  * @property {Action[]} [actions]
  * @property {() => Child} [figure]
+ * @property {() => Child} [appendix] Shown below the advice, across the whole card.
  * @property {string} [href]
  * @property {string} [chain] The name of another chain, if it happened there.
  */

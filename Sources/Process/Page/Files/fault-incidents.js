@@ -1,5 +1,6 @@
 // Turns proven faults into incidents: what happened, who did it, and what to do.
 
+import { drawConflicts } from "./conflicts.js";
 import { comparison } from "./dom.js";
 import { register } from "./extensions.js";
 import { externalFindings, faults, isInvalidBlock } from "./faults.js";
@@ -12,7 +13,7 @@ import { callAt } from "./rpc.js";
 /** @typedef {import("./faults.js").Fault} Fault */
 /** @typedef {import("./extensions.js").Entry} Entry */
 /**
- * The faults of one height, with the most severe one first.
+ * The faults of one height or of one fork, with the most severe one first.
  * @typedef {[Fault, ...Fault[]]} Group
  */
 
@@ -64,8 +65,12 @@ const weight = (fault) => (fault.kind === "FORK" ? 1e6 : isInvalidBlock(fault) ?
 export function faultGroups() {
   /** @type {Map<string, Group>} */
   const groups = new Map();
+  const forks = [...faults.values()].filter(({ kind }) => kind === "FORK");
   for (const fault of faults.values()) {
-    const key = [fault.era, fault.height, fault.drill].join();
+    // Whoever extends both branches casts conflicting votes at the heights above the fork too.
+    const fork = forks.find(({ era, height }) => era === fault.era && number(height) <= number(fault.height));
+    const { era, height, drill } = (fault.kind === "PAIR" && fork) || fault;
+    const key = [era, height, drill].join();
     groups.set(key, [fault, ...(groups.get(key) ?? [])]);
   }
   return [...groups.values()].map((group) =>
@@ -103,10 +108,17 @@ function defect(fault) {
   return defects[fault.rule] ?? "violates the chain rules";
 }
 
-/** @param {Fault} fault */
-function title(fault) {
-  const [guilty, height] = [list(fault.guilty.map(nodeName)), grouped(number(fault.height))];
+/** @param {Group} group */
+const guiltyOf = (group) => unique(group.flatMap((one) => one.guilty));
+
+/** @param {Group} group */
+function title(group) {
+  const [fault] = group;
+  // If the blocks of a fork are from different rounds, only the other proofs name its signers.
+  const guilty = list((fault.kind === "FORK" ? guiltyOf(group) : fault.guilty).map(nodeName));
+  const height = grouped(number(fault.height));
   if (fault.drill) return `Drill: ${guilty} tested the rangers with an invalid block ${height}`;
+  if (fault.kind === "FORK" && !guilty) return `The chain has forked at block ${height}`;
   if (fault.kind === "FORK") return `${guilty} forked the chain by signing two versions of block ${height}`;
   if (fault.kind === "BLOB") return `${guilty} signed a wrong blob for block ${height}`;
   if (isInvalidBlock(fault)) {
@@ -172,19 +184,27 @@ export function recoverAction(keepsValidators) {
   };
 }
 
-/** @param {Fault} fault @param {string[]} halted The nodes that have halted because of it. @returns {Partial<Entry>} */
-function consequences(fault, halted) {
-  const removed = fault.guilty.filter((address) => !network.council.has(address)).map(nodeName);
+/** @param {Fault} fault */
+function resolution({ recovery, height }) {
+  if (!recovery) return "That block was discarded, and the chain was rolled back.";
+  const kept = recovery.height < number(height) ? "That block was discarded" : "One branch was kept";
+  return `${kept}, and the chain resumed from block ${grouped(recovery.height)}.`;
+}
+
+/** @param {Group} group @param {string[]} halted The nodes that have halted because of it. @returns {Partial<Entry>} */
+function consequences(group, halted) {
+  const [fault] = group;
+  const isFork = fault.kind === "FORK";
+  const removed = (isFork ? guiltyOf(group) : fault.guilty).filter((address) => !network.council.has(address)).map(nodeName);
   const membership = removed.length ? ` ${listWithVerb(removed)} no longer in the council.` : "";
   if (fault.drill) {
     return { state: "harmless", detail: "No validator is at fault. The block never entered the chain." };
   }
   if (!halted.length && (fault.recovery || fault.undone)) {
-    const from = fault.recovery ? `resumed from block ${grouped(fault.recovery.height)}` : "was rolled back";
     return {
       state: "resolved",
       time: fault.recovery?.time ?? network.rolledBackAt,
-      detail: `That block was discarded, and the chain ${from}.${membership}`,
+      detail: resolution(fault) + membership,
       advice: removed.length ? "Nothing. To readmit a validator, click it." : undefined,
     };
   }
@@ -195,7 +215,8 @@ function consequences(fault, halted) {
       state: "active",
       severity: "critical",
       detail: `Honest nodes have halted at block ${lastGood}. Do not rely on any later block.`,
-      advice: `Roll the chain back to block ${lastGood}.`,
+      advice: `Roll the chain back to block ${lastGood}${isFork ? ", or keep one branch" : ""}.`,
+      appendix: isFork ? drawConflicts : undefined,
       actions: [recoverAction(false), recoverAction(true)].filter((action) => !action.obstacle),
     };
   }
@@ -209,7 +230,7 @@ function consequences(fault, halted) {
 /** @param {Group} group @returns {Entry} */
 export function faultIncident(group) {
   const [fault] = group;
-  const guilty = unique(group.flatMap((one) => one.guilty)).map(nodeName);
+  const guilty = guiltyOf(group).map(nodeName);
   const halted = respondingNodes()
     .filter(isInPresentEra)
     .filter(({ status }) => status?.stopped?.height === fault.height && !fault.recovery && !fault.undone)
@@ -227,7 +248,7 @@ export function faultIncident(group) {
   return {
     id: `fault-${number(fault.era)}-${number(fault.height)}-${kind}`,
     kind,
-    title: title(fault),
+    title: title(group),
     time: Math.min(now(), number(fault.firstSeen) / 1000),
     href: `#/faults/${fault.id}`,
     parties: [
@@ -235,7 +256,7 @@ export function faultIncident(group) {
       { label: "Detected by", names: witnesses },
     ],
     figure: fault.drill ? undefined : () => faultComparison(fault, true),
-    ...consequences(fault, halted),
+    ...consequences(group, halted),
   };
 }
 

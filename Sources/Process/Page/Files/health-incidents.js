@@ -1,6 +1,8 @@
 // Turns health findings into incidents, and remembers those that have ended.
 
 import { commandAction } from "./actions.js";
+import { twinnedNames, twinOf } from "./colluders.js";
+import { drawConflicts, loadConflicts } from "./conflicts.js";
 import { comparison } from "./dom.js";
 import { register } from "./extensions.js";
 import { grouped, list, listWithVerb, now, plural, sentence, unique } from "./format.js";
@@ -57,6 +59,8 @@ function partition(health, isStalled) {
   const banned = subjects(health, /^ranger\.banned$/);
   const cutOff = subjects(health, /\.cutOff$/).filter((name) => !banned.includes(name));
   const { groups } = health;
+  const colluders = twinnedNames();
+  const twins = { label: "On both sides", names: colluders };
   const isCut = network.links.some(({ cut }) => cut);
   const shared = {
     id: "partition",
@@ -75,7 +79,7 @@ function partition(health, isStalled) {
         title: `The chain has stalled; ${list(groups[0])} cannot reach ${list(groups.slice(1).flat())}`,
         detail: diagnosis(health),
         href: "#/consensus",
-        parties: groups.slice(0, 4).map((names, index) => ({ label: `Group ${index + 1}`, names })),
+        parties: [...groups.slice(0, 4).map((names, index) => ({ label: `Group ${index + 1}`, names })), twins],
       },
     ];
   }
@@ -86,7 +90,21 @@ function partition(health, isStalled) {
         severity: "warning",
         title: `${listWithVerb(cutOff)} cut off from the validators that produce blocks`,
         detail: "A node that is cut off falls behind, and catches up when its links are restored.",
-        parties: [{ label: "Cut off", names: cutOff }],
+        parties: [{ label: "Cut off", names: cutOff }, twins],
+      },
+    ];
+  }
+  if (colluders.length) {
+    return [
+      {
+        ...shared,
+        id: "twins",
+        severity: "warning",
+        isMinor: true,
+        ending: "The twins have stopped",
+        title: `${listWithVerb(colluders, "votes", "vote")} on both sides of a partition`,
+        detail: "Each colluder has a twin on the second side: a second process with the same key.",
+        parties: [twins],
       },
     ];
   }
@@ -210,6 +228,21 @@ const observedConduct = (health) =>
     };
   });
 
+/** What the nodes' branches show before a proof does. @returns {Partial<Problem>} */
+function unprovenFork() {
+  const conflicts = network.isProxy || network.fault?.cause === "invalidBlock" ? null : loadConflicts().value;
+  if (!conflicts?.forked) return {};
+  const isCut = network.links.some(({ cut }) => cut);
+  return {
+    title: `The chain has forked at block ${grouped(conflicts.height)}`,
+    detail: "Treat neither branch as final. The nodes prove the fork and halt when they meet.",
+    parties: [{ label: "Signed both", names: conflicts.signedBoth }],
+    advice: isCut ? "Restore the links. Then you can roll back, or keep one branch." : "Wait for the proof.",
+    actions: isCut ? [commandAction("Heal the partition", "heal")] : [],
+    appendix: drawConflicts,
+  };
+}
+
 /** @param {import("./health.js").Finding} finding @returns {Problem} */
 function otherProblem({ code, severity, subject, message, advice, remedy }) {
   const shared = { id: `${code} ${subject}`, kind: code, severity, isMinor: true };
@@ -232,13 +265,16 @@ function otherProblem({ code, severity, subject, message, advice, remedy }) {
       advice: `${advice ?? ""} The Consensus view shows why the rounds fail.`,
     };
   }
+  // Nodes run `recover` only with --prefer. The incident of the proven fault has the buttons for the rest.
+  const actions = remedy && !remedy.startsWith("recover") ? [commandAction(`Run ${remedy}`, ...remedy.split(" "))] : [];
   return {
     ...shared,
     title: `${subject}: ${withNames(message)}`,
     ending: `${subject}: the problem ${code} has ended`,
     advice: advice ?? "Run `firetower status` for details.",
-    actions: (remedy ? [commandAction(`Run ${remedy}`, ...remedy.split(" "))] : []).filter((action) => !action.obstacle),
+    actions: actions.filter((action) => !action.obstacle),
     href: "#/faults",
+    ...(code === "chain.fault" && unprovenFork()),
   };
 }
 
@@ -258,9 +294,10 @@ function problems(health) {
   ];
   const isStallExplained = isAtFault || explained.some(({ severity }) => severity === "critical");
   const others = health.findings.filter(
-    ({ code, severity }) =>
+    ({ code, severity, subject }) =>
       (severity !== "notice" || /^node\.(?!syncing)/.test(code)) &&
       code !== "blob.unavailable" &&
+      !(code === "node.keyClash" && twinOf(subject)) &&
       !/^(validator|ranger)\.(down|cutOff|banned)$/.test(code) &&
       !(code === "chain.stalled" && isStallExplained),
   );

@@ -3,8 +3,9 @@
 import { actionButton, commandAction, commandOutput, signingObstacle, sleep, transact } from "./actions.js";
 import { load, whenLoaded } from "./cache.js";
 import { censorshipButtons, censorshipFields } from "./censorship.js";
+import { colluderChoice } from "./colluders.js";
 import { card, choice, el, hint } from "./dom.js";
-import { now, sentence } from "./format.js";
+import { list, now, plural, sentence } from "./format.js";
 import { briefly, network, respondingNodes } from "./network.js";
 import { call, tryCall } from "./rpc.js";
 import { isRanger } from "./topology.js";
@@ -17,12 +18,17 @@ import { isRanger } from "./topology.js";
  * @property {string} title
  * @property {string} group
  * @property {string[]} levels
- * @property {{code: string, name: string, summary: string}[]} levelDescriptions
+ * @property {{code: string, name: string, summary: string, takesColluders: boolean}[]} levelDescriptions
  * @property {string[]} repeatable
  * @property {string} duration
  * @property {string} deed
  * @property {string} summary
  * @property {string} observable
+ */
+
+/**
+ * A row of testnet_injectionStatus.
+ * @typedef {{id: number, verdict: string, reason: string | null, culprits: string[], needed: number | null}} Injection
  */
 
 const occurrenceSeconds = 30;
@@ -51,18 +57,31 @@ export async function scheduleFault(fault, ...options) {
 }
 
 /**
+ * Whether too few colluders have tried it. The verdict follows once the chain has passed that height.
+ * @param {Injection} injection
+ */
+export const isOpenAttempt = ({ verdict, culprits, needed }) => verdict === "occurred" && culprits.length < (needed ?? 0);
+
+/** @param {Injection} injection */
+const failedAttempt = ({ culprits, needed }) =>
+  `The attempt failed, and the chain continues: ${list(culprits)} took part, but it needs ${plural(needed ?? 0, "colluder")}.`;
+
+/**
  * Waits until the injection has occurred, and describes the result. Throws if it cannot occur, or has not in time.
  * @param {number} id
  */
 export async function awaitOccurrence(id) {
   for (const deadline = now() + occurrenceSeconds; now() < deadline; await sleep(occurrenceInterval)) {
-    /** @type {{id: number, verdict: string, reason: string | null}[] | null} */
+    /** @type {Injection[] | null} */
     const injections = await tryCall("testnet_injectionStatus");
     const injection = injections?.find((one) => one.id === id);
     if (!injection) continue;
-    if (injection.reason) throw new Error(`The fault did not occur: ${injection.reason}.`);
-    if (injection.verdict === "harmless") return "The edit was harmless: the block is valid.";
-    if (injection.verdict !== "armed") return "The fault was injected.";
+    if (injection.verdict === "failed") return failedAttempt(injection);
+    if (!isOpenAttempt(injection)) {
+      if (injection.reason) throw new Error(`The fault did not occur: ${injection.reason}.`);
+      if (injection.verdict === "harmless") return "The edit was harmless: the block is valid.";
+      if (injection.verdict !== "armed") return "The fault was injected.";
+    }
     await mineIfIdle();
   }
   throw new Error(`The fault is scheduled, but the chain has not reached its block in ${occurrenceSeconds} seconds.`);
@@ -105,12 +124,13 @@ export function culpritChoice(id, selection, isByRanger = false) {
   const chosen = names.includes(selection.node) ? selection.node : "";
   const entries = [["", "any node"], ...names.map((name) => [name, name])];
   return {
+    chosen,
     menu: choice(id, "Committed by", entries, chosen, (value) => (selection.node = value)),
     options: chosen ? ["--node", chosen] : [],
   };
 }
 
-const form = { fault: "wrong-reward", level: "", node: "", repeats: false };
+const form = { fault: "wrong-reward", level: "", node: "", repeats: false, colluders: new Set() };
 
 function drawRepeat() {
   /** @param {any} event */
@@ -126,11 +146,19 @@ function drawForm(faults) {
   const culprit = culpritChoice("culprit", form, fault.deed === "ranger");
   const isCensorship = fault.duration === "untilCancelled";
   const mayRepeat = !isCensorship && fault.repeatable.includes(level);
+  const colluders = levelOf(level)?.takesColluders
+    ? colluderChoice("colluders", form.colluders, levelOf(level).name === "fork", "If you choose none, that many take part.")
+    : null;
   const options = [
     ...(fault.id !== "custom" && level === fault.levels[0] ? [] : ["--level", level]),
     ...culprit.options,
+    ...(colluders?.options ?? []),
     ...(mayRepeat && form.repeats ? ["--repeat"] : []),
   ];
+  const action = injectAction("Inject", fault.fault, ...options);
+  if (culprit.chosen && colluders?.chosen.length && !colluders.chosen.includes(culprit.chosen)) {
+    action.obstacle ||= `${culprit.chosen} commits the fault, so it must be one of the colluders.`;
+  }
   return [
     el(
       "div",
@@ -145,9 +173,10 @@ function drawForm(faults) {
       levelChoice("level", fault.levels, level, (value) => (form.level = value)),
       isCensorship ? censorshipFields() : culprit.menu,
       mayRepeat && drawRepeat(),
+      colluders?.boxes,
     ),
     hint(sentence(fault.summary), " ", levelConsequence(level), " ", sentence(`detection: ${fault.observable}`)),
-    isCensorship ? censorshipButtons() : actionButton(injectAction("Inject", fault.fault, ...options), true),
+    isCensorship ? censorshipButtons() : actionButton(action, true),
     actionButton(commandAction("Cancel injections", "inject", "--cancel")),
   ];
 }

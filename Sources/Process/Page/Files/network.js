@@ -87,7 +87,7 @@ export const network = {
   eraId: "",
   /**
    * The invalid block or fork in that report.
-   * @type {{lastGoodHeight: string, height: string, signers: string[], canRemoveSigners: boolean} | null}
+   * @type {{cause: string, lastGoodHeight: string, height: string, signers: string[], canRemoveSigners: boolean} | null}
    */
   fault: null,
   /** When the chain was last rolled back, in seconds since 1970; 0 if never. */

@@ -1,6 +1,7 @@
 // The details of one node, and what can be done to it.
 
 import { actionButton, commandAction, commandObstacle, readOnlyReason, runCommand } from "./actions.js";
+import { twinOf } from "./colluders.js";
 import { el, facts, hint, link } from "./dom.js";
 import { grouped, list, sentence } from "./format.js";
 import { accountLink, nodeName } from "./names.js";
@@ -48,6 +49,7 @@ export function drawNodePanel(name, situation) {
       ["State", state === "running" ? "running" : caption],
       ["Latest block", node.status && grouped(node.height)],
       ["Peers", node.isReached && node.status && (list(node.status.peers.map(nodeName)) || "none")],
+      ["Twin", twinOf(name) && `${twinOf(name)} has the same key, and runs on the second side of the partition`],
       ["Account", account && accountLink(account)],
       ["JSON-RPC", node.url && link(node.url, node.url)],
     ]),

@@ -119,6 +119,7 @@ export function incidentCard(entry, isLinked = true) {
       el("p", {}, el("span", { class: "label" }, "What to do"), withCommands(entry.advice ?? "Nothing.")),
       entry.actions?.map((action, index) => actionButton(action, index === 0)),
     ),
+    entry.appendix?.(),
   );
 }
 

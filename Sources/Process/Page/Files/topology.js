@@ -1,5 +1,6 @@
 // The picture of the network: validators in a ring, rangers around it, and their links.
 
+import { twinOf } from "./colluders.js";
 import { el, svg } from "./dom.js";
 import { ago, grouped, number, plural } from "./format.js";
 import { observations, outage } from "./health.js";
@@ -21,6 +22,7 @@ const states = {
   faulty: { symbol: "✕", legend: "proven faulty" },
   halted: { symbol: "■", legend: "rejected an invalid block and halted" },
   impaired: { symbol: "!", legend: "cut off, banned or lagging" },
+  twinned: { symbol: "⇄", legend: "votes on both sides, with a twin" },
   convicted: { symbol: "§", legend: "convicted by a proof, and still in the council" },
   observed: { symbol: "?", legend: "misconduct observed, but not proven" },
   down: { symbol: "–", legend: "down" },
@@ -76,6 +78,7 @@ export function nodeState(node, { health, entries }) {
   if (node.status?.stopped && isInPresentEra(node)) {
     return { state: "halted", caption: `halted at ${number(node.status.stopped.lastGoodHeight)}` };
   }
+  if (twinOf(node.name)) return { state: "twinned", caption: "has a twin" };
   const codes = health.findings.filter(({ subject }) => subject === node.name).map(({ code }) => code);
   const problem = Object.keys(captions).find((name) => codes.some((code) => code.endsWith(`.${name}`)));
   if (problem) return { state: "impaired", caption: captions[problem] };

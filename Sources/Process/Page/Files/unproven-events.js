@@ -5,6 +5,7 @@ import { blocks } from "./blocks.js";
 import { afterEachPoll, on } from "./events.js";
 import { register } from "./extensions.js";
 import { grouped, list, now, number, unique } from "./format.js";
+import { isOpenAttempt } from "./injection.js";
 import { withNames } from "./names.js";
 import { network, respondingNodes, wallTime } from "./network.js";
 import { ask, tryCall } from "./rpc.js";
@@ -89,8 +90,9 @@ afterEachPoll(async () => {
   /** @type {any[]} */
   const all = records === "[]" ? [] : ((await tryCall("testnet_injectionStatus")) ?? []);
   // A sign can follow its injection by a few seconds.
-  Object.assign(surveyed, { time: now(), records, isOpen: isChanged || all.some(({ armed }) => armed) });
-  const unproven = all.filter(({ verdict, proofs }) => verdict !== "armed" && !proofs.length);
+  Object.assign(surveyed, { time: now(), records, isOpen: isChanged || all.some((one) => one.armed || isOpenAttempt(one)) });
+  // The proof of a failed attempt names only its proposer, and not why it failed.
+  const unproven = all.filter(({ verdict, proofs }) => verdict === "failed" || (verdict !== "armed" && !proofs.length));
   injections = await Promise.all(unproven.slice(0, rememberedMax).map(injectionEntry));
   await Promise.all(respondingNodes().map(readNotices));
 });
