@@ -74,8 +74,10 @@ export function drawMetrics() {
     const value = values.at(-1);
     return value === undefined ? "–" : `${value < 10 ? value.toFixed(1) : grouped(Math.round(value))}${unit}`;
   };
+  const { isOwn, times } = finalityTimes();
+  const measured = isOwn ? "median, proposal to seal" : "median, proposal's arrival to seal";
   // The times are taken in the browser, where single ones are distorted when it is busy.
-  const lowerHalf = [...finalityTimes].sort((one, other) => one - other).slice(0, Math.ceil(finalityTimes.length / 2));
+  const lowerHalf = [...times].sort((one, other) => one - other).slice(0, Math.ceil(times.length / 2));
   const span = `last ${blocks.length} blocks`;
   return el(
     "div",
@@ -89,7 +91,6 @@ export function drawMetrics() {
     ),
     tile("interval", "Block time", latest(intervals, " s"), span, intervals),
     tile("load", "Gas used", latest(loads, "%"), "of the block gas limit", loads),
-    !network.isExternal &&
-      tile("finality", "Time to finality", latest(lowerHalf, " ms"), "median, proposal to seal", finalityTimes),
+    !network.isExternal && tile("finality", "Time to finality", latest(lowerHalf, " ms"), measured, times),
   );
 }

@@ -136,7 +136,8 @@ const newNode = (record) => ({
   ...record,
 });
 
-let ownAddress = "";
+/** The address of the connected node. */
+export let ownAddress = "";
 /** The nodes that the network had when its roster was last read. */
 let rosterNames = "";
 let rosterRead = Promise.resolve();
