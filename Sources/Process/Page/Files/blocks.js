@@ -32,7 +32,7 @@ on("rollback", clear);
 on("connected", clear);
 
 /** @param {number} height @returns {Promise<Block[]>} */
-async function readBlock(height) {
+export async function readBlock(height) {
   const [header, certificate] = await Promise.all([
     call("eth_getHeaderByNumber", hex(height)),
     network.isExternal ? null : tryCall("council_certificate", hex(height)),
