@@ -37,14 +37,14 @@ export function knownName(address) {
 export const partyName = (address) => ownName(address)?.replace("'s account", "") ?? short(address);
 
 /**
- * Replaces the whole and the shortened addresses of nodes in a text by their names.
+ * Replaces the whole and the shortened addresses of nodes in a text by their names, and whole ones of known accounts too.
  * @param {string} text
  */
 export const withNames = (text) =>
-  text.replace(
-    /0x[0-9a-f]{8}(?:[0-9a-f]{32})?\b/gi,
-    (address) => network.nodes.find((node) => node.address.startsWith(address.toLowerCase()))?.name ?? address,
-  );
+  text.replace(/0x[0-9a-f]{8}(?:[0-9a-f]{32})?\b/gi, (found) => {
+    const address = found.toLowerCase();
+    return network.nodes.find((node) => node.address.startsWith(address))?.name ?? ownName(address) ?? found;
+  });
 
 /** @param {string} address */
 export const accountLink = (address) =>
