@@ -188,6 +188,9 @@ def discarded_height_is_shown(page, network):
     open_height(page, network, height)
     page.find("#eras")
     expect(not page.count(f"{block}, .vote.proven"), "the current record has the discarded block")
+    # The proof as the dashboard has it until it learns of the rollback.
+    arguments = json.dumps([{"height": height, "era": 1, "isDiscarded": False}, fault])
+    expect(not page.run(f"import('./height-record.js').then((m) => m.isFaultOf(...{arguments}))"), "the new era has the fault")
     page.press("#eras a")
     page.find("#sequence [data-discarded]")
     page.find(f".phase.commit {block} .vote.proven")

@@ -159,6 +159,8 @@ export const votesByBlock = ({ blocks }, { votes }, kind) =>
 /** @param {Vote[]} votes */
 export const sendersOf = (votes) => unique(votes.map(({ validator }) => validator));
 
-/** @param {HeightRecord} record @param {import("./faults.js").Fault} fault */
-export const isFaultOf = ({ height, era, isDiscarded }, fault) =>
-  number(fault.height) === height && (isDiscarded ? number(fault.era) === era : !fault.recovery && !fault.undone);
+/**
+ * The era decides, because the record of a new era can arrive before the dashboard has learned of the rollback.
+ * @param {HeightRecord} record @param {import("./faults.js").Fault} fault
+ */
+export const isFaultOf = ({ height, era }, fault) => number(fault.height) === height && number(fault.era) === era;
