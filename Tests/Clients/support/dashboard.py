@@ -35,9 +35,9 @@ class Dashboard(Browser):
         return len(self.attributes(selector, "id"))
 
     def find(self, selector):
-        """Waits for an element, and returns its text."""
-        self.wait(selector, lambda: self.count(selector))
-        return self.text(selector)
+        """Waits for an element, and returns its text. Both are one step, because the next drawing may remove it."""
+        texts = f"[...document.querySelectorAll({json.dumps(selector)})].slice(0, 1).map((e) => e.textContent)"
+        return self.wait(selector, lambda: self.run(texts))[0]
 
     def facts(self, card):
         """The names and values that a card lists."""
