@@ -200,7 +200,7 @@ function consequences(group, halted) {
   if (fault.drill) {
     return { state: "harmless", detail: "No validator is at fault. The block never entered the chain." };
   }
-  if (!halted.length && (fault.recovery || fault.undone)) {
+  if (!halted.length && (fault.recovery || fault.undone || fault.discarded)) {
     return {
       state: "resolved",
       time: fault.recovery?.time ?? network.rolledBackAt,

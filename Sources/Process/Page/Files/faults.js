@@ -24,6 +24,7 @@ import { call, callAt, tryCall } from "./rpc.js";
  * @property {string} firstSeen
  * @property {boolean} [drill] Undefined on a chain without an economy.
  * @property {boolean} [undone]
+ * @property {boolean} [discarded]
  * @property {boolean} [sealed]
  * @property {Set<string>} witnesses The names of the nodes that have it.
  * @property {any} [explanation] The result of ranger_explainFault. Null if the node has dropped the proof.
@@ -107,6 +108,7 @@ async function readFaults({ name, url }) {
     // A node that has halted does not learn that a fault was a drill.
     known.drill ||= fault.drill;
     known.undone ||= fault.undone;
+    known.discarded ||= fault.discarded;
     known.witnesses.add(name);
     faults.set(fault.id, known);
   }
@@ -171,14 +173,40 @@ function parseRecovery(record) {
   return { era: readNumber(), height: readNumber() };
 }
 
+/**
+ * The recovery that has begun the era of a height, if that era is later than the fault's.
+ * @param {string} url @param {Fault} fault @param {number} height
+ */
+async function laterRecovery(url, fault, height) {
+  const record = await callAt(url, ["council_decision", hex(height)]);
+  const recovery = record ? parseRecovery(record) : null;
+  return recovery && recovery.era > number(fault.era) ? recovery : null;
+}
+
+/**
+ * A recovery that keeps one branch of a fork begins above the fork, so this goes back from the latest era.
+ * @param {string} url @param {Fault} fault
+ */
+async function branchRecovery(url, fault) {
+  let first = await laterRecovery(url, fault, Number.MAX_SAFE_INTEGER);
+  while (first) {
+    const earlier = await laterRecovery(url, fault, first.height);
+    if (!earlier) break;
+    first = earlier;
+  }
+  return first;
+}
+
 async function findRecoveries() {
   const time = network.rolledBackAt;
   const node = respondingNodes().find(isInPresentEra);
   if (!time || !node) return;
   for (const fault of [...faults.values()].filter((one) => !one.recovery && one.checkedRollback !== time)) {
-    const record = await callAt(node.url, ["council_decision", fault.height]);
-    const recovery = record && parseRecovery(record);
-    if (recovery && recovery.era > number(fault.era)) fault.recovery = { height: recovery.height, time };
+    const isFork = fault.kind === "FORK";
+    // A fork can be proven only after a rollback that has not settled it.
+    if (isFork && respondingNodes().some((one) => isInPresentEra(one) && one.status?.stopped?.height === fault.height)) continue;
+    const recovery = await (isFork ? branchRecovery(node.url, fault) : laterRecovery(node.url, fault, number(fault.height)));
+    if (recovery) fault.recovery = { height: recovery.height, time };
     fault.checkedRollback = time;
   }
 }
