@@ -156,7 +156,9 @@ def branch_is_kept(page: Dashboard, network: Network) -> None:
     expect(balances == [0, 5 * KLAY], f"only the payment on the branch of cn2 must stay, found {balances}")
     page.wait("the resolution", lambda: "One branch was kept" in page.text("#headline[data-kind=fork][data-state=resolved]"))
     page.wait("the colluders have left the council", lambda: page.nodes_in("observer") == {"cn3", "cn4"})
-    expect(not page.count("#conflicts, .timeline [data-kind=vote]"), "the fork's proofs must be one resolved incident")
+    groups = page.run("import('./fault-incidents.js').then((m) => m.faultGroups().map(([f]) => [Number(f.height), f.kind]))")
+    expect(max(groups)[1] == "FORK", f"the conflicting votes above the fork must be part of its incident: {groups}")
+    expect(not page.count("#conflicts"), "the branches are still shown")
     picture(page, "kept-branch")
 
 

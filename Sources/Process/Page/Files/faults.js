@@ -206,8 +206,7 @@ async function findRecoveries() {
     // A fork can be proven only after a rollback that has not settled it.
     if (isFork && respondingNodes().some((one) => isInPresentEra(one) && one.status?.stopped?.height === fault.height)) continue;
     const recovery = await (isFork ? branchRecovery(node.url, fault) : laterRecovery(node.url, fault, number(fault.height)));
-    if (recovery) fault.recovery = { height: recovery.height, time };
-    fault.checkedRollback = time;
+    Object.assign(fault, { checkedRollback: time }, recovery && { recovery: { height: recovery.height, time } });
   }
 }
 
