@@ -1,7 +1,7 @@
 // Turns health findings into incidents, and remembers those that have ended.
 
 import { commandAction } from "./actions.js";
-import { twinnedNames, twinOf } from "./colluders.js";
+import { twinnedNames } from "./colluders.js";
 import { drawConflicts, loadConflicts } from "./conflicts.js";
 import { comparison } from "./dom.js";
 import { register } from "./extensions.js";
@@ -297,7 +297,6 @@ function problems(health) {
     ({ code, severity, subject }) =>
       (severity !== "notice" || /^node\.(?!syncing)/.test(code)) &&
       code !== "blob.unavailable" &&
-      !(code === "node.keyClash" && twinOf(subject)) &&
       !/^(validator|ranger)\.(down|cutOff|banned)$/.test(code) &&
       !(code === "chain.stalled" && isStallExplained),
   );
