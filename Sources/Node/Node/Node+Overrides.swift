@@ -80,7 +80,7 @@ extension Node {
         }
         // A forgotten block may have applied them. The peer sends the rest again when it has caught up.
         guard batch.head >= overrides.knownSince else { return }
-        if take(overrides: batch.overrides) {
+        if !hasOtherBranch(number), take(overrides: batch.overrides) {
             for peer in overridePeers where peer.number != number && !batch.informed.contains(peer.address) {
                 sendOverrides(to: peer.number)
             }
@@ -169,7 +169,9 @@ extension Node {
         link.sentHead = tail.height
         overrideGossip[number] = link
         let informed = overridePeers.prefix(OverrideBatch.informedMax).map(\.address)
-        let batch = OverrideBatch(head: tail.height, serial: serial, informed: informed, overrides: unconfirmed)
+        // Only the node with the longer branch can tell, so both the sender and the receiver check.
+        let shared: [Override] = hasOtherBranch(number) ? [] : unconfirmed
+        let batch = OverrideBatch(head: tail.height, serial: serial, informed: informed, overrides: shared)
         send(.overrides(batch), to: [number])
     }
 }

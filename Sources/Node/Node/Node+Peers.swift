@@ -145,12 +145,19 @@ extension Node {
         offerProofs(to: [peer.number])
         if !hello.listen.isEmpty { table.learn(hello.listen, key: peer.address) }
         // Its certificate proves a fork, even if neither side ever seals another block.
-        if let own = ranger.seals[hello.head], own.hash != hello.headHash, isOfOurEra(peer),
-            !forks.explains(hello.headHash, at: hello.head)
-        {
+        if hasOtherBranch(peer.number), !forks.explains(hello.headHash, at: hello.head) {
             send(.getCertificate(hello.head), to: [peer.number])
         }
         requestBlocks()
+    }
+
+    /// Whether the peer has greeted with another block than this node has at that height.
+    func hasOtherBranch(_ number: PeerNumber) -> Bool {
+        // A new era resets the peer's head, and its greeting follows.
+        guard let peer = table[number], let hello = peer.hello, peer.head >= hello.head, isOfOurEra(peer) else {
+            return false
+        }
+        return ranger.seals[hello.head].map { $0.hash != hello.headHash } ?? false
     }
 
     /// A connection was turned away because its key is connected already, or is our own.
