@@ -21,7 +21,7 @@ struct ControlScenarioTests {
                 case .dropped, .refused, .notice(.keyClash, _, _), .notice(.unrequestedOverride, _, _), .feature: []
                 case .notice(let notice, _, _): [.notice(notice, by: .someone, about: .anybody)]
                 case .fork, .roundChange, .standstill: [expectation.what]
-                case .detected, .nothingFlagged, .progress, .alive: []
+                case .detected, .failed, .nothingFlagged, .progress, .alive: []
                 }
             return loosened.map { Lab.Expectation($0, within: expectation.span) }
         }

@@ -152,6 +152,8 @@ private struct ColluderSimulation {
     /// Returns whether the two sides have sealed different blocks.
     private mutating func divide() -> Bool {
         perform(.partition(plan.sides, colluders: plan.colluders))
+        // Two sides with the same validators would seal the same empty blocks.
+        if plan.colluders.count == plan.scenario.council { for _ in 0..<8 { lab.world.transfer() } }
         let goal: Height = lab.head + 2 + plan.depth
         let isEnough: Bool = plan.colluders.count >= plan.needed
         pass(atMost: isEnough ? Self.timeout + .seconds(5) * plan.depth : .seconds(10)) {
