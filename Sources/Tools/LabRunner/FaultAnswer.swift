@@ -169,24 +169,7 @@ public struct FaultAnswer: Sendable {
         if detections.isEmpty {
             lines += silence(in: network)
         } else {
-            let times = detections.map { "\($0.by) after \($0.after.milliseconds.grouped) ms" }
-            lines.append("Detected by \(times.enumeration).")
-            let running = missing.filter { !stopped.contains($0) }
-            let isUnsealedBlob: Bool =
-                scheduled.level == .proposal && fault.row.observers == .validatorsIfProposed
-            if isUnsealedBlob {
-                lines.append("Rangers cannot detect it, because they fetch only the blobs of sealed blocks.")
-            } else if !running.isEmpty {
-                lines.append("Not detected by \(running.enumeration) within \(patience.text).")
-            }
-            if !stopped.isEmpty {
-                let mayRun: Bool = network.mayRun(network.record.nodes.filter { stopped.contains($0.name) })
-                lines.append(
-                    mayRun
-                        ? "\(stopped.enumeration) could not be asked."
-                        : "Not detected by \(stopped.enumeration) (not running).")
-            }
-            if !isRequirementMet { lines.append("This does not satisfy --require \(requirement.rawValue).") }
+            lines += detection(in: network)
         }
         for proof in assessment.proofs {
             let check = proof.verifying.map { ", verified in \(Duration.decimal($0.inMilliseconds, digits: 1)) ms" }
@@ -214,6 +197,28 @@ public struct FaultAnswer: Sendable {
         }
         lines += assessment.unreadProofs.map { "Could not verify the result: \($0), because no node returned it." }
         return lines + assessment.wrongAccusations.map { "FALSE ACCUSATION: \(network.record.nodes.naming($0))." }
+    }
+
+    private func detection(in network: any NetworkView) -> [String] {
+        let times = detections.map { "\($0.by) after \($0.after.milliseconds.grouped) ms" }
+        var lines: [String] = ["Detected by \(times.enumeration)."]
+        let running = missing.filter { !stopped.contains($0) }
+        let isUnsealedBlob: Bool =
+            scheduled.level == .proposal && fault.row.observers == .validatorsIfProposed
+        if isUnsealedBlob {
+            lines.append("Rangers cannot detect it, because they fetch only the blobs of sealed blocks.")
+        } else if !running.isEmpty {
+            lines.append("Not detected by \(running.enumeration) within \(patience.text).")
+        }
+        if !stopped.isEmpty {
+            let mayRun: Bool = network.mayRun(network.record.nodes.filter { stopped.contains($0.name) })
+            lines.append(
+                mayRun
+                    ? "\(stopped.enumeration) could not be asked."
+                    : "Not detected by \(stopped.enumeration) (not running).")
+        }
+        if !isRequirementMet { lines.append("This does not satisfy --require \(requirement.rawValue).") }
+        return lines
     }
 
     private func silence(in network: any NetworkView) -> [String] {

@@ -90,13 +90,7 @@ extension ScenarioOutline {
             })
         action(.rewind, alias: "revert", .init(.optional("to", height)) { .rewind(to: $0) })
         action(.snapshot, .constant(.snapshot))
-        action(
-            .send,
-            .init(
-                .optional("to", .checksummedAddress), .defaulted("value", .amount, UInt256(0)),
-                .defaulted("data", .code, []), .optional("from", .integer(in: 0...manifest.accounts - 1)),
-                .optional("node", .string)
-            ) { .send(to: $0, value: $1, data: $2, from: $3, node: $4) })
+        action(.send, transaction)
         action(.add, addition)
         action(.remove, .init(node) { .vote(.remove($0)) })
         action(.vote, parameterVote)
@@ -105,6 +99,14 @@ extension ScenarioOutline {
                 TermDeclaration(name: type.name) { .init(type.featureKeys(in: self)) { Scenario.Step(.feature($0)) } })
         }
         return terms
+    }
+
+    private var transaction: ScenarioKeys<Disruption> {
+        .init(
+            .optional("to", .checksummedAddress), .defaulted("value", .amount, UInt256(0)),
+            .defaulted("data", .code, []), .optional("from", .integer(in: 0...manifest.accounts - 1)),
+            .optional("node", .string)
+        ) { .send(to: $0, value: $1, data: $2, from: $3, node: $4) }
     }
 
     private var injection: ScenarioKeys<Scenario.Step> {

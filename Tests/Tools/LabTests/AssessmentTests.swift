@@ -423,8 +423,8 @@ struct ScenarioTests {
             ("council: expected 1 to 100", Self.spoiled { $0.council = 101 }),
             ("no step has an expectation", Self.spoiled { $0.steps[0].expectations = [] }),
             (
-                "steps: expected 1 to 32, found 33",
-                Self.spoiled { $0.steps = Array(repeating: $0.steps[0], count: 33) }
+                "steps: expected 1 to 1024, found 1025",
+                Self.spoiled { $0.steps = Array(repeating: $0.steps[0], count: 1_025) }
             ),
         ] {
             let problem = try #require(scenario.problem)
