@@ -26,6 +26,13 @@ struct LabHands: Sendable {
 
     /// Does the disruption of a step and tells what became of it. Clients that take their time run in `background`.
     func perform(_ step: Int, background: inout TaskGroup<Void>) async {
+        // On a busy machine, the watch may not have had its first turn yet.
+        for case .alive(let name, _) in scenario.steps[step].expectations.map(\.what) {
+            let node: NodeRecord? = network.record.nodes.first { $0.name == name }
+            if let node, let process = network.launched?.process(node).identity {
+                notebook.measureMemory(of: name, process)
+            }
+        }
         let begin = notebook.now
         var act = Observations.Act(step: step, at: begin, effect: nil)
         do throws(TestnetError) {

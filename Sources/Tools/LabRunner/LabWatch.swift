@@ -261,10 +261,17 @@ struct LabWatch: Sendable {
             let last = LogTail(path: network.folder.logPath(of: node.name), lines: 1).lines.first ?? "no log"
             return notebook.tell { $0.trouble("\(node.name) exited unexpectedly: \(last)") }
         }
-        guard let memory = try? ThisMachine.processes.memory(of: identity.id) else { return }
-        notebook.tell { seen in
-            seen.tell(Observations.Memory(node: node.name, at: seen.now, bytes: memory.resident))
-            seen.tellReading(of: .memory, at: node.name)
+        notebook.measureMemory(of: node.name, identity)
+    }
+}
+
+extension LabNotebook {
+    /// A process that has ended leaves no reading, which fails the expectation that needs it.
+    func measureMemory(of node: String, _ process: ProcessIdentity) {
+        guard let memory = try? ThisMachine.processes.memory(of: process.id) else { return }
+        tell { seen in
+            seen.tell(Observations.Memory(node: node, at: seen.now, bytes: memory.resident))
+            seen.tellReading(of: .memory, at: node)
         }
     }
 }
