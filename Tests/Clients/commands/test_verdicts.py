@@ -216,7 +216,10 @@ class Actions(Table):
 
         ids = self.on_stalled_chain(world, [action for action in actions if action.stalled != (1,)])
         self.assertEqual([line for line, found in ids.items() if not found], [], "an unknown outcome has no id")
-        self.assertEqual(world.state() != before, bool(ids), "what was unknown has happened")
+        if ids:
+            poll_command("the effect of what was unknown", lambda: world.state() != before)
+        else:
+            self.assertEqual(world.state(), before)
 
         self.follow("\n".join(action.afterwards or action.line for action in actions), world)
         before = world.state()
