@@ -53,7 +53,7 @@ import Testing
             .sidecars(.absent(transaction: .zero, expiredThrough: 0)),
             .admission(.request(accounts: [vote.validator], unreached: [])),
             .admission(.report(AdmissionReport(by: vote.validator, height: 1, round: 0))),
-            .position([1]),
+            .position([1]), .getHeaders([1, 2]), .headers([]),
         ]
         return MessageTests.messages + others + protected
     }
