@@ -294,7 +294,7 @@ function problems(health) {
   ];
   const isStallExplained = isAtFault || explained.some(({ severity }) => severity === "critical");
   const others = health.findings.filter(
-    ({ code, severity, subject }) =>
+    ({ code, severity }) =>
       (severity !== "notice" || /^node\.(?!syncing)/.test(code)) &&
       code !== "blob.unavailable" &&
       !/^(validator|ranger)\.(down|cutOff|banned)$/.test(code) &&
