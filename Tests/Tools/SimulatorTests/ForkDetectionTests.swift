@@ -42,7 +42,7 @@ import Validation
 
     private func asked(_ node: Loner) -> [PeerNumber] {
         node.sent.flatMap { entry -> [PeerNumber] in
-            if case .getBlocks(1, 1) = entry.message { entry.to } else { [] }
+            if case .getHeaders([1]) = entry.message { entry.to } else { [] }
         }
     }
 
