@@ -120,12 +120,14 @@ class World:
         """What the actions can change, after all that was sent has had time to take effect."""
         rpc, start = self.rpc, self.rpc.head("number")
         wait_until("more blocks", lambda: rpc.head("number") > start + 4)
+        places = [self.json(f"shards locate {one}") for one in (1, 2) if (self.network.folder / "shards-router").exists()]
         accounts = [*rpc("eth_accounts"), *self.account.values(), STRANGER]
         return {
             "accounts": {one: [rpc(method, one, "latest") for method in ("eth_getTransactionCount", "eth_getBalance")] for one in accounts},
             "council": [member["address"] for member in rpc("council_members")["members"]],
             "files": sorted(path.name for path in self.network.folder.iterdir() if path.is_dir()),
             "gas limit": rpc.head("gasLimit"),
+            "shards": [(place["shard"], place["isPinned"]) for place in places],
         }
 
 
