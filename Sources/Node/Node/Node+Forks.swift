@@ -53,11 +53,14 @@ extension Node {
         guard let own = ranger.seals[other.height], own.hash != other.hash,
             !forks.explains(other.hash, at: other.height)
         else { return }
-        if own.header.parentHash == other.header.parentHash { return found(own, beside: other, from: number) }
-        if let number { searchForFork(through: other.height - 1, at: number) }
+        // A submitted proof may come from a branch that no peer has. This height is then the lowest that can be proven.
+        guard own.header.parentHash != other.header.parentHash, let number else {
+            return found(own, beside: other, from: number)
+        }
+        searchForFork(through: other.height - 1, at: number)
     }
 
-    /// Two sealed blocks have the same parent.
+    /// Two sealed blocks have the same parent, or no peer can show where their branches part.
     mutating func found(_ own: SealedHeader, beside other: SealedHeader, from number: PeerNumber?) {
         guard !isSettled(own.height) else { return foundSettled(own, beside: other, from: number) }
         let fork = ChainFork(own: own, other: other, foundAt: now)
