@@ -36,14 +36,12 @@ struct WaitCommand: CheckCommand {
             try await network.barrier(includingServices: true, awaiting: nil, timeout: timeout)
         }
         let diagnosis: Diagnosis = await network.diagnosis()
+        if json { sayJSON(BarrierReceipt(position, absent: absent).json) }
         guard diagnosis.fault == nil else {
             Console.complain("Error: the nodes do not agree on one chain: \(network.pastable(diagnosis.text))\n")
             return .no
         }
-        guard !json else {
-            sayJSON(BarrierReceipt(position, absent: absent).json)
-            return .yes
-        }
+        guard !json else { return .yes }
         say(
             "every node and service has reached block \(position.height)"
                 + (absent.isEmpty ? "" : ", except \(absent.text)"))

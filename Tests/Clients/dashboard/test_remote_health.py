@@ -102,7 +102,7 @@ class OwnFiles(unittest.TestCase):
             self.assertEqual(serving(network, guilty), set())
             for name in names - guilty:
                 machines.start(name)
-            remote.wait()
+            self.assertEqual(remote.try_wait(), (1, {}))
             Remote(network, network.nodes["rn1"].url).run("recover", "--keep-validators")
             self.assertEqual(serving(network, names), names)
 

@@ -215,4 +215,6 @@ class OutsideRanger(Case):
         self.network.run("inject", "hidden-mint")
         wait_until("the halt", lambda: ranger("council_status")["stopped"])
         self.assert_moves()
-        self.assertRegex(self.network.wait()["outsider"], "halted")
+        code, absent = self.network.try_wait()
+        self.assertEqual(code, 1)
+        self.assertRegex(absent["outsider"], "halted")

@@ -7,7 +7,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from support.client import Client
+from support.client import DEADLINE, Client
 from support.lazy_nodes import LazyNode, expect
 from support.paths import STORES
 from support.program import program_path
@@ -117,6 +117,12 @@ class Network:
     def wait(self):
         """Passes the barrier, and returns why each absent participant has not."""
         return {entry["name"]: entry["reason"] for entry in self.json("wait")["absent"]}
+
+    def try_wait(self):
+        """The exit code of `wait`, and its absent participants."""
+        process = self.start("wait", "--json")
+        output = process.communicate(timeout=DEADLINE)[0]
+        return process.returncode, {entry["name"]: entry["reason"] for entry in json.loads(output)["absent"]}
 
     @property
     def clients(self):
