@@ -64,7 +64,7 @@ class Forgeries(Case):
             ({"address": CONTRACT, "slot": "1", "set": "0"}, [(CONTRACT, "storage", 1, 7, 0)]),
             ({"address": CONTRACT, "code": "0x6001"}, [(CONTRACT, "code", None, old_code, new_code)]),
             ({"address": FRIEND, "balance": "+2"}, [(FRIEND, "balance", None, 0, 2)]),
-            ({"address": STRANGER, "balance": "0"}, [(STRANGER, "existence", None, 1, 0), (STRANGER, "balance", None, 9, 0)])]
+            ({"address": STRANGER, "balance": "0"}, [(STRANGER, "balance", None, 9, 0), (STRANGER, "existence", None, 1, 0)])]
         for edit, expected in cases:
             for way in ("hidden", "accessList"):
                 with self.subTest(edit, way=way):
