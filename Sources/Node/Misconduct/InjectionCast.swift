@@ -70,7 +70,7 @@ public struct InjectionCast: Sendable, Hashable {
         case .proposal, .gossip, .conduct: return 1
         case .network, .process, .client: return nil
         case .fork:
-            // Each half must make up a quorum together with the liars. By default, those are fewer than one.
+            // Each half must make up a quorum together with the colluders. By default, those are fewer than one.
             let end: Int = committee.quorum + (injection.colluders == nil ? 0 : 1)
             return (committee.faultTolerance + 1..<max(end, committee.faultTolerance + 1)).first {
                 $0 + (present - $0) / 2 >= committee.quorum

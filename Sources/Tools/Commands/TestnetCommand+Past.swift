@@ -98,7 +98,7 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
         say(
             outcome.hasNextBlock
                 ? "block \(outcome.height + 1) reached \(outcome.nodes) after \(outcome.duration.seconds(digits: 2)) s"
-                : outcome.rollbackText)
+                : outcome.text(of: prefer == nil ? "rolled back to" : "kept the branch up to"))
         outcome.tellOfTransactions()
         for hash in outcome.dropped { say("transaction \(hash) has lost a double spend") }
         await network.updateDisruptionBudget { say($0) }
@@ -162,7 +162,7 @@ struct RollbackCommand: ActionCommand, ResultCommand {
         let outcome = try await interruptible { () throws(TestnetError) in
             try await way.rollBack(from: height, keepsTransactions: keeps)
         }
-        say(outcome.rollbackText)
+        say(outcome.text(of: "rolled back to"))
         outcome.tellOfTransactions()
         await network.updateDisruptionBudget { say($0) }
         return .object(outcome.fields)
@@ -178,8 +178,8 @@ extension NetworkRollback.Outcome {
         absent.isEmpty ? "every running node" : "every node except \(absent.text)"
     }
 
-    fileprivate var rollbackText: String {
-        "rolled back to block \(height) on \(nodes) in \(duration.seconds(digits: 2)) s"
+    fileprivate func text(of action: String) -> String {
+        "\(action) block \(height) on \(nodes) in \(duration.seconds(digits: 2)) s"
     }
 
     fileprivate func tellOfTransactions() {

@@ -1,5 +1,6 @@
 internal import ChainAccess
 internal import ChainClient
+internal import FaultProofs
 internal import IncidentClient
 package import Incidents
 internal import JSON
@@ -12,6 +13,13 @@ extension NetworkRollback {
     package func conflicts() async throws(TestnetError) -> Conflicts {
         let inquiry: NetworkInquiry = try FaultLab(network).inquiry()
         return try await onChain { () throws(ChainError) in try await inquiry.conflicts() }
+    }
+
+    /// The proofs against sealed blocks of the present era. The report of a fork names only those who sealed both branches.
+    func invalidBlocks() async throws(TestnetError) -> [FaultLab.Flag] {
+        try await FaultLab(network).flags().filter {
+            $0.fault.isSealed == true && !$0.isDiscarded && ![.fork, .pair].contains($0.fault.kind)
+        }
     }
 
     /// The last block that stays if this node's branch is preferred.

@@ -70,11 +70,13 @@ public struct NetworkRollback: Sendable {
             throw .operation("the fork is not proven yet", reason: network.pastable(diagnosis.text))
         }
         if diagnosis.stop?.witness.status?.stopped == nil { try requireWitness(diagnosis, ignoring: lost) }
-        return diagnosis.stop.map { stop, _ in
-            Fault(
-                reason: stop.reason, lastGood: stop.lastGoodHeight, signers: network.record.validators(stop.signers),
-                areAllMembers: !diagnosis.canRemoveSigners, isFork: stop.cause == .fork)
-        }
+        guard let (stop, witness) = diagnosis.stop else { return nil }
+        let invalid: [FaultLab.Flag] = stop.cause == .fork ? try await invalidBlocks() : []
+        let signers: [Address] = (stop.signers + invalid.flatMap(\.fault.guilty)).distinct
+        return Fault(
+            reason: stop.reason + (invalid.map(\.height).min().map { ", and block \($0) is proven invalid" } ?? ""),
+            lastGood: stop.lastGoodHeight, signers: network.record.validators(signers),
+            areAllMembers: witness.status?.council.allSatisfy(signers.contains) != false, isFork: stop.cause == .fork)
     }
 
     /// The block from which a chain that has lost its quorum continues without these validators.

@@ -65,7 +65,8 @@ class Branches(Recovery):
             self.assertEqual(self.network.exit_code("recover", "--prefer", *options), 1, options)
         order = {"block": hex(fork.height - 1), "keepBranch": True}
         self.assertIn("invalid", self.nodes["cn1"].answer("testnet_goOn", order)["error"]["message"])
-        self.assertEqual(self.network.json("recover")["height"], fork.height - 1)
+        result = self.network.json("recover")
+        self.assertEqual((result["height"], sorted(result["removed"])), (fork.height - 1, ["cn1", *COLLUDERS]))
 
 
 class StoppedNodes(Recovery):
