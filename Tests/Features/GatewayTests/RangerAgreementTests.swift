@@ -99,6 +99,18 @@ struct RangerAgreementTests {
         #expect(rangers.agreement.head == Rangers.block(isDiscarded ? 5 : 8))
     }
 
+    @Test(arguments: [(5, 0, false), (9, 1, false), (8, 0, true), (9, 0, true)] as [(Height, UInt64, Bool)])
+    func `with a ranger down, a rollback leaves only a head that it has kept`(tip: Height, branch: UInt64, isKept: Bool)
+    {
+        var rangers = Rangers(2, threshold: 2)
+        for ranger in 0...1 { rangers.report(ranger, at: 8) }
+        rangers.stop(1)
+        rangers.report(0, at: tip, on: branch, era: 1)
+        #expect(rangers.agreement.head == (isKept ? Rangers.block(8) : nil))
+        rangers.report(1, at: tip, on: branch, era: 1)
+        #expect(rangers.agreement.head == Rangers.block(tip, on: branch))
+    }
+
     @Test func `another genesis counts only once all rangers have it`() {
         var rangers = Rangers(2, threshold: 1)
         rangers.report(0, at: 8, era: 3)

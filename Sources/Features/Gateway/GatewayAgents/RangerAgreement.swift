@@ -36,16 +36,17 @@ package struct RangerAgreement: Sendable {
     }
 
     package let threshold: Int
-    /// Nil until enough rangers have agreed. Only a new era or a new genesis lowers it.
-    package private(set) var head: Block?
+    /// The latest block on which enough rangers have agreed. Only a new era or a new genesis lowers it.
+    private var agreed: Block?
     /// By ranger. Nil if it does not respond.
     package private(set) var reports: [Report?]
     /// By ranger: the latest blocks that it is known to have, oldest first.
     private var known: [[Block]]
     /// The first report of the latest era.
     private var latest: Report?
-    /// An earlier era's head is still served, but the rollback may have discarded it.
     private var isHeadOfLatestEra: Bool = false
+    /// Whether the highest ranger of a later era lacks `agreed`.
+    private var isHeadDiscarded: Bool = false
     /// It lasts until the next era, even if the ranger that caused it goes down.
     private var halt: Obstacle?
 
@@ -58,6 +59,9 @@ package struct RangerAgreement: Sendable {
         reports = Array(repeating: nil, count: rangerCount)
         known = Array(repeating: [], count: rangerCount)
     }
+
+    /// Nil until enough rangers have agreed, also after a rollback that has discarded their block.
+    package var head: Block? { isHeadDiscarded ? nil : agreed }
 
     package var obstacle: Obstacle? { halt ?? (tips.count < threshold ? .tooFewRangers(tips.count) : nil) }
 
@@ -98,7 +102,7 @@ package struct RangerAgreement: Sendable {
         } else {
             // The network was replaced only if no ranger has the old one any more.
             guard reports.allSatisfy({ $0 == nil || $0?.genesis == report.genesis }) else { return }
-            (latest, head, isHeadOfLatestEra, halt) = (report, nil, false, nil)
+            (latest, agreed, isHeadOfLatestEra, halt) = (report, nil, false, nil)
         }
         if report.hasProvenFault { halt = .provenFault }
     }
@@ -116,9 +120,15 @@ package struct RangerAgreement: Sendable {
     package mutating func advance(faultEra: UInt64?) -> (ranger: Int, height: Height)? {
         if let faultEra, faultEra == latest?.era { halt = .provenFault }
         let tips: [(ranger: Int, block: Block)] = self.tips
-        guard halt == nil, let leader = tips.first else { return nil }
-        let served: Block? = isHeadOfLatestEra ? head : nil
+        guard let leader = tips.first else { return nil }
         let leadersBlocks: [Block] = [leader.block] + known[leader.ranger]
+        if let agreed, !isHeadOfLatestEra {
+            let own: Block? = leadersBlocks.first { $0.height == agreed.height }
+            if own == nil, agreed.height <= leader.block.height { return (leader.ranger, agreed.height) }
+            isHeadDiscarded = own != agreed
+        }
+        guard halt == nil else { return nil }
+        let served: Block? = isHeadOfLatestEra ? head : nil
         for block in tips.map(\.block) + (served.map { [$0] } ?? []) where block.height <= leader.block.height {
             guard let own = leadersBlocks.first(where: { $0.height == block.height }) else {
                 return (leader.ranger, block.height)
@@ -129,15 +139,9 @@ package struct RangerAgreement: Sendable {
             }
         }
         guard tips.count >= threshold else { return nil }
-        let agreed: Block = tips[threshold - 1].block
+        let next: Block = tips[threshold - 1].block
         // After a rollback, rangers that still sync to a block that it has kept must not take the head back for a moment.
-        if let head, agreed.height < head.height, head.height <= leader.block.height, !isHeadOfLatestEra {
-            guard let own = leadersBlocks.first(where: { $0.height == head.height }) else {
-                return (leader.ranger, head.height)
-            }
-            if own == head { return nil }
-        }
-        if served.map({ agreed.height > $0.height }) ?? true { (head, isHeadOfLatestEra) = (agreed, true) }
+        if next.height >= head?.height ?? 0 { (agreed, isHeadOfLatestEra, isHeadDiscarded) = (next, true, false) }
         return nil
     }
 }

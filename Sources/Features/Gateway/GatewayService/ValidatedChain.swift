@@ -51,8 +51,13 @@ final class ValidatedChain {
                 !node.council.members.contains(node.address)
             else { continue }
             // A removed validator is no ranger. Nodes that were started by hand have no list, and only the council decides.
-            let listed: NetworkOverview? = try? await prober.result(of: TestnetAPI.network())
-            let role: String? = listed?.nodes.first { $0.address == node.address }?.role
+            var role: String?
+            do throws(ChainError) {
+                role = try await prober.result(of: TestnetAPI.network()).nodes.first { $0.address == node.address }?
+                    .role
+            } catch {
+                guard error.rejection == .unknownMethod else { continue }
+            }
             if role == nil || role == "ranger", addresses.insert(node.address).inserted { found.append(index) }
         }
         return found
