@@ -1,8 +1,10 @@
 """Follows a chain through a node that it does not trust, and builds the proof of the first invalid block.
 
-It keeps one block and no state. The node supplies each block's witness, which the parent's state root authenticates.
+It keeps one block, the hashes of earlier ones, and no state. The node supplies each block's witness, which the parent's state root authenticates.
 """
 
+from bisect import bisect_left, bisect_right
+from collections import deque
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
@@ -32,6 +34,8 @@ from votes import Era
 
 NEW_RECORDS_MAX: int = 10_000
 HEIGHT_MAX: int = 2**64 - 1
+# After a deeper rollback, the ranger checks the chain again from its start.
+CHECKED_BLOCKS_MAX: int = 100_000
 
 
 class Verdict(NamedTuple):
@@ -39,6 +43,15 @@ class Verdict(NamedTuple):
 
     proof: bytes | None = None
     unverified: str | None = None
+
+
+class Checked(NamedTuple):
+    """A sealed block. If it stands for a run of empty blocks, `last` and `last_hash` are those of the run's end."""
+
+    height: int
+    hash: bytes
+    last: int
+    last_hash: bytes
 
 
 class Follower:
@@ -49,8 +62,11 @@ class Follower:
         # None at the start and after a rollback. The next block then names its parent.
         self.head: SealedBlock | None = None
         self.eras: list[Era] = [Era(genesis)]
-        # The latest era that the node has reported. It may start above `height`.
-        self.announced: Era = self.eras[0]
+        # The latest era that the node has reported, and its seals. It may start above `height`.
+        self.announced: tuple[Era, list[Seal]] = (self.eras[0], [])
+        # The blocks up to this height were taken on trust.
+        self.start: int = 0
+        self.checked: deque[Checked] = deque(maxlen=CHECKED_BLOCKS_MAX)
         self.first_unverified: int | None = None
 
     def era_at(self, height: int) -> Era:
@@ -60,9 +76,10 @@ class Follower:
         """Makes the node's last block the next one. The node could conceal a later change of the council."""
         latest = int(self.rpc("eth_blockNumber"), 16)
         for era, seals in self._new_records(latest + 1, self.eras[-1]):
-            self.announced = self._enter(era, seals)
+            self.announced = (self._enter(era, seals), seals)
         if self.height < latest:
             self.height = latest - 1 if self.fetch(latest) else latest
+        self.start = self.height
         for change in parse(list[proofs.CouncilChange], decode(as_bytes(self.rpc("council_history", hex(self.height + 1))))):
             change.apply(self.eras[-1])
 
@@ -70,32 +87,36 @@ class Follower:
         """Rolls back for the oldest new recovery record. A later record waits until the blocks before it are checked."""
         new = self._new_records(self.height + 1, self.eras[-1])
         # This comes second, so that it sees every record in `new`.
-        self._return_to_fork()
+        self.announced = (self._new_records(HEIGHT_MAX, self.announced[0]) or [self.announced])[-1]
+        if new or self.announced[0].number > self.eras[-1].number:
+            self._leave_other_branch(*(new[0] if new else self.announced))
         return self._enter(*new[0]) if new and new[0][0].first_height <= self.height + 1 else None
 
-    def _return_to_fork(self) -> None:
-        """Rolls back to the common block if a record keeps one branch of a fork, because this may be the other branch."""
-        for era, seals in self._new_records(HEIGHT_MAX, self.announced):
-            common = era.record.common_height if era.record else None
-            if common is not None and common <= self.height:
-                require(self.era_at(common + 1).authorizes(era, seals), f"the record of era {era.number} is not authorized")
-                self._roll_back(common)
-            self.announced = era
-        # A node may report the record before it has discarded its own branch.
-        record = self.announced.record
-        common = record.common_height if record and record.era > self.eras[-1].number else None
-        if record and common is not None and common < self.height and self.head:
-            block, served = self.head.block, self.fetch(self.head.certificate.height)
-            misses_record = self.height >= record.height and block.extension.last_hash(block.header) != record.block
-            if misses_record or not served or served.certificate.block != self.head.certificate.block:
-                self._roll_back(common)
+    def _leave_other_branch(self, era: Era, seals: list[Seal]) -> None:
+        """Rolls back to the last checked block that leads to the era's record. The others may be on a discarded branch."""
+        kept_height = era.first_height - 1
 
-    def _roll_back(self, height: int) -> None:
-        self.eras = [one.through(height) for one in self.eras if one.first_height <= height + 1]
-        self._continue_after(height)
+        def is_discarded(index: int) -> bool:
+            block = self.checked[index]
+            if era.record and block.last == kept_height:
+                return block.last_hash != era.record.block
+            served = self.fetch(block.height)
+            return not served or served.certificate.block != block.hash
+
+        count = bisect_right(self.checked, kept_height, key=lambda block: block.last)
+        if count and not is_discarded(count - 1):
+            return
+        kept = bisect_left(range(count), True, key=is_discarded)
+        common = self.checked[kept - 1].last if kept else self.start
+        if common < min(self.height, kept_height):
+            require(self.era_at(era.first_height).authorizes(era, seals), f"the record of era {era.number} is not authorized")
+            self.eras = [one.through(common) for one in self.eras if one.first_height <= common + 1]
+            self._continue_after(common)
 
     def _continue_after(self, height: int) -> None:
-        self.height, self.head = height, None
+        self.height, self.head, self.start = height, None, min(self.start, height)
+        while self.checked and self.checked[-1].last > height:
+            self.checked.pop()
         if self.first_unverified and self.first_unverified > height:
             self.first_unverified = None
 
@@ -155,6 +176,7 @@ class Follower:
         if block.extension.next_council:
             proofs.CouncilChange(proofs.SealedHeader(block.header, certificate), block.extension).apply(era)
         self.height, self.head = certificate.height + block.extension.run_length, sealed
+        self.checked.append(Checked(certificate.height, certificate.block, self.height, block.extension.last_hash(block.header)))
         if skipped:
             self.first_unverified = self.first_unverified or certificate.height
         return Verdict(unverified=skipped[0] if skipped else None)
@@ -166,7 +188,7 @@ class Follower:
         if not (parent := self.fetch(self.height) or self.fetch(run_start)):
             raise Invalid("the node does not serve the parent")
         header, extension = parent.block.header, parent.block.extension
-        expected = record.block if record else block.header.parent_hash
+        expected = record.block if record else self.checked[-1].last_hash if self.checked else block.header.parent_hash
         require(extension.is_bound_to(header) and extension.last_hash(header) == expected, "the node serves another parent")
         return parent
 

@@ -29,7 +29,6 @@ CHAIN_ID_MAX: int = 2**63 - 37
 NONCE_MAX: int = 2**64 - 1
 OVERRIDES_MAX: int = 8192
 FORK_GENESIS_VERSION: int = 6
-FORK_DISTANCE_MAX: int = 2**18 - 1
 ZERO_HASH: bytes = bytes(32)
 KLAYTN_TYPES: set[int] = {base + variant for base in (0x08, 0x10, 0x20, 0x28, 0x30, 0x38, 0x48) for variant in range(3)}
 PROPOSAL, PREPARE, COMMIT, ROUND_CHANGE = range(4)
@@ -200,14 +199,6 @@ class Record(NamedTuple):
     stamp: Number
     keeps_transactions: Number
     previous: Hash
-
-    @property
-    def common_height(self) -> int | None:
-        """If the record keeps one branch of a fork: a height that all branches share."""
-        if not self.keeps_transactions or self.stamp >> 62 != 0b11:
-            return None
-        distance = self.stamp >> 44 & FORK_DISTANCE_MAX
-        return 0 if distance == FORK_DISTANCE_MAX else max(self.height - distance, 0)
 
     def validate(self) -> None:
         require(self.era >= 1 and self.height < 2**64 - 1 and self.keeps_transactions <= 1, "a record is out of range")

@@ -59,21 +59,39 @@ class PreferredBranch(unittest.TestCase):
         self.assertEqual(code, 0, output)
         self.assertLessEqual(chain.items(), self.valid_blocks(output).items())
         self.check_late_rollback(lost, common, heads["cn1"])
+        self.check_replaced_record(lost, common, heads["cn1"] - 1)
 
-    def check_late_rollback(self, lost: dict[str, str], common: int, kept_head: int) -> None:
-        """The node reports the recovery record while it still serves the `lost` blocks."""
+    def follower(self, lost: dict[str, str], knows_records: bool) -> Any:
+        """Its node serves the `lost` blocks until the caller clears them."""
         def rpc(method: str, key: str) -> Any:
             if lost and method == "council_sealedBlock":
                 return lost.get(key)
-            return module.call(self.nodes["cn2"].url, method, key)
+            return module.call(self.nodes["cn2"].url, method, key) if knows_records or not lost or method != "council_decision" else None
 
         module = sample.load("comparison")
-        follower = module.Follower(module.Genesis(json.loads((self.network.folder / "genesis.json").read_text())), rpc)
+        return module.Follower(module.Genesis(json.loads((self.network.folder / "genesis.json").read_text())), rpc)
+
+    def check_late_rollback(self, lost: dict[str, str], common: int, kept_head: int) -> None:
+        """The node reports the recovery record while it still serves the `lost` blocks."""
+        follower = self.follower(served := dict(lost), knows_records=True)
         for _ in range(min(len(lost), kept_head)):
             follower.follow_record()
             follower.check(follower.fetch(follower.height + 1))
-        lost.clear()
+        served.clear()
         self.assertEqual((follower.follow_record(), follower.height), (None, common))
+
+    def check_replaced_record(self, lost: dict[str, str], common: int, height: int) -> None:
+        """A rollback to a block of the kept branch has replaced the record before the ranger sees it."""
+        self.network.run("rollback", str(height))
+        follower = self.follower(served := dict(lost), knows_records=False)
+        for _ in lost:
+            follower.follow_record()
+            follower.check(follower.fetch(follower.height + 1))
+        served.clear()
+        self.assertEqual((follower.follow_record(), follower.height), (None, common))
+        while not follower.follow_record():
+            self.assertIsNone(follower.check(follower.fetch(follower.height + 1)).proof)
+        self.assertEqual(follower.height, height)
 
     def test_it_leaves_a_losing_branch_that_is_shorter(self) -> None:
         self.follow_through_recovery(kept_length=4, lost_length=2)
