@@ -3,6 +3,7 @@
 import functools
 import itertools
 import json
+import re
 import shlex
 import subprocess
 import sys
@@ -23,6 +24,7 @@ from support.program import program_path
 
 CHAIN = FIXTURES / "rpc/all-forks-2026-07"
 DEV3_KEY = "0x7c852118294e51e653712a81e05800f419141751be58f605c371e15141b007a6"
+CONTRIBUTIONS = f"0x{0x405:040x}"
 REQUEST = """import os, sys, urllib.request
 body = b'{"jsonrpc": "2.0", "id": 1, "method": "eth_chainId"}'
 urllib.request.urlopen(urllib.request.Request(os.environ["RPC_URL"], body, {"content-type": "application/json"}))
@@ -74,7 +76,11 @@ class World:
     def run(self, line):
         """The exit code, the output and the errors."""
         start = time.monotonic()
-        with subprocess.Popen(self.words(line), cwd=self.directory, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
+        pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
+        with subprocess.Popen(self.words(line), cwd=self.directory, text=True, **pipes) as process:
+            if line in verdicts.INTERVENTIONS:
+                pattern, other = verdicts.INTERVENTIONS[line]
+                self.run(other.format(*next(filter(None, map(re.compile(pattern).search, process.stdout))).groups()))
             if line.startswith("import") and any("serving JSON-RPC" in text for text in process.stderr):
                 process.terminate()
             output, errors = process.communicate()
@@ -94,6 +100,17 @@ class World:
     token = functools.cached_property(lambda self: self.json("reserve status")["address"])
     coins = functools.cached_property(lambda self: [coin["id"] for coin in self.json("plasma coins alice")])
     other_shard = functools.cached_property(lambda self: 3 - self.json("shards locate 2")["shard"])
+
+    @property
+    def miscounted_epoch(self):
+        """Credits a validator with seals that no block has, in the contract's count for the present epoch."""
+        rpc, length = self.rpc, verdicts.EPOCH_LENGTH
+        epoch, paid = self.head // length, self.json("contributions")["groups"][0]["payments"][0]["account"]
+        count, points = (int(rpc("web3_sha3", key), 16) for key in ("0x1400", "0x1500" + paid[2:]))
+        for slot, value in (count, epoch << 128 | 1), (points, epoch << 128 | 1000):
+            rpc("anvil_setStorageAt", CONTRIBUTIONS, hex(slot), f"0x{value:064x}")
+        self.run(f"mine {length}")
+        return epoch
 
     @property
     def key(self):
@@ -183,12 +200,22 @@ class Checks(Table):
         poll_command("the signer has the proof", lambda: world.run("ready --rpc-url {url}")[0] == 1)
 
     def test_economy(self):
-        self.follow(verdicts.ECONOMY, self.world(economy={"epochLength": 20}))
+        self.follow(verdicts.ECONOMY, self.world(economy={"epochLength": verdicts.EPOCH_LENGTH}))
 
 
 class FeatureChecks(Table):
     def test_court(self):
         self.follow(verdicts.COURT, self.world(blockTime="250ms"))
+
+    def test_censored_court(self):
+        self.follow(verdicts.CENSORED_COURT, self.world(rangers=0, blockTime="250ms"))
+
+    def test_a_task_whose_transaction_reverts_is_not_posted(self):
+        world = self.world(blockTime="250ms")
+        market = world.json("task market")["address"]
+        # The code returns nothing to a read of the counter, and reverts for the longer call that posts.
+        world.rpc("anvil_setCode", market, "0x36600410600857005b5f5ffd")
+        self.follow("task post echo.wasm  # 1", world)
 
     def test_services(self):
         self.follow(verdicts.SERVICES, self.world(blockTime="200ms"))
@@ -227,6 +254,27 @@ class Actions(Table):
         before = world.state()
         self.follow("\n".join(action.line for action in actions if " --id " in action.line), world)
         self.assertEqual(world.state(), before, "a request with a used id has had an effect")
+
+    def test_refused_requests(self):
+        world = self.world(validators=2, blockTime="400ms")
+        self.follow("channel up --settlement-timeout 20", world)
+
+        def nodes():
+            return [node["status"] for node in world.json("channel status") if node["role"] == "user"]
+
+        def state():
+            return world.state(), [[(one["id"], one["state"], one["deposit"], one["net"]) for one in node["channels"]] for node in nodes()]
+
+        before = state()
+        lines = [action.line for _, stage in verdicts.STAGES.values() for action in stage if action.stalled == (1, 2)]
+        world.network.run("pause", "cn2")
+        poll_command("the nodes notice the stall", lambda: not any(node["ready"] for node in nodes()))
+        with ThreadPoolExecutor(len(lines)) as pool:
+            for line, result in zip(lines, pool.map(world.run, lines), strict=True):
+                self.assert_code(line, result, 1)
+        world.network.run("resume", "cn2")
+        poll_command("the nodes read the chain again", lambda: all(node["ready"] for node in nodes()))
+        self.assertEqual(state(), before, "something has happened after exit code 1")
 
     def test_deployments(self):
         self.walk("deployments")

@@ -27,13 +27,10 @@ CHECKS = {
     "task dispute", "task post", "task run", "verify-fault", "wait",
 }
 
-# The exit codes that no script shows.
+# The exit codes that a check does not have.
 MISSING_CODES = {
     ("chaos", 2): "It gives 125, because it passes on the code of its command.",
-    ("contributions", 1): "It needs a node that has paid other rewards than it has computed.",
-    ("demo", 1): "A demo has no input, so only a bug makes its claim false.",
     ("ready", 2): "Docker reserves 2.",
-    ("task dispute", 1): "It needs the censorship of a challenger whose account the command chooses.",
 }
 
 ONE_NODE = "--up '--validators 1 --rangers 0'"
@@ -59,6 +56,7 @@ WITHOUT_NETWORK = f"""
     lab --scenarios false  # 1
     lab --scenarios true --executable /bin/false  # 2
     demo consensus
+    demo consensus --step  # 1
     demo consensus --executable /bin/false  # 2
     chaos --fault 'latency delay=1ms' {ONE_NODE} -- {{python}} request.py 0
     chaos --fault 'latency delay=1ms' {ONE_NODE} -- {{python}} request.py 1  # 1
@@ -106,6 +104,7 @@ CONSENSUS = f"""
 # On one validator and a ranger.
 INVALID_BLOCK = f"""
     inject hidden-mint --level sealed --wait 30s
+    fund {STRANGER} 1  # 1
     ready  # 1
     wait  # 1
     {LOAD}  # 1
@@ -127,11 +126,13 @@ FORK = """
 """
 
 # On a chain with an economy that mines on request.
-ECONOMY = """
+EPOCH_LENGTH = 20
+ECONOMY = f"""
     contributions  # 2
     drill
-    mine 20
+    mine {EPOCH_LENGTH}
     contributions
+    contributions --epoch {{miscounted_epoch}}  # 1
     stop rn1
     drill  # 1
     stop cn1
@@ -157,6 +158,12 @@ COURT = f"""
     task dispute  # 2
 """
 
+# Without a ranger. Account 5 challenges the claims of the first task.
+CENSORED_COURT = """
+    inject censorship --account 5
+    task dispute --bisect 2  # 1
+"""
+
 SERVICES = """
     channel up --settlement-timeout 20
     channel inject old-balance --wait
@@ -171,7 +178,15 @@ SERVICES = """
     plasma inject spent-exit --wait 1s  # 2
 """
 
-SCRIPTS = [WITHOUT_NETWORK, IMPORT, CONSENSUS, INVALID_BLOCK, FORK, ECONOMY, COURT, SERVICES]
+SCRIPTS = [WITHOUT_NETWORK, IMPORT, CONSENSUS, INVALID_BLOCK, FORK, ECONOMY, COURT, CENSORED_COURT, SERVICES]
+
+# For a line: a pattern of its output, and another line to run as soon as that appears.
+INTERVENTIONS = {
+    # A fork contradicts the first step, which has not begun yet.
+    "demo consensus --step": (r"Dashboard: (\S+)", "inject fork --wait 30s --rpc-url {0}"),
+    # Once the court has decided, the challenger may end.
+    "task dispute --bisect 2": ("task 1 is finished", "inject --cancel"),
+}
 
 
 @dataclass
@@ -186,8 +201,8 @@ class Action:
 
 
 def request(line, refused):
-    """A service that has already noticed the stall refuses the request."""
-    return Action(f"{line} --id {zlib.crc32(line.encode())}", refused, stalled=(1, 2))
+    """A channel node refuses requests once it has noticed the stall. `test_refused_requests` covers that case."""
+    return Action(f"{line} --id {zlib.crc32(line.encode())}", refused, stalled=(1, 2) if line.startswith("channel") else (2,))
 
 
 NO_KLAY = "--account 15"

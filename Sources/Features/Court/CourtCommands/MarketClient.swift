@@ -96,7 +96,7 @@ package struct MarketClient: Sendable {
     /// Deploys the market and the program first if they are missing.
     func post(_ question: TaskQuestion, _ terms: TaskTerms) async throws(ChainError) -> MarketTask {
         try await requireFunds(forReward: terms.reward)
-        let name: Hash32 = try await install(question)
+        let name: Hash32 = try await Submissions.preparing { () throws(ChainError) in try await install(question) }
         let call = try await market.posting(program: name, input: question.input, terms, on: chain)
         let receipt = try await chain.send(call, from: payer)
         guard let log = receipt.logs.first,
