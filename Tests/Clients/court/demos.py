@@ -119,4 +119,4 @@ def interrupt_demos(place):
         node = terminal.dashboard()
         terminal.wait_for_prompt(1)
         terminal.master.close()
-        terminal.expect_removal(130, node)
+        terminal.expect_removal(143, node)

@@ -30,7 +30,7 @@ SHOWN = {
 # Their Python needs the installed package: the parts packages, tutorial and custom-faults run it.
 INSTALLED = ("tools.md", "tutorial-bapp.md", "gateway.md", "custom-faults.md")
 # Their Python needs a new network of its own, on which the transcripts run it.
-TRANSCRIBED = ("partners.md", "blobs.md")
+TRANSCRIBED = ("partners.md", "blobs.md", "double-spend.md")
 # Methods of other servers, of other kinds of networks and of examples, by the page that names them.
 FOREIGN = {
     "contributing.md": {"council_lag"},
