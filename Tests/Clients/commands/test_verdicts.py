@@ -210,12 +210,13 @@ class FeatureChecks(Table):
     def test_censored_court(self):
         self.follow(verdicts.CENSORED_COURT, self.world(rangers=0, blockTime="250ms"))
 
-    def test_a_task_whose_transaction_reverts_is_not_posted(self):
+    def test_a_task_whose_transaction_reverts_has_no_id_to_look_up(self):
         world = self.world(blockTime="250ms")
         market = world.json("task market")["address"]
         # The code returns nothing to a read of the counter, and reverts for the longer call that posts.
         world.rpc("anvil_setCode", market, "0x36600410600857005b5f5ffd")
-        self.follow("task post echo.wasm  # 1", world)
+        code, output, _ = world.run("task post echo.wasm --json")
+        self.assertEqual((code, output), (2, ""), "the id of the transaction that has deployed the program is reported")
 
     def test_services(self):
         self.follow(verdicts.SERVICES, self.world(blockTime="200ms"))

@@ -201,8 +201,9 @@ class Action:
 
 
 def request(line, refused):
-    """A channel node refuses requests once it has noticed the stall. `test_refused_requests` covers that case."""
-    return Action(f"{line} --id {zlib.crc32(line.encode())}", refused, stalled=(1, 2) if line.startswith("channel") else (2,))
+    """A channel node refuses to withdraw or close once it has noticed the stall. `test_refused_requests` covers that case."""
+    may_refuse = line.startswith(("channel withdraw", "channel close"))
+    return Action(f"{line} --id {zlib.crc32(line.encode())}", refused, stalled=(1, 2) if may_refuse else (2,))
 
 
 NO_KLAY = "--account 15"
