@@ -26,6 +26,8 @@ let basics: [Target] = [
     pure("Primitives"),
     // Health findings and reports, and the checks that every node runs.
     pure("Health", uses: ["Primitives"]),
+    // HTML and SVG in which interpolated text is escaped.
+    pure("Markup"),
     // The byte format of append-only files: checksums, and crash recovery of the vote log.
     pure("Journals", uses: ["Primitives"]),
     // gzip decompression with a size limit (zlib).
@@ -245,9 +247,9 @@ let process: [Target] = [
     shell(
         "ChainRPC",
         uses: [
-            "Platform", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
-            "Calls", "FaultProofs", "NativeCalls", "Governance", "EconomyContracts", "Ranger", "Incidents", "RPCServer",
-            "NodeAPI", "ToolProfiles", "EthRPC", "StateFiles", "DebugRPC", .nio, .nioPosix,
+            "Platform", "Primitives", "Health", "Markup", "Crypto", "JSON", "EVM", "Chain", "Validation",
+            "EthereumChain", "Calls", "FaultProofs", "NativeCalls", "Governance", "EconomyContracts", "Ranger",
+            "Incidents", "RPCServer", "NodeAPI", "ToolProfiles", "EthRPC", "StateFiles", "DebugRPC", .nio, .nioPosix,
         ]),
     // Which node a client or the gateway uses, what providers' errors mean, their limits, and when to retry.
     pure("Providers", uses: ["Primitives"]),
