@@ -188,6 +188,7 @@ extension Node {
     mutating func maintainPool() {
         mempool.expireIfDue(at: now)
         let envelopes = mempool.takeReminders(at: now)
+        guard !envelopes.isEmpty else { return }
         for number in table.confidants + copyReceivers { retell(envelopes, to: number) }
     }
 }

@@ -96,15 +96,20 @@ struct PeerTable: Sendable {
         return index < peers.count && peers[index].number == number ? index : nil
     }
 
-    var councilNumbers: [PeerNumber] { peers.filter(\.isCouncil).map(\.number) }
+    var councilNumbers: [PeerNumber] { numbers(inCouncil: true) }
     /// Whom it tells of transactions: the council, or everybody where no member is known among them. Whoever catches up
     /// with a chain may not know the present members yet, and all others pass on what they hear.
     var confidants: [PeerNumber] {
         let council = councilNumbers
         return council.isEmpty ? numbers : council
     }
-    var rangerNumbers: [PeerNumber] { peers.filter { !$0.isCouncil }.map(\.number) }
+    var rangerNumbers: [PeerNumber] { numbers(inCouncil: false) }
     var numbers: [PeerNumber] { peers.map(\.number) }
+
+    /// It runs for every vote, so it copies no `Peer`.
+    private func numbers(inCouncil: Bool) -> [PeerNumber] {
+        peers.indices.compactMap { peers[$0].isCouncil == inCouncil ? peers[$0].number : nil }
+    }
 
     mutating func add(_ peer: Peer) {
         peers.insert(peer, at: place(of: peer.number))
