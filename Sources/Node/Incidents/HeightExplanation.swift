@@ -36,7 +36,7 @@ public struct HeightExplanation: Sendable {
     public let proofs: [ProofSummary]
     /// Oldest first.
     public let discarded: [Discarded]
-    let views: [HeightView]
+    package let views: [HeightView]
     let network: Diagnosis
     private let received: ReceivedVotes
 
@@ -60,6 +60,13 @@ public struct HeightExplanation: Sendable {
         }
         guard let known, ![.derived, .waiting, .untrusted].contains(ending) else { return }
         rounds = RoundAccount.all(at: height, of: known, received, views)
+    }
+
+    /// Of the present chain's version of the height.
+    public var timing: HeightTiming { timing(inEra: received.records.first?.record.key.era ?? 0) }
+
+    public func timing(inEra era: UInt64) -> HeightTiming {
+        HeightTiming(.init(era: era, height: height), in: views.map { $0.times($0.records.compactMap(\.times)) })
     }
 
     /// The nodes to which a blob of the sealed block is unavailable.

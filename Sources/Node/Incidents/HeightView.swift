@@ -9,6 +9,7 @@ public struct HeightView: Sendable {
     public let address: Address
     /// Why its blocks and votes are not known or do not count, such as "stopped".
     public var absence: String?
+    public var isRanger: Bool = false
     /// Whether it runs and can vote although it is absent.
     public var canVoteUnseen: Bool = false
     public var head: Height = 0
@@ -32,6 +33,12 @@ public struct HeightView: Sendable {
     public var blocksLackingBlobs: [(height: Height, block: Hash32)] = []
 
     public init(name: String, address: Address) { (self.name, self.address) = (name, address) }
+}
+
+extension HeightView {
+    package func times(_ heights: [HeightTimes]) -> NodeTimes {
+        NodeTimes(name: name, address: address, isRanger: isRanger, isRunning: absence == nil, heights: heights)
+    }
 }
 
 extension [HeightView] {

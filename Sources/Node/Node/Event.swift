@@ -70,7 +70,8 @@ public enum Event: Sendable {
     /// Overrides from a client or from the disk. All peers are asked to confirm, even if there are none.
     case overridden([Override])
     /// The computer's clock was set: it is so many Unix milliseconds now.
-    case clockSet(UInt64)
+    /// The time includes `skew` milliseconds that were injected.
+    case clockSet(UInt64, skew: Int64)
     /// Cheat codes have moved the clock of the tree's root chain by this many milliseconds.
     case rootClockOffset(Int64)
 }

@@ -59,6 +59,7 @@ extension Node {
             voteQueue.addArchived(verified.value, isOwn: isOwn)
             ranger.participation.add(verified.value, at: now)
             let height = verified.value.vote.height
+            if verified.value.vote.kind == .proposal { noteProposal(by: verified.value.validator, at: height) }
             noteChange(at: height)
             if forks.hasFork(at: height) { forks.scheduleRevision(at: height) }
         }
@@ -80,6 +81,7 @@ extension Node {
         guard let (votes, told) = voteQueue.takeArchived() else { return }
         emit(.heard(votes))
         if voteQueue.addUnstored(isRanger ? votes : told) { storeVotes() }
+        guard !told.isEmpty else { return }
         let rangers = table.rangerNumbers.filter { $0 != source }
         for start in stride(from: 0, to: told.count, by: Message.votesMax) {
             send(.votes(Array(told[start..<min(start + Message.votesMax, told.count)])), to: rangers)

@@ -54,7 +54,9 @@ extension Node {
             switch action {
             case .build(let round): build(round: round)
             case .validate(let candidate): execute(candidate)
-            case .persist(let records): emit(.persist(records))
+            case .persist(let records):
+                for case .prepared(let height, _) in records { noteTime(of: \.prepares, at: recordKey(at: height)) }
+                emit(.persist(records))
             case .sign(let vote): emit(.sign(vote))
             case .send(let message): say(message)
             case .startTimer(_, let after): emit(.setTimer(.round, after: after))
@@ -243,6 +245,7 @@ extension Node {
             return halt(because: "a commit certificate does not match its block: \(error)")
         }
         checkOverrides(of: validated.block)
+        noteSeal(certificate)
         let earlierGas: GasTerms = chain.gas
         tail = ChainHead(validated.block, certificate: certificate)
         ranger.archive.skip(after: validated.number, before: tail.height + 1)

@@ -46,6 +46,10 @@ extension Node {
                 HeightRecord.Statement($0.vote.kind, by: $0.validator, round: $0.vote.round, block: $0.vote.block)
             })
         if isCurrent, let sealed = ranger.seals[height] { record.add(HeightRecord.Certificate(sealed.certificate)) }
+        if let times = heightTimes.last(where: { $0.key == key }) {
+            record.times = record.times ?? times
+            record.times?.complete(with: times)
+        }
         if isCurrent, consensus.height == height { record.round = max(record.round, consensus.round) }
         for block in record.votes.filter({ $0.kind == .proposal }).map(\.block) {
             if let reason = rejection(of: block) { record.add(HeightRecord.Rejection(block: block, reason: reason)) }
@@ -81,7 +85,9 @@ extension Node {
         else { return }
         var certificates: [CommitCertificate] = proof.sealedHeader.map { [$0.certificate] } ?? []
         if case .fork(let fork) = proof.evidence { certificates = [fork.first.certificate, fork.second.certificate] }
-        storeRecord(.init(era: proof.recovery?.era ?? 0, height: proof.height), adding: certificates)
+        let key: HeightRecord.Key = .init(era: proof.recovery?.era ?? 0, height: proof.height)
+        noteTime(of: \.proof, at: key)
+        storeRecord(key, adding: certificates)
     }
 
     mutating func noteChange(at height: Height) {

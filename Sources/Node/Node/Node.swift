@@ -36,6 +36,8 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     var proofQueue = ProofQueue()
     var forks = ForkTracker()
     var faultyHeights: FaultyHeights = .init()
+    /// Of the latest heights, in the order of their keys.
+    public internal(set) var heightTimes: [HeightTimes] = []
     var gasBudget: GasBudget = .init()
     var inclusion: InclusionTrials = .init()
     private var tornVoteBytes: Int = 0
@@ -87,6 +89,8 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         _ = voteQueue.takeArchived()
         // The disk lacks the latest of them, so they do not show who was silent.
         ranger.participation = ParticipationLog()
+        // Nor did they arrive now.
+        heightTimes = []
         if memory.lacksVotes, !isRanger || mayCouncilChange {
             recollection = Recollection(silentThrough: memory.silentThrough, head: memory.resyncTarget)
         }
@@ -139,7 +143,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .coalescing(let isOn): setCoalescing(isOn)
         case .overridden(let new): overridden(by: new)
         case .rolledBack(let tail, let councils): rolledBack(after: tail, councils)
-        case .clockSet(let milliseconds): time.setWallClock(unixMilliseconds: milliseconds)
+        case .clockSet(let milliseconds, let skew): time.setWallClock(unixMilliseconds: milliseconds, skew: skew)
         case .rootClockOffset(let milliseconds): followRootClock(offset: milliseconds)
         }
         handOnVotes(except: source)
@@ -164,7 +168,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         next.ranger = RangerState(
             desk: ranger.desk, seals: RecentSeals(ranger.seals.headers.filter { $0.height <= memory.tail.height }))
         next.ranger.desk.stopWaiting()
-        (next.faultyHeights, next.clientRequests) = (faultyHeights, clientRequests)
+        (next.faultyHeights, next.heightTimes, next.clientRequests) = (faultyHeights, heightTimes, clientRequests)
         next.clientRequests.isStored = false
         // They explain the failed rounds of the heights that are kept.
         for entry in badBlocks.entries { next.investigations.record(entry) }

@@ -20,6 +20,8 @@ public struct NodeSettings: Sendable {
     public let idlePeriod: Duration
     /// Whether the idle period also applies with a block time.
     public var skipsEmptyBlocks: Bool = false
+    /// It is only recorded with the times of each height.
+    public var region: String?
     /// The mining mode of a development chain until a cheat code sets one.
     public var initialMining = ChainClock.Rhythm.configured
     /// Whether blocks that are mined on demand within one second have the same timestamp.

@@ -8,6 +8,8 @@ struct NodeTime: Sendable {
     private(set) var now: Duration = .zero
     /// Unix milliseconds when `now` was zero, by the current setting of the wall clock.
     private var epoch: Int64
+    /// The part of `epoch` that an injected fault has added.
+    private var skew: Int64 = 0
     private var pace = BlockPace()
     private var workPace = WorkPace()
     /// Whether the next block is scheduled later than the block time, because no transaction was pending.
@@ -18,6 +20,7 @@ struct NodeTime: Sendable {
     }
 
     var unixMilliseconds: UInt64 { UInt64(max(0, epoch + now.milliseconds)) }
+    var machineMilliseconds: UInt64 { UInt64(max(0, epoch - skew + now.milliseconds)) }
     var millisecondsSinceHead: UInt64 { UInt64(max(0, (now - pace.headSince).milliseconds)) }
 
     /// Unix milliseconds when the head was proposed or arrived, or when the node started or rolled back.
@@ -33,8 +36,8 @@ struct NodeTime: Sendable {
     }
 
     /// The wall clock was set. Timers and the pace of blocks are not affected.
-    mutating func setWallClock(unixMilliseconds: UInt64) {
-        epoch = Int64(clamping: unixMilliseconds) - now.milliseconds
+    mutating func setWallClock(unixMilliseconds: UInt64, skew: Int64 = 0) {
+        (epoch, self.skew) = (Int64(clamping: unixMilliseconds) - now.milliseconds, skew)
     }
 
     /// Keeps the clocks and forgets the pace, which was measured on discarded blocks.

@@ -60,6 +60,8 @@ public struct HeightRecord: Sendable, Hashable {
     /// One for each sealed block.
     public var certificates: [Certificate] = []
     public var rejections: [Rejection] = []
+    /// Nil if the node has seen none of the events, or has forgotten them.
+    public var times: HeightTimes?
     /// Whether a rollback has discarded the height. It is not stored.
     public var isDiscarded: Bool = false
 
@@ -120,6 +122,7 @@ extension HeightRecord: RLPEncodable, RLPDecodable {
                     items.append(Bytes(rejection.reason.utf8))
                 }
             }
+            if let times { list.list { times.encode(into: &$0) } }
         }
     }
 
@@ -147,5 +150,8 @@ extension HeightRecord: RLPEncodable, RLPDecodable {
             rejections.append(
                 try Rejection(block: items.hash(), reason: String(decoding: items.bytes(), as: UTF8.self)))
         }
+        guard !list.isAtEnd else { return }
+        items = try list.list()
+        times = try HeightTimes(key, from: &items)
     }
 }

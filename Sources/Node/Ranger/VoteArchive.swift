@@ -146,6 +146,11 @@ public struct VoteArchive: Sendable {
         (heights[height] ?? [:]).sorted { $0.key < $1.key }.flatMap(\.value.votes)
     }
 
+    /// How many validators have proposed, prepared or committed at `height`.
+    public func voterCount(at height: Height) -> Int {
+        heights[height]?.values.count { $0.votes.contains { $0.vote.kind != .roundChange } } ?? 0
+    }
+
     /// The first kept vote of `height`, in the order of validators: any genuine statement will do.
     public func anyVote(at height: Height) -> SignedVote? {
         heights[height]?.min { $0.key < $1.key }?.value.votes.first

@@ -12,7 +12,7 @@ import Ranger
 package struct NetworkInquiry: Sendable {
     /// Checks what a node reports against its proofs, and throws `.failed` if they do not hold.
     package typealias Verification = @Sendable ([FaultReport], RPCClient) async throws(ChainError) -> [FaultReport]
-    private typealias Answer = (view: HeightView, records: [InjectionRecord], skew: Duration)
+    private typealias Answer = (view: HeightView, records: [InjectionRecord], skew: Duration, times: [HeightTimes])
 
     let surveyor: Surveyor
     private let verify: Verification
@@ -35,6 +35,15 @@ package struct NetworkInquiry: Sendable {
             try await answer.view.readProofs(client, verify)
         }
         return HeightExplanation(of: height, answers.map(\.view), in: diagnosis)
+    }
+
+    /// Of the latest heights of the present chain, oldest first.
+    package func timings(count: Int?) async throws(ChainError) -> [HeightTiming] {
+        let answers: [Answer] = try await ask { client, answer throws(ChainError) in
+            if answer.view.absence == nil { answer.times = try await client.result(of: IncidentAPI.heightTimes(count)) }
+        }
+        return HeightTiming.all(in: answers.map { $0.view.times($0.times) }).onPresentChain.suffix(
+            max(0, count ?? .max))
     }
 
     /// Why no branch of a fork can be kept. All nodes are asked, because the signers of an invalid block may lack its proof.
@@ -109,7 +118,7 @@ package struct NetworkInquiry: Sendable {
         let asked: [Int] = nodes.indices.filter {
             nodes[$0].status != nil && diagnosis.hasOtherGenesis(nodes[$0]) == nil
         }
-        var answers: [Answer] = diagnosis.views.map { ($0, [], .zero) }
+        var answers: [Answer] = diagnosis.views.map { ($0, [], .zero, []) }
         var failures: [ChainError] = []
         await withTaskGroup(of: (Int, Result<Answer, ChainError>).self) { group in
             for index in asked {

@@ -107,6 +107,6 @@ extension Host {
     }
 
     func readClock() {
-        handle(.clockSet(wallClockMilliseconds))
+        handle(.clockSet(wallClockMilliseconds, skew: clockSkew.milliseconds))
     }
 }

@@ -4,6 +4,7 @@ import EthRPC
 import IncidentClient
 import Incidents
 import Misconduct
+import Node
 import NodeAPI
 import Primitives
 import RPCServer
@@ -19,6 +20,12 @@ extension Coordinator {
             },
             .asking(IncidentAPI.branch) { first, count, accounts throws(RPCError) in
                 try await self.host.branch(from: first, count: count, balancesOf: accounts ?? [])
+            },
+            .asking(IncidentAPI.heightTimes) { count in
+                Array(await self.host.moment(\.heightTimes).answer.suffix(max(0, count ?? .max)))
+            },
+            .asking(IncidentAPI.timings) { count throws(RPCError) in
+                try await self.inquire { try await $0.timings(count: count) }
             },
             .asking(IncidentAPI.notices) { self.host.board.notices.reports(after: $0 ?? 0) },
         ]

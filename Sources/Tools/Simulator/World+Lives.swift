@@ -89,7 +89,7 @@ extension World {
 
     private mutating func tellClock(to index: Int) {
         let time = Int64(Self.epoch) + now.milliseconds + machines[index].clockError
-        plan(.clockSet(UInt64(time)), for: index, at: now)
+        plan(.clockSet(UInt64(time), skew: machines[index].clockError), for: index, at: now)
     }
 
     /// What was not synced is gone, or there in part.

@@ -232,6 +232,7 @@ package struct Diagnosis: Sendable {
     package var views: [HeightView] {
         survey.nodes.map { node in
             var view: HeightView = .init(name: node.name, address: node.address)
+            view.isRanger = node.isRanger
             guard let status = node.status else {
                 view.canVoteUnseen = reach(of: node) == .peersOnly
                 view.absence =

@@ -9,7 +9,7 @@ package enum NetworkMethod: String, CatalogMethod {
     case council_nodeHealth, council_notices, council_parent, council_position, council_proposer, council_publicKey
     case council_relay, council_roster, council_roundSummary, council_scores, council_sealedBlock, council_status
     case council_skipEmptyBlocks, council_storedFaults, council_subscribe, council_unsubscribe, council_waitForChange
-    case council_branch, council_conduct, council_replacedFaults, council_stateChanges
+    case council_branch, council_conduct, council_heightTimes, council_replacedFaults, council_stateChanges
     case debug_setHead
     case economy_contributions, economy_status
     case fork_fixNextBlock, fork_status
@@ -29,7 +29,7 @@ package enum NetworkMethod: String, CatalogMethod {
     case testnet_dropTransactions, testnet_dryRun, testnet_dumpState, testnet_explain, testnet_flushState, testnet_goOn,
         testnet_inject
     case testnet_injectionRecords, testnet_injectionStatus, testnet_injections, testnet_listFaults, testnet_network
-    case testnet_proposeBlock, testnet_repeatCheatCodes, testnet_setClockSkew, testnet_setLinks
+    case testnet_proposeBlock, testnet_repeatCheatCodes, testnet_setClockSkew, testnet_setLinks, testnet_timings
     case testnet_snapshotContent, testnet_storeLinks, testnet_suspendForReplacement, testnet_wait, testnet_waitForEvent
 
     package var declaredTraits: MethodTraits {
@@ -39,7 +39,8 @@ package enum NetworkMethod: String, CatalogMethod {
             .council_nodeHealth, .council_notices, .council_parent, .council_position, .council_proposer,
             .council_publicKey, .council_roster, .council_roundSummary, .council_scores, .council_sealedBlock,
             .council_skipEmptyBlocks, .council_status, .council_storedFaults, .council_subscribe, .council_unsubscribe,
-            .council_waitForChange, .council_branch, .council_conduct, .council_replacedFaults, .council_stateChanges:
+            .council_waitForChange, .council_branch, .council_conduct, .council_heightTimes, .council_replacedFaults,
+            .council_stateChanges:
             .init(.read)
         // The calls that it carries have effects of their own, which the relay and the gateway check.
         case .council_relay: .init(.read, flags: [.notRelayed])
@@ -54,7 +55,8 @@ package enum NetworkMethod: String, CatalogMethod {
         case .ranger_submitFault: .init(.submit)
         case .testnet_clockSkew, .testnet_conflicts, .testnet_dryRun, .testnet_explain, .testnet_injectionRecords,
             .testnet_injectionStatus,
-            .testnet_injections, .testnet_listFaults, .testnet_network, .testnet_snapshotContent, .testnet_wait,
+            .testnet_injections, .testnet_listFaults, .testnet_network, .testnet_snapshotContent, .testnet_timings,
+            .testnet_wait,
             .testnet_waitForEvent:
             .init(.read)
         case .debug_setHead, .testing_buildBlockV1, .testnet_buildBlock, .testnet_callOff, .testnet_cheatCodes,

@@ -16,6 +16,7 @@ extension HeightRecord: JSONDocument {
         fields.required("votes", \.votes, .array(voteFormat), "Including this node's own.")
         fields.required("sealed", \.certificates, .array(certificateFormat))
         fields.required("rejections", \.rejections, .array(rejectionFormat))
+        fields.optional("times", \.times, HeightTimes.format)
     }
 
     private static let voteFormat: JSONFormat<Statement> = .object(

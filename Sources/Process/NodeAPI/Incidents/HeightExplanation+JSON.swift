@@ -11,6 +11,7 @@ extension HeightExplanation: JSONDocument {
         fields.derived("quorum", .nullable(.integer)) { $0.quorum }
         fields.derived("unavailable", .array(unavailableNode)) { $0.diagnosis?.unavailable ?? [] }
         fields.derived("rounds", .array(RoundAccount.format)) { $0.rounds }
+        fields.derived("timing", HeightTiming.format) { $0.timing }
         fields.derived("proofs", .array(.hash)) { $0.proofs.map(\.id) }
         fields.derived("blobsUnavailableTo", .array(.string)) { $0.nodesLackingBlobs }
         fields.derived("discarded", .array(discardedEra), "The faulty versions that rollbacks have discarded.") {

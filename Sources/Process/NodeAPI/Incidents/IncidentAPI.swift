@@ -1,6 +1,7 @@
 package import Incidents
 package import JSON
 package import Primitives
+package import Ranger
 
 /// The methods that report what happened at a height, and what came of injected faults.
 package enum IncidentAPI {
@@ -9,6 +10,17 @@ package enum IncidentAPI {
         "Returns what happened at a height according to all nodes, as `explain --json` does. Defaults to the present "
             + "halt or stall, or else the latest block.",
         .optional("height", .quantityArgument), result: "object", HeightExplanation.format)
+
+    package static let heightTimes: MethodDeclaration<Int?, [HeightTimes]> = .init(
+        NetworkMethod.council_heightTimes,
+        "Returns when this node saw the events of its latest heights, at most \(HeightTimes.heightsMax).",
+        .optional("count", .countArgument), result: "array of objects",
+        .array(HeightTimes.format, max: HeightTimes.heightsMax))
+
+    package static let timings: MethodDeclaration<Int?, [HeightTiming]> = .init(
+        NetworkMethod.testnet_timings,
+        "Returns the times to finality and detection of the latest heights, from all nodes.",
+        .optional("count", .countArgument), result: "array of objects", .array(HeightTiming.format))
 
     package static let conflicts: MethodDeclaration<Void, Conflicts> = .init(
         NetworkMethod.testnet_conflicts,
