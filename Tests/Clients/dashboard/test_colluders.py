@@ -89,23 +89,12 @@ def invalid_block_is_pinned(page: Dashboard, network: Network) -> None:
 
 
 def finality_includes_the_proposal(page: Dashboard, network: Network) -> None:
-    """A busy browser distorts real times, so this replays blocks whose messages take 100 ms for each hop."""
-    page.open(network.url)
+    """A block takes three hops, also when the dashboard is served by a ranger."""
+    network.run("delay", "all", "100ms")
+    page.open(network.nodes["rn1"].url)
     page.find("#headline[data-state=resolved]")
-    page.wait("a turn of its own", lambda: "arrival" not in page.find("#finality"))
-    times = page.run("""Promise.all(["events", "votes", "network"].map((name) => import(`./${name}.js`))).then((modules) => {
-        const { emit, finalityTimes, network } = Object.assign({}, ...modules);
-        for (let height = 1e6; height < 1e6 + 80; height++) {
-            const { name, address } = network.nodes[height % 4];
-            performance.now = () => (name === "cn1" ? 0 : 100);
-            emit("votes", { height, round: 0, kind: "proposal", validator: address });
-            performance.now = () => 300;
-            emit("rounds", { sealed: true, height, round: 0, proposer: address });
-        }
-        delete performance.now;
-        return [...finalityTimes().times];
-    })""")
-    expect(set(times) == {300}, f"expected three hops, found {times}")
+    page.wait("three hops", lambda: float(page.find("#finality strong").split()[0].replace(",", "").replace("–", "0")) >= 300)
+    network.run("heal")
 
 
 def expect_conflicts(page: Dashboard, network: Network) -> None:

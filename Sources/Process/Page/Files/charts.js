@@ -3,15 +3,17 @@
 import { blocks } from "./blocks.js";
 import { el, svg } from "./dom.js";
 import { afterEachPoll } from "./events.js";
-import { grouped, now, number } from "./format.js";
+import { grouped, hex, now, number } from "./format.js";
 import { network } from "./network.js";
-import { tryCall } from "./rpc.js";
-import { finalityTimes } from "./votes.js";
+import { callAt, connection, surveyTimeout, tryCall } from "./rpc.js";
 
 const [width, height] = [300, 40];
 /** Timestamps are whole seconds, so rates are averaged over this many blocks. */
 const windowBlocks = 8;
 const idleSeconds = 10;
+const finalitySamplesMax = 30;
+/** Seconds between two requests for times, each of which asks every node. */
+const finalityPeriod = 3;
 
 /**
  * A line from the oldest value to the newest, on a scale from 0 to `top`.
@@ -53,6 +55,16 @@ afterEachPoll(async () => {
   pendingCount = number((await tryCall("txpool_status"))?.pending);
 });
 
+/** @type {number[]} */
+let finalityTimes = [];
+let finalityAskedAt = 0;
+afterEachPoll(async () => {
+  if (network.isExternal || now() - finalityAskedAt < finalityPeriod) return;
+  finalityAskedAt = now();
+  const timings = await callAt(connection.url, ["testnet_timings", hex(finalitySamplesMax)], surveyTimeout);
+  finalityTimes = timings.flatMap((/** @type {any} */ { finalityMs }) => finalityMs ?? []);
+});
+
 /** Seconds per block and transactions per second, for each block but the first. */
 const rates = () =>
   blocks.slice(1).map((_, index) => {
@@ -74,10 +86,7 @@ export function drawMetrics() {
     const value = values.at(-1);
     return value === undefined ? "–" : `${value < 10 ? value.toFixed(1) : grouped(Math.round(value))}${unit}`;
   };
-  const { isOwn, times } = finalityTimes();
-  const measured = isOwn ? "median, proposal to seal" : "median, proposal's arrival to seal";
-  // The times are taken in the browser, where single ones are distorted when it is busy.
-  const lowerHalf = [...times].sort((one, other) => one - other).slice(0, Math.ceil(times.length / 2));
+  const lowerHalf = [...finalityTimes].sort((one, other) => one - other).slice(0, Math.ceil(finalityTimes.length / 2));
   const span = `last ${blocks.length} blocks`;
   return el(
     "div",
@@ -91,6 +100,7 @@ export function drawMetrics() {
     ),
     tile("interval", "Block time", latest(intervals, " s"), span, intervals),
     tile("load", "Gas used", latest(loads, "%"), "of the block gas limit", loads),
-    !network.isExternal && tile("finality", "Time to finality", latest(lowerHalf, " ms"), measured, times),
+    !network.isExternal &&
+      tile("finality", "Time to finality", latest(lowerHalf, " ms"), "median, proposal to a quorum's seal", finalityTimes),
   );
 }
