@@ -11,18 +11,16 @@ package enum SimulatedNetwork {
     package static let chainID: UInt64 = 1_001
     package static let walletCount = 4
     /// Keys and transfers of the first machines and nonces are made once a process; the others each time.
-    private static let keptKeys: [NodePublicKey] = (0..<32).map(makeNodeKey)
+    private static let keptKeys: Memo<Int, NodePublicKey> = .init(generationMax: 128)
     private static let keptWallets: [AccountKey] = (0..<walletCount).map(makeWallet)
-    private static let keptOrigins: [Origin] = (1...13).map { Origin(council: $0) }
+    private static let keptOrigins: Memo<Int, Origin> = .init(generationMax: 16)
     private static let keptTransfers: [[Transaction]] = (0..<walletCount).map { wallet in
         (0..<32).map { makeTransfer(from: wallet, nonce: $0) }
     }
 
     static func nodeKey(_ index: Int) -> NodePublicKey {
-        index < keptKeys.count ? keptKeys[index] : makeNodeKey(index)
+        keptKeys.value(for: index) { nodeSecret(index).publicKey }
     }
-
-    private static func makeNodeKey(_ index: Int) -> NodePublicKey { nodeSecret(index).publicKey }
 
     static func nodeSecret(_ index: Int) -> NodeKey { secret("node \(index)") { try NodeKey($0) } }
 
@@ -91,7 +89,7 @@ package enum SimulatedNetwork {
 
     package static func origin(council count: Int, hasEconomy: Bool = false) -> Origin {
         if hasEconomy { return Origin(council: count, hasEconomy: true) }
-        return keptOrigins.indices.contains(count - 1) ? keptOrigins[count - 1] : Origin(council: count)
+        return keptOrigins.value(for: count) { Origin(council: count) }
     }
 
     /// One with the first rules of all, so that there are later ones to take up.
