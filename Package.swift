@@ -26,6 +26,8 @@ let basics: [Target] = [
     pure("Primitives"),
     // Health findings and reports, and the checks that every node runs.
     pure("Health", uses: ["Primitives"]),
+    // The latency of links, their injected faults, and what becomes of each frame, on processes and in the simulator.
+    pure("LinkModel", uses: ["Primitives"]),
     // HTML and SVG in which interpolated text is escaped.
     pure("Markup"),
     // The byte format of append-only files: checksums, and crash recovery of the vote log.
@@ -188,7 +190,7 @@ let node: [Target] = [
 // Where a node meets the world: sockets, disk, clients.
 let process: [Target] = [
     // Framed TLS 1.3 connections over TCP (SwiftNIO and OpenSSL); HTTPS for clients.
-    shell("Network", uses: ["COpenSSL", "Platform", "Primitives", "Crypto", .nio, .nioPosix]),
+    shell("Network", uses: ["COpenSSL", "Platform", "Primitives", "LinkModel", "Crypto", .nio, .nioPosix]),
     // Blocks, state, history and tries in SQLite; the vote log.
     shell(
         "Storage",
@@ -257,8 +259,8 @@ let process: [Target] = [
     shell(
         "Configuration",
         uses: [
-            "Platform", "EmbeddedFiles", "Primitives", "Crypto", "JSON", "Chain", "EthereumChain", "NativeCalls",
-            "EthJSON", "ToolProfiles",
+            "Platform", "EmbeddedFiles", "Primitives", "LinkModel", "Crypto", "JSON", "Chain", "EthereumChain",
+            "NativeCalls", "EthJSON", "ToolProfiles",
         ]),
     // The typed JSON-RPC client: a `ChainView` over a chain's nodes, with failover; `ChainFollower`; `UpstreamClient`,
     // for providers.
@@ -288,7 +290,8 @@ let process: [Target] = [
     shell(
         "NodeHost",
         uses: [
-            "CMachine", "Platform", "Waiting", "Primitives", "Health", "Journals", "Crypto", "Trie", "JSON", "EVM",
+            "CMachine", "Platform", "Waiting", "Primitives", "Health", "LinkModel", "Journals", "Crypto", "Trie",
+            "JSON", "EVM",
             "Chain", "Blobs", "Validation", "EthereumChain", "Forgery", "Calls", "FaultProofs", "ChainAccess",
             "NativeCalls", "EconomyAgents", "SystemContracts", "Coordination", "Consensus", "FaultCatalog", "Ranger",
             "Node", "Incidents", "Misconduct", "Network", "Storage", "RPCServer", "NodeAPI", "CallDecoding",
@@ -388,22 +391,22 @@ let featureServices: [Target] = [
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
 let tools: [Target] = [
     // Scenarios, the fault catalog, and the evaluation of results.
-    pure("Lab", uses: ["Primitives", "Chain", "FaultProofs", "FaultCatalog", "Incidents"]),
+    pure("Lab", uses: ["Primitives", "LinkModel", "Chain", "FaultProofs", "FaultCatalog", "Ranger", "Incidents"]),
     // Many nodes and agents on a simulated network, clock and disk. A seed determines the run.
     pure(
         "Simulator",
         uses: [
-            "Primitives", "Health", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Blobs", "Validation",
-            "FaultProofs", "ChainAccess", "OffChain", "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents",
-            "ChildChainContracts", "ShardContracts", "SystemContracts", "Coordination", "Consensus", "FaultCatalog",
-            "Ranger", "Node", "Incidents", "Misconduct", "Lab",
+            "Primitives", "Health", "LinkModel", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Blobs",
+            "Validation", "FaultProofs", "ChainAccess", "OffChain", "NativeCalls", "Governance", "EconomyContracts",
+            "EconomyAgents", "ChildChainContracts", "ShardContracts", "SystemContracts", "Coordination", "Consensus",
+            "FaultCatalog", "Ranger", "Node", "Incidents", "Misconduct", "Lab",
         ]),
     // Reads the lab's scenario files.
     shell(
         "Scenarios",
         uses: [
-            "Platform", "Primitives", "JSON", "Chain", "FaultProofs", "FaultCatalog", "Misconduct", "Configuration",
-            "Lab",
+            "Platform", "Primitives", "LinkModel", "JSON", "Chain", "FaultProofs", "FaultCatalog", "Misconduct",
+            "Configuration", "Lab",
         ]),
     // How Besu, GoQuorum, geth and Kaia each read a genesis, one file per client; their state dumps.
     shell(
@@ -416,7 +419,7 @@ let tools: [Target] = [
     shell(
         "Launcher",
         uses: [
-            "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation",
+            "Platform", "Waiting", "Primitives", "Health", "LinkModel", "Crypto", "JSON", "ABI", "Chain", "Validation",
             "EthereumChain", "Forgery", "FaultProofs", "ChainAccess", "NativeCalls", "Governance", "CourtAgents",
             "SystemContracts", "Coordination", "FaultCatalog", "Ranger", "Incidents", "Misconduct", "Storage",
             "NodeAPI", "ToolProfiles", "StateFiles", "Configuration", "ChainClient", "IncidentClient",
@@ -432,9 +435,9 @@ let tools: [Target] = [
     shell(
         "LabRunner",
         uses: [
-            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "Forgery", "FaultProofs", "ChainAccess",
-            "Coordination", "FaultCatalog", "Ranger", "Incidents", "Misconduct", "Network", "NodeAPI", "Configuration",
-            "ChainClient", "IncidentClient", "Lab", "Scenarios", "Launcher", "Load", .nioPosix,
+            "Platform", "Waiting", "Primitives", "LinkModel", "Crypto", "JSON", "Chain", "Forgery", "FaultProofs",
+            "ChainAccess", "Coordination", "FaultCatalog", "Ranger", "Incidents", "Misconduct", "Network", "NodeAPI",
+            "Configuration", "ChainClient", "IncidentClient", "Lab", "Scenarios", "Launcher", "Load", .nioPosix,
         ]),
     // The sample programs and contracts that `firetower example` gives.
     shell("Examples", uses: ["Platform", "EmbeddedFiles"]),
@@ -442,12 +445,13 @@ let tools: [Target] = [
     shell(
         "Commands",
         uses: [
-            "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Crypto", "Trie", "JSON", "EVM", "Chain",
-            "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs", "ChainAccess", "NativeCalls", "Governance",
-            "SystemContracts", "Coordination", "Consensus", "FaultCatalog", "Ranger", "Node", "Incidents", "Misconduct",
-            "Storage", "Page", "RPCServer", "NodeAPI", "CallDecoding", "EthRPC", "ChainRPC", "Configuration",
-            "ChainClient", "Follower", "IncidentClient", "NodeHost", "ServiceHost", "Lab", "Simulator", "Scenarios",
-            "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging, .arguments,
+            "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "LinkModel", "Crypto", "Trie", "JSON",
+            "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs", "ChainAccess",
+            "NativeCalls", "Governance", "SystemContracts", "Coordination", "Consensus", "FaultCatalog", "Ranger",
+            "Node", "Incidents", "Misconduct", "Storage", "Page", "RPCServer", "NodeAPI", "CallDecoding", "EthRPC",
+            "ChainRPC", "Configuration", "ChainClient", "Follower", "IncidentClient", "NodeHost", "ServiceHost", "Lab",
+            "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio,
+            .nioPosix, .logging, .arguments,
         ]),
 ]
 
@@ -684,6 +688,7 @@ let trials: [Target] = [
 // Grouped like Sources.
 let basicsTests: [Target] = [
     tests("PrimitivesTests", uses: ["Primitives"]),
+    tests("LinkModelTests", uses: ["Primitives", "LinkModel"]),
     tests("CryptoTests", uses: ["Primitives", "Permutations", "Crypto"]),
     tests("TrieTests", uses: ["Primitives", "Crypto", "Trie"]),
     tests("CurvesTests", uses: ["Primitives", "Curves"]),
@@ -792,7 +797,9 @@ let nodeTests: [Target] = [
 ]
 
 let processTests: [Target] = [
-    tests("NetworkTests", uses: ["Primitives", "Crypto", "Chain", "Node", "Network", .nio, .nioPosix, .nioEmbedded]),
+    tests(
+        "NetworkTests",
+        uses: ["Primitives", "LinkModel", "Crypto", "Chain", "Node", "Network", .nio, .nioPosix, .nioEmbedded]),
     tests(
         "StorageTests",
         uses: [
@@ -834,18 +841,18 @@ let toolsTests: [Target] = [
     tests(
         "SimulatorTests",
         uses: [
-            "Primitives", "Crypto", "ABI", "EVM", "Chain", "Blobs", "Validation", "FaultProofs", "ChainAccess",
-            "EconomyAgents", "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Consensus", "FaultCatalog",
-            "Ranger", "Node", "Incidents", "Misconduct", "Configuration", "Lab", "Simulator", "Scenarios",
-            "ChannelSimulator", "ShardSimulator", "ChildChainSimulator",
+            "Primitives", "LinkModel", "Crypto", "ABI", "EVM", "Chain", "Blobs", "Validation", "FaultProofs",
+            "ChainAccess", "EconomyAgents", "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Consensus",
+            "FaultCatalog", "Ranger", "Node", "Incidents", "Misconduct", "Configuration", "Lab", "Simulator",
+            "Scenarios", "ChannelSimulator", "ShardSimulator", "ChildChainSimulator",
         ]),
     tests(
         "LauncherTests",
         uses: [
-            "COpenSSL", "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "FaultProofs",
-            "ChainAccess", "NativeCalls", "FaultCatalog", "Ranger", "Node", "Incidents", "Network", "RPCServer",
-            "NodeAPI", "EthJSON", "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio,
-            .nioPosix, .nioHTTP1,
+            "COpenSSL", "Platform", "Waiting", "Primitives", "Health", "LinkModel", "Crypto", "JSON", "EVM", "Chain",
+            "FaultProofs", "ChainAccess", "NativeCalls", "FaultCatalog", "Ranger", "Node", "Incidents", "Network",
+            "RPCServer", "NodeAPI", "EthJSON", "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner",
+            .nio, .nioPosix, .nioHTTP1,
         ]),
     tests(
         "ProcessTests",
@@ -988,7 +995,7 @@ extension [SwiftSetting] {
         ]
         if hot.contains(module) { debug += ["-O", "-assert-config", "Debug"] }
         // These wait for nodes or people, and optimizing would make their build four times as long.
-        let waiting = ["Configuration", "ClientProfiles", "Lab", "Scenarios", "Launcher", "LabRunner", "Examples"]
+        let waiting = ["Configuration", "ClientProfiles", "Scenarios", "Launcher", "LabRunner", "Examples"]
         // These handle thousands of messages a second.
         let busy = [
             "ServiceHost", "ChannelService", "PlasmaService", "ShardService", "GatewayService", "DropInService",
@@ -999,7 +1006,8 @@ extension [SwiftSetting] {
             release += ["-Onone"]
         }
         // Little time is spent in these, and less code is compiled sooner.
-        let small = ["ChainAccess", "ChainClient", "ChainRPC", "Follower", "Misconduct", "NodeHost", "OffChain"] + busy
+        let small =
+            ["ChainAccess", "ChainClient", "ChainRPC", "Follower", "Lab", "Misconduct", "NodeHost", "OffChain"] + busy
         if small.contains(module) || module.hasSuffix("Agents") { release += ["-Osize"] }
         // Clang applies these only if the target is x86-64. `#if arch` would test the machine that runs the build.
         if module == "Accelerated" {

@@ -14,9 +14,10 @@ public struct TimeoutPolicy: Sendable, Hashable {
         self.cap = cap
     }
 
-    /// Half a block period, and at least `baseMin`, so that one dead proposer costs less than two periods.
-    public init(blockTime: Duration) {
-        let base = max(Self.baseMin, blockTime / 2)
+    /// - Parameter base: By default half a block period and at least `baseMin`, so that one dead proposer costs less than
+    ///   two periods.
+    public init(blockTime: Duration, base: Duration? = nil) {
+        let base = base ?? max(Self.baseMin, blockTime / 2)
         self.init(base: base, cap: max(base, Self.capDefault))
     }
 

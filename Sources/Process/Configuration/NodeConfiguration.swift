@@ -1,6 +1,7 @@
 import Chain
 public import Crypto
 public import JSON
+import LinkModel
 public import Primitives
 
 /// What a node does: seal blocks, or check them.
@@ -200,6 +201,7 @@ extension NodeConfiguration {
                     SettingTable.key(\.rpcToken), expected: "a token; only a manifest can generate one")
             }
             try node.values.checkEmptyBlockPeriod(reader)
+            if let problem = node.geography.problem { throw JSONMismatch(problem) }
             if let announced = node.announced, announced.description.utf8.count > announceBytesMax {
                 throw reader.mismatch(
                     node.announce == nil ? "listen" : "announce", expected: "at most \(announceBytesMax) bytes")

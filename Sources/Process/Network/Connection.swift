@@ -1,4 +1,5 @@
 import Crypto
+import LinkModel
 import NIOCore
 import Primitives
 
@@ -51,6 +52,8 @@ final class Connection: ChannelInboundHandler {
     private var held = HeldFrames()
     /// Whether a frame was ever sent here, or held.
     private(set) var hasSent = false
+    /// From the regions of its two nodes.
+    var latency: LinkDirection?
     private var chunk = ByteBuffer()
 
     /// Plaintext that is encrypted in one go: three full records, whose ciphertext fits the 64 KiB that NIO allocates.

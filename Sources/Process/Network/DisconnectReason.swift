@@ -64,3 +64,13 @@ extension DisconnectReason: CustomStringConvertible {
         }
     }
 }
+
+extension DisconnectReason {
+    /// Whether the peer may still read what is on its way, and a goodbye.
+    var leavesSocketUsable: Bool {
+        switch self {
+        case .penalised, .dismissed, .shuttingDown, .duplicate: true
+        default: false
+        }
+    }
+}

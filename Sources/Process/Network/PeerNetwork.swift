@@ -1,3 +1,4 @@
+public import LinkModel
 public import NIOCore
 public import Primitives
 
@@ -88,7 +89,10 @@ public final class PeerNetwork: Sendable {
     }
 
     /// At most so many rules may be in force at once.
-    public static var linkRulesMax: Int { LinkFilter.rulesMax }
+    public static let linkRulesMax: Int = 1_024
+
+    /// Delays the frames to `peer` for as long as its connection lasts, in addition to any injected delay. On the loop.
+    public func setLatency(_ rule: LinkRule, of peer: PeerID) { switchboard.value.setLatency(rule, of: peer) }
 
     /// Counters since the start, and what is open now. On the loop.
     public var statistics: NetworkStatistics { switchboard.value.statistics }

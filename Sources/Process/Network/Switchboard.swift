@@ -1,4 +1,5 @@
 import Crypto
+import LinkModel
 import NIOCore
 import NIOPosix
 import Primitives
@@ -22,7 +23,8 @@ final class Switchboard {
     private var roster: Roster
     private var toPump: [Connection] = []
     private var counters = NetworkStatistics()
-    private var filter = LinkFilter()
+    /// The injected faults, by the address of the peer's key.
+    private var faults: [Address: LinkDirection] = [:]
     /// They are not dialed. Two processes with one key can be told apart only by where they listen.
     private var cutEndpoints: Set<Endpoint> = []
 
@@ -243,10 +245,10 @@ final class Switchboard {
             }
             // The verdict is the peer's; only this one is plain to us.
             if key == ownKey { end(connection, because: .selfConnection) }
-            if filter.isCut(key.address) { end(connection, because: .cutOnPurpose) }
+            if isCut(key.address) { end(connection, because: .cutOnPurpose) }
             return
         }
-        guard !filter.isCut(key.address) else { return end(connection, because: .cutOnPurpose) }
+        guard !isCut(key.address) else { return end(connection, because: .cutOnPurpose) }
         guard key != ownKey else { return refuse(connection, .selfConnection, because: .selfConnection) }
         let live = roster.live(key)
         let rivals = (live.map { [$0] } ?? []) + roster.awaitingVerdict(of: key)
@@ -325,13 +327,19 @@ final class Switchboard {
         precondition(
             (1...limits.frameBytesMax).contains(frame.count), "a frame has 1...frameBytesMax bytes: see NetworkLimits")
         guard let connection = roster[peer], connection.phase == .live else { return }
-        guard !filter.isEmpty || connection.holdsFrames else { return pass(frame, to: connection, mayBatch: mayBatch) }
-        guard let key = connection.key else { preconditionFailure("a live peer has proved its key") }
-        switch filter.fate(ofFrameTo: key.address, mayBeLost: connection.hasSent && !isVital) {
-        case .passes where !connection.holdsFrames: pass(frame, to: connection)
-        case .passes: hold(frame, for: .zero, on: connection)
-        case .isLost: counters.framesLostOnPurpose += 1
-        case .waits(let delay): hold(frame, for: delay, on: connection)
+        guard !faults.isEmpty || connection.latency != nil || connection.holdsFrames else {
+            return pass(frame, to: connection, mayBatch: mayBatch)
+        }
+        guard let address = connection.key?.address else { preconditionFailure("a live peer has proved its key") }
+        guard faults[address]?.losesFrame(isFirst: !connection.hasSent, isVital: isVital) != true else {
+            counters.framesLostOnPurpose += 1
+            return
+        }
+        let delay: Duration = (faults[address]?.nextDelay() ?? .zero) + (connection.latency?.nextDelay() ?? .zero)
+        if delay > .zero || connection.holdsFrames {
+            hold(frame, for: delay, on: connection)
+        } else {
+            pass(frame, to: connection)
         }
     }
 
@@ -393,22 +401,31 @@ final class Switchboard {
     ///
     /// - Returns: How many live connections a rule is about.
     func setLinks(_ rules: [Address: LinkRule], avoiding endpoints: Set<Endpoint>, seed: UInt64) -> Int {
-        precondition(rules.count <= LinkFilter.rulesMax && rules.values.allSatisfy(\.isPossible))
-        filter.set(rules, seed: seed, own: ownKey.address)
+        precondition(rules.count <= PeerNetwork.linkRulesMax && rules.values.allSatisfy(\.isPossible))
+        let before: [Address: LinkDirection] = faults
+        faults = [:]
+        for (peer, rule) in rules { faults[peer] = LinkDirection(rule, from: ownKey.address, to: peer, seed: seed) }
         cutEndpoints = endpoints
         var disturbed = 0
         for connection in roster.all {
             if !connection.isInbound, endpoints.contains(connection.remote) { end(connection, because: .cutOnPurpose) }
             guard let address = connection.key?.address else { continue }
             if rules[address] != nil, connection.phase == .live { disturbed += 1 }
-            if filter.isCut(address) {
+            if isCut(address) {
                 end(connection, because: .cutOnPurpose)
-            } else if rules[address] == nil {
+            } else if rules[address] == nil, before[address] != nil {
                 release(connection, at: .distantFuture)
             }
         }
         return disturbed
     }
+
+    func setLatency(_ rule: LinkRule, of peer: PeerID) {
+        guard let connection = roster[peer], let address = connection.key?.address else { return }
+        connection.latency = LinkDirection(rule, from: ownKey.address, to: address, seed: 0)
+    }
+
+    private func isCut(_ peer: Address) -> Bool { faults[peer]?.rule.isCut == true }
 
     private func hold(_ frame: Bytes, for delay: Duration, on connection: Connection) {
         let wasEmpty = !connection.holdsFrames
@@ -475,16 +492,6 @@ final class Switchboard {
                 if connection.monitor.mode == .proxied { hasLostProxiedLink = true }
                 end(connection, because: .deadLink)
             }
-        }
-    }
-}
-
-extension DisconnectReason {
-    /// Whether the peer may still read what is on its way, and a goodbye.
-    fileprivate var leavesSocketUsable: Bool {
-        switch self {
-        case .penalised, .dismissed, .shuttingDown, .duplicate: true
-        default: false
         }
     }
 }

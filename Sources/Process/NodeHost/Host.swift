@@ -4,6 +4,7 @@ import Crypto
 import EthRPC
 import FaultProofs
 import Incidents
+import LinkModel
 import Logging
 import Misconduct
 import NIOCore
@@ -44,6 +45,7 @@ actor Host {
     var cutLinks: [Address] = []
     var doubledKeys: DoubledKeys = .init()
     var hasLinkFaults: Bool = false
+    var geography: Geography = .init()
     var linkDisturbances: [ActiveDisturbance] = []
     /// Peers repeat their holds, so one at a time is enough, and the disk's queue stays short.
     var isStoringSnapshotHold: Bool = false
@@ -114,8 +116,8 @@ actor Host {
     }
 
     /// Begins: `network` is listening.
-    func start(on network: PeerNetwork) {
-        self.network = network
+    func start(on network: PeerNetwork, in geography: Geography) {
+        (self.network, self.geography) = (network, geography)
         let early = events
         events = []
         handle(.started)
@@ -251,6 +253,7 @@ actor Host {
             log.write(note, isInLongSync: isSaidToSync && node.syncTimePerBlock != nil)
             board.add(note, noticing: node.notice(of: note))
             announce(note)
+            if case .peerUp(let name, let address) = note { applyLatency(to: address, named: name) }
             consensusEvents.notify()
             if case .stopped = note, let forgeries { Task { await forgeries.begin() } }
             if case .stopped = note, let recovery { Task { await recovery.recover() } }

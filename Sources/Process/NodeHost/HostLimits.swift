@@ -1,5 +1,6 @@
 import Chain
 import Configuration
+package import Consensus
 import NIOCore
 import Node
 import Primitives
@@ -83,4 +84,8 @@ extension RPCLimits {
         webSocketFramesMax = webSocketFramesMax * bytes / bodyBytesMax
         bodyBytesMax = bytes
     }
+}
+
+extension NodeConfiguration {
+    package var timeouts: TimeoutPolicy { TimeoutPolicy(blockTime: self.blockTime, base: self.roundTimeout) }
 }

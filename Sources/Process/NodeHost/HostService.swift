@@ -191,9 +191,8 @@ struct HostService: NodeService {
 
 extension BlockRhythm {
     /// Three periods, and what three rounds take: two dead proposers in a row are no standstill.
-    init(blockTime: Duration, idlePeriod: Duration?) {
+    init(blockTime: Duration, timeouts: TimeoutPolicy, idlePeriod: Duration?) {
         let (periods, rounds) = (3, 3 as UInt64)
-        let timeouts = TimeoutPolicy(blockTime: blockTime)
         let period = idlePeriod ?? blockTime
         self.init(
             period: period, ageMax: (0..<rounds).reduce(period * periods) { $0 + timeouts.timeout(of: $1) },

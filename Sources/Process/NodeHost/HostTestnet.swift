@@ -8,6 +8,7 @@ import EthereumChain
 import FaultCatalog
 import Incidents
 import JSON
+import LinkModel
 import Logging
 import Misconduct
 import Network
@@ -137,6 +138,13 @@ extension ScheduledFault {
 }
 
 extension Host {
+    /// A peer's region follows from the name in its greeting, so no roster is needed.
+    func applyLatency(to address: Address, named name: String) {
+        guard !geography.isEmpty, let rule = geography.latency(between: node.name, and: name) else { return }
+        for peer in node.peers where peer.address == address {
+            network?.setLatency(rule, of: PeerID(value: peer.number))
+        }
+    }
 
     /// - Parameter processes: The cuts for one of two processes that share a key.
     /// - Returns: How many live connections a rule is about.

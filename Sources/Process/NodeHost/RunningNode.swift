@@ -8,6 +8,7 @@ import EconomyAgents
 import EthRPC
 import FaultProofs
 import Health
+import LinkModel
 import Logging
 import Misconduct
 import NIOCore
@@ -175,7 +176,7 @@ package struct RunningNode: Sendable {
             let agent = StakingAgent(try AccountKey(secret), of: settings.role == .council ? key : nil, in: economy)
             await host.startStakingAgent(agent, known: knownProofs)
         }
-        await host.start(on: network)
+        await host.start(on: network, in: settings.geography)
         if settings.allowFaultInjection, let orders = neighbours?.linkOrders, !orders.isEmpty {
             _ = try await HostTestnet(host: host).setLinks(
                 orders, seed: 0
@@ -232,12 +233,14 @@ package struct RunningNode: Sendable {
             name: settings.name, chain: chain, publicKey: key.publicKey, listen: settings.announced?.description ?? "",
             bootstrap: settings.peers.map(\.description),
             blockTime: .milliseconds(settings.blockTimeMilliseconds),
-            idlePeriod: .milliseconds(settings.idlePeriodMilliseconds), wallClockStart: WallClock.milliseconds,
+            idlePeriod: .milliseconds(settings.idlePeriodMilliseconds), timeouts: settings.timeouts,
+            wallClockStart: WallClock.milliseconds,
             pool: settings.poolLimits(isFork: chain.fork != nil), rulesChange: settings.rulesChange,
             deciders: settings.deciders + (settings.decider.map { [$0.publicKey] } ?? []))
         if chain.rules.isForDevelopment { nodeSettings.initialMining = settings.initialMining }
         nodeSettings.tokenKey = settings.rpcToken.map { TokenKey(token: $0, genesis: chain.genesis.hash) }
         nodeSettings.skipsEmptyBlocks = settings.skipsEmptyBlocks
+        nodeSettings.region = settings.geography.region(of: settings.name)
         nodeSettings.blobRetention = settings.blobRetention
         nodeSettings.sharesTimestamps = settings.emulation.profile.sharesTimestamps
         if chain.rules.hasOverrides { nodeSettings.initialClockOffset = settings.emulation.clockOffset }
@@ -290,7 +293,7 @@ package struct RunningNode: Sendable {
         }
         configuration.signers = board.signers
         configuration.rhythm = BlockRhythm(
-            blockTime: settings.blockTime,
+            blockTime: settings.blockTime, timeouts: settings.timeouts,
             idlePeriod: settings.skipsEmptyBlocks ? .milliseconds(settings.idlePeriodMilliseconds) : nil)
         configuration.network = neighbours.map { ObservedNetwork($0, coordinator) }
         if let neighbours { configuration.networkHealth = { await neighbours.health() } }

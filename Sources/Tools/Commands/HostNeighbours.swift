@@ -5,6 +5,7 @@ import EthRPC
 import Health
 import Incidents
 import Launcher
+import LinkModel
 import NodeAPI
 import NodeHost
 import Primitives
@@ -116,7 +117,7 @@ final class HostNeighbours: LaunchedNetwork {
     }
 
     func links() async -> [NetworkLink] {
-        network.disturbedLinks.map { edge, disturbance in
+        Links(network).inForce.entries.map { edge, disturbance in
             NetworkLink(
                 one: edge.low, other: edge.high, isCut: disturbance.isCut,
                 delayMilliseconds: UInt64(disturbance.delay.inMilliseconds), lossPercent: disturbance.lossPercent)

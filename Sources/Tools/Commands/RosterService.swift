@@ -3,6 +3,7 @@ import Configuration
 import Crypto
 import JSON
 import Launcher
+import LinkModel
 import NodeAPI
 import Primitives
 import RPCServer
@@ -14,7 +15,7 @@ final class RosterService: Sendable {
     private let network: OwnNetwork
     private let settings: NodeConfiguration
     /// Without a launcher, link faults are kept in memory, so that they end when the whole network stops.
-    private let links: Mutex<LinkState> = .init(LinkState([:]))
+    private let links: Mutex<LinkState> = .init(LinkState(LinkTable()))
     private let rosters: SharedWork<Result<NetworkRoster, TestnetError>> = .init()
 
     private static let linkCheckInterval: Duration = .seconds(1)

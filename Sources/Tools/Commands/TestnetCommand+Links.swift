@@ -6,6 +6,7 @@ import Coordination
 import Incidents
 import JSON
 import Launcher
+import LinkModel
 import NodeAPI
 import Primitives
 
@@ -55,7 +56,7 @@ struct PartitionCommand: ResultCommand {
     func result() async throws -> JSONValue {
         let network = try await options.open()
         let (partition, executable): (Partition, String?) = (partition, colluders == nil ? nil : try program.path())
-        let (cut, twins): ([Links.Edge], [NodeRecord]) = try await interruptible { () throws(TestnetError) in
+        let (cut, twins): ([LinkEdge], [NodeRecord]) = try await interruptible { () throws(TestnetError) in
             try await Links(network).partition(partition, executable: executable)
         }
         if twins.isEmpty {
@@ -119,12 +120,17 @@ struct DelayCommand: ResultCommand {
         say(
             "messages on \(names) are delayed by \(delay)\(more); \(network.command("heal")) "
                 + "removes the delay")
-        warnOfStall(on: edges, in: network.record)
+        try warnOfStall(on: edges, in: network)
         return result
     }
 
-    private func warnOfStall(on edges: [Links.Edge], in record: NetworkRecord) {
-        let timeouts: TimeoutPolicy = TimeoutPolicy(blockTime: record.blockTime)
+    private func warnOfStall(on edges: [LinkEdge], in network: any NetworkView) throws {
+        let record: NetworkRecord = network.record
+        // Nodes do not report their round timeout.
+        let settings: NodeConfiguration? = try network.launched.map {
+            try NodeConfiguration(file: $0.folder.configPath(of: record.nodes[0].name))
+        }
+        let timeouts: TimeoutPolicy = TimeoutPolicy(blockTime: record.blockTime, base: settings?.roundTimeout)
         let validators: [String] = record.council.map(\.name)
         guard delay.duration + jitter.duration >= timeouts.stallingDelay,
             edges.contains(where: { validators.contains($0.low) && validators.contains($0.high) })
@@ -154,10 +160,10 @@ struct HealCommand: ResultCommand {
 
 /// "cn1-cn2", "cn1" or "all".
 struct LinksArgument: ExpressibleByArgument {
-    let choice: Links.Choice
+    let choice: LinkChoice
 
     init?(argument: String) {
-        guard let choice = Links.Choice(text: argument) else { return nil }
+        guard let choice = LinkChoice(text: argument) else { return nil }
         self.choice = choice
     }
 }

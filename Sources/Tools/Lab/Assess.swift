@@ -59,6 +59,21 @@ public func findings(
     Comparison(scenario, observations, observers: observers).findings(ofStep: step)
 }
 
+/// The times at which the findings of a step can change without a new observation, or just after which they can.
+public func deadlines(ofStep step: Int, of scenario: Scenario, _ observations: Observations) -> [Duration] {
+    guard let act = observations.act(of: step), let effect = act.effect else { return [] }
+    return [effect + Comparison.retryGrace]
+        + scenario.steps[step].expectations.flatMap { expectation -> [Duration] in
+            var origins: [Duration] = [effect, effect + scenario.blockTime, effect + Comparison.readingGrace]
+            if case .flagged(let flagging) = expectation.what, flagging.isSinceFork,
+                let fork = Comparison(scenario, observations).view(of: act).fork
+            {
+                origins.append(fork.at)
+            }
+            return origins.map { $0 + expectation.span }
+        }
+}
+
 /// Whether a runner may assess a run whose last step was decided at `end`: nodes have reported all that the assessment
 /// needs, or their time for that is over.
 public func isReadyToAssess(_ scenario: Scenario, _ observations: Observations, endedAt end: Duration) -> Bool {
@@ -137,7 +152,7 @@ struct Comparison {
     }
 
     func isRead(_ oracle: Observations.Oracle, at node: String, since time: Duration) -> Bool {
-        seen.readings.contains { $0.node == node && $0.oracle == oracle && $0.last >= time }
+        seen.lastReading(of: oracle, at: node).map { $0 >= time } ?? false
     }
 
     // MARK: What was shown

@@ -20,6 +20,8 @@ public struct Assessment: Sendable, Hashable {
 
     /// Set by the runner of a red scenario: what happened at the height in question.
     public var explanation: [String] = []
+    /// Empty until the runner has called `measure`.
+    public internal(set) var measurement: RunMeasurement = .init()
 
     public var isGreen: Bool { reasons.isEmpty }
 
@@ -44,7 +46,7 @@ public struct Assessment: Sendable, Hashable {
     /// by whatever else was noticed.
     public var detections: [Finding.Detection] { detecting.flatMap(\.detections) }
 
-    private var detecting: [Finding] {
+    var detecting: [Finding] {
         let met = findings.filter { $0.isDetection && !$0.detections.isEmpty }
         let proven = met.filter { if case .flagged = $0.expectation.what { true } else { false } }
         return proven.isEmpty ? met : proven
@@ -110,8 +112,8 @@ public struct Finding: Sendable, Hashable {
     public var isDetection: Bool {
         guard outcome == .met else { return false }
         return switch expectation.what {
-        case .flagged, .detected, .score, .roundChange, .dropped, .refused, .notice, .standstill: true
-        case .nothingFlagged, .failed, .progress, .fork, .alive, .feature: false
+        case .flagged, .detected, .score, .roundChange, .dropped, .refused, .notice: true
+        case .nothingFlagged, .standstill, .failed, .progress, .fork, .alive, .feature: false
         }
     }
 }

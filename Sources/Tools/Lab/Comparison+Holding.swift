@@ -51,14 +51,19 @@ extension Comparison {
         // What was on its way may still arrive.
         let (begin, end) = (effect + scenario.blockTime, effect + scenario.blockTime + span)
         for name in names {
-            if let block = seen.blocks.first(where: { $0.node == name && $0.at > begin && $0.at <= end }) {
+            if let block = blocks(of: name).first(where: { $0.at > begin && $0.at <= end }) {
                 return Answer(.failed("\(name) received block \(block.height) after \((block.at - effect).lab)"))
             }
         }
         guard names.allSatisfy({ isRead(.blocks, at: $0, since: end) }) else {
             return Answer(.open("not observed for the full \(span.lab)"))
         }
-        return Answer(.met, names.map { Finding.Detection(by: $0, after: scenario.blockTime) })
+        return Answer(.met)
+    }
+
+    /// In all eras.
+    private func blocks(of node: String) -> some Sequence<Observations.Block> {
+        (seen.places[node].map(seen.blockLog.tracks) ?? []).map(\.blocks).joined()
     }
 
     func alive(
@@ -174,7 +179,11 @@ extension Comparison {
         case .proposer: culprits.first.map { found == [$0] } ?? false
         // Certificates of one block may hold different seals: it must be those of one that somebody has.
         case .sealers:
-            seen.blocks.contains { $0.hash == flag.block && !$0.sealers.isEmpty && $0.sealers.sorted() == found }
+            seen.nodes.contains { node in
+                blocks(of: node.name).contains {
+                    $0.hash == flag.block && !$0.sealers.isEmpty && $0.sealers.sorted() == found
+                }
+            }
         case .atLeast(let count): found.count >= count && found.allSatisfy(culprits.contains)
         case .together: false
         }

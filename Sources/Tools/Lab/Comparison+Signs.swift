@@ -93,7 +93,7 @@ extension Comparison {
             return ($0.at, height, counts($0.sign.since ?? height) ? $0.sign.count : 1)
         }
         if score == .missingSeals {
-            found += view(of: act).blocks(of: node).filter { isInjected($0.height) && !$0.sealers.contains(validator) }
+            found += view(of: act)[node].blocks.filter { isInjected($0.height) && !$0.sealers.contains(validator) }
                 .map { ($0.at, $0.height, 1) }
         }
         var heights: Set<Height> = []

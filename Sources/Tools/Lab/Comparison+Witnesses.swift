@@ -7,7 +7,7 @@ extension Observations {
     package func witnesses(of height: Height, after act: Act, except culprits: [String]) -> [String] {
         let view: StepView = .init(self, era: era(atStep: act.step))
         return nodes.map(\.name).filter {
-            !culprits.contains($0) && view.blocks(of: $0).contains { $0.height >= height }
+            !culprits.contains($0) && view[$0].head.map { $0 >= height } == true
         }
     }
 }
@@ -16,7 +16,7 @@ extension Comparison {
     /// Why no honest node vouches for the blocks that were sealed up to `end`. Nil if one does.
     func missingWitness(for act: Observations.Act, until end: Duration) -> String? {
         let view: StepView = view(of: act)
-        let sealed: [Height] = seen.nodes.flatMap { view.blocks(of: $0.name) }.filter { $0.at <= end }.map(\.height)
+        let sealed: [Height] = seen.nodes.flatMap { view[$0.name].blocks }.filter { $0.at <= end }.map(\.height)
         guard let lowest = sealed.min(), var highest = sealed.max() else { return nil }
         // Honest nodes halt below a proven block, while its signers continue.
         for flag in seen.flags

@@ -57,10 +57,12 @@ extension Comparison {
         case .nothingFlagged: return nothingFlagged(act, from: effect, for: span)
         case .progress(let count, let scope):
             let goal = (act.height ?? highest(before: act)) + count
+            let view: StepView = view(of: act)
             return awaited(by: scope, from: effect, within: span) { name in
-                let reached = view(of: act).blocks(of: name).first { $0.height >= goal && $0.at >= act.at }
-                let head = view(of: act).blocks(of: name).map(\.height).max() ?? 0
-                return reached.map { .at($0.at) } ?? .notYet("\(name) is at height \(head), expected \(goal)")
+                let track: BlockLog.Track = view[name]
+                let reached = track.blocks(from: goal).first { $0.height >= goal && $0.at >= act.at }
+                return reached.map { .at($0.at) }
+                    ?? .notYet("\(name) is at height \(track.head ?? 0), expected \(goal)")
             }
         case .standstill(let scope): return standstill(by: scope, from: effect, for: span)
         case .fork:
@@ -78,7 +80,7 @@ extension Comparison {
         case .roundChange:
             return awaited(by: .everyRanger, from: effect, within: span) { name in
                 let height = act.height ?? highest(before: act) + 1
-                let changed = view(of: act).blocks(of: name).first { $0.height >= height && $0.round > 0 }
+                let changed = view(of: act)[name].blocks(from: height).first { $0.height >= height && $0.round > 0 }
                 return changed.map { .at($0.at) } ?? .notYet("\(name) saw no block sealed after a round change")
             }
         case .dropped, .refused: return turnedAway(expectation.what, act.step, from: effect, within: span)

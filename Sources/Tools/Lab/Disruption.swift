@@ -1,4 +1,5 @@
 public import FaultCatalog
+public import LinkModel
 public import Primitives
 
 /// Something done to a network on purpose.
@@ -25,9 +26,9 @@ public enum Disruption: Sendable, Hashable {
     /// The colluders run on both sides: see `Partition`.
     case partition([[String]], colluders: [String] = [])
     /// Every frame over these links comes this much later, in both directions together with as much as `jitter` more.
-    case delay(Links, by: Duration, jitter: Duration)
+    case delay(LinkChoice, by: Duration, jitter: Duration)
     /// Every frame over these links is lost with this probability, in percent.
-    case lose(Links, percent: UInt64)
+    case lose(LinkChoice, percent: UInt64)
     /// All links as they were.
     case heal
 
@@ -56,14 +57,6 @@ public enum Disruption: Sendable, Hashable {
     /// Has the council vote, and waits until the result is in force.
     case vote(CouncilMotion)
     case feature(FeatureTerm)
-
-    /// Links between nodes, by name.
-    public enum Links: Sendable, Hashable {
-        case all
-        case between(String, String)
-        /// All links of one node.
-        case of(String)
-    }
 
     /// Who commits a fault.
     public enum Culprit: Sendable, Hashable {
@@ -209,16 +202,6 @@ extension Disruption: CustomStringConvertible {
         case .vote(let motion): motion.description
         case .feature(let term): term.summary
         case .send(let recipient, _, _, _, _): recipient.map { "send a transaction to \($0)" } ?? "create a contract"
-        }
-    }
-}
-
-extension Disruption.Links: CustomStringConvertible {
-    public var description: String {
-        switch self {
-        case .all: "all links"
-        case .between(let one, let other): "\(one)-\(other)"
-        case .of(let node): "the links of \(node)"
         }
     }
 }

@@ -1,4 +1,5 @@
 public import Chain
+public import LinkModel
 public import Primitives
 
 /// The manifest settings of a scenario, beyond the numbers of nodes and the block time.
@@ -15,6 +16,10 @@ public struct NetworkSettings: Sendable, Hashable {
     public var rewardSplit: RewardSplit?
     public var hardfork: Hardfork?
     public var codeBytesMax: Int?
+    public var geography: Geography = .init()
+    public var roundTimeout: Duration?
+    /// False if it has only the keys of `geography` and `roundTimeout`.
+    public var concernsChain: Bool = true
 
     public init(manifest: Bytes) { self.manifest = manifest }
 }

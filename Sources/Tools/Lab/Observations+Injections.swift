@@ -35,6 +35,7 @@ extension Observations {
     public func outcome(of act: Act) -> InjectionOutcome? { InjectionOutcome(records.filter(act.isMeant)) }
 
     mutating func followInjections() {
+        revision += 1
         for (index, var act) in acts.enumerated() where act.fault != nil {
             guard let outcome = outcome(of: act) else { continue }
             let height: Height = outcome.injection.height

@@ -43,7 +43,7 @@ extension Observations {
     func highest(atStep step: Int, until time: Duration) -> Height {
         let era = era(atStep: step)
         let kept = era == 0 ? 0 : rollbacks[era - 1].height
-        return blocks.lazy.filter { $0.era == era && $0.at <= time }.map(\.height).reduce(kept, max)
+        return nodes.indices.reduce(kept) { max($0, blockLog[$1, era: era].head(at: time) ?? 0) }
     }
 
     /// The block of the latest snapshot.

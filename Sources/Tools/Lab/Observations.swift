@@ -177,22 +177,20 @@ public struct Observations: Sendable, Hashable {
         case memory
     }
 
-    /// When a node was last asked.
-    public struct Reading: Sendable, Hashable {
-        public let node: String
-        public let oracle: Oracle
-        public var last: Duration
-        public var count: UInt64
-    }
-
     public let nodes: [Node]
+    /// The position in `nodes`, by name.
+    let places: [String: Int]
+    /// It grows with each new observation. A reading that has shown nothing new is none.
+    public internal(set) var revision: UInt64 = 0
     public internal(set) var acts: [Act] = []
     public internal(set) var records: [InjectionRecord] = []
     public private(set) var flags: [Flag] = []
     public private(set) var proofs: [Proof] = []
     /// Repetitions that a node dropped before the runner fetched them.
     public var droppedProofs: Set<Hash32> = []
-    public private(set) var blocks: [Block] = []
+    private(set) var blockLog: BlockLog
+    /// Each block once for each era, as it was first seen at any node.
+    public var blocks: [Block] { blockLog.distinct }
     public internal(set) var signs: [Sign] = []
     var knownSigns: Set<SignKey> = []
     /// The latest of each node.
@@ -200,7 +198,8 @@ public struct Observations: Sendable, Hashable {
     private(set) var heads: [Address: Height] = [:]
     public private(set) var clients: [Clients] = []
     public private(set) var memory: [Memory] = []
-    public private(set) var readings: [Reading] = []
+    /// By node: when each oracle was last read.
+    private var readings: [[Oracle: Duration]]
     private(set) var checks: [Check] = []
     private(set) var starts: [Start] = []
     public private(set) var rollbacks: [Rollback] = []
@@ -209,14 +208,19 @@ public struct Observations: Sendable, Hashable {
     /// How far the run has got.
     public var now = Duration.zero
 
-    /// Each list keeps so many entries; one more makes the run red.
+    /// Each list keeps so many entries, and a block counts once. One more makes the run red.
     public static let entriesMax = 100_000
 
     public init(nodes: [Node]) {
-        self.nodes = nodes
+        (self.nodes, blockLog) = (nodes, BlockLog(nodes: nodes.count))
+        places = Dictionary(zip(nodes.map(\.name), nodes.indices)) { first, _ in first }
+        readings = Array(repeating: [:], count: nodes.count)
     }
 
-    public func address(of name: String) -> Address? { nodes.first { $0.name == name }?.address }
+    public func lastReading(of oracle: Oracle, at node: String) -> Duration? {
+        places[node].flatMap { readings[$0][oracle] }
+    }
+    public func address(of name: String) -> Address? { places[name].map { nodes[$0].address } }
     public func name(of address: Address) -> String? { nodes.first { $0.address == address }?.name }
     public func act(of step: Int) -> Act? { acts.first { $0.step == step } }
 }
@@ -228,10 +232,13 @@ extension Observations {
     }
 
     mutating func add<Entry>(_ entry: Entry, to entries: WritableKeyPath<Self, [Entry]>) {
-        guard self[keyPath: entries].count < Self.entriesMax else {
-            return trouble("more than \(Self.entriesMax.grouped) observations of one kind")
-        }
-        self[keyPath: entries].append(entry)
+        if admits(besides: self[keyPath: entries].count) { self[keyPath: entries].append(entry) }
+        revision += 1
+    }
+
+    private mutating func admits(besides count: Int) -> Bool {
+        if count >= Self.entriesMax { trouble("more than \(Self.entriesMax.grouped) observations of one kind") }
+        return count < Self.entriesMax
     }
 
     /// Notes the act of a step, or what is now known of it.
@@ -274,12 +281,11 @@ extension Observations {
     public mutating func tell(_ block: Block) {
         var block = block
         block.era = rollbacks.count
-        // Nodes show their newest blocks: what is known is near the end.
-        for known in blocks.reversed() where known.node == block.node && known.height == block.height {
-            if known.hash == block.hash { return }
+        guard let node = places[block.node], admits(besides: blocks.count), blockLog.add(block, of: node) else {
+            return
         }
-        add(block, to: \.blocks)
-        if let node = address(of: block.node) { heads[node] = block.height }
+        heads[nodes[node].address] = block.height
+        revision += 1
     }
 
     public mutating func tell(_ report: Clients) {
@@ -301,12 +307,7 @@ extension Observations {
 
     /// Notes that `oracle` was read at `node` just now and all that it said was told.
     public mutating func tellReading(of oracle: Oracle, at node: String) {
-        if let index = readings.firstIndex(where: { $0.node == node && $0.oracle == oracle }) {
-            readings[index].last = now
-            readings[index].count += 1
-        } else {
-            readings.append(Reading(node: node, oracle: oracle, last: now, count: 1))
-        }
+        if let place = places[node] { readings[place][oracle] = now }
     }
 
     public mutating func trouble(_ text: String) {

@@ -75,17 +75,6 @@ public struct Scenario: Sendable, Hashable {
             (self.moment, self.disruption, self.expectations) = (moment, disruption, expectations)
         }
 
-        /// Whether its moment has come, for a runner that has waited for it since `begin`.
-        public func isDue(in seen: Observations, waitingSince begin: Duration) -> Bool {
-            switch moment {
-            case .height(let height, _):
-                // A fault inside nodes is ordered ahead, so that each knows its part in time.
-                let lead: Height = if case .inject = disruption { 2 } else { 0 }
-                return height <= lead || seen.highest(atStep: .max, until: seen.now) >= height - lead
-            case .afterwards(let delay): return seen.now >= begin + delay
-            }
-        }
-
         /// Whether a step that has been due since `begin` must still wait. A node that is stopped can no longer confirm
         /// a fault that it has just committed.
         public func awaitsConfirmation(in seen: Observations, dueSince begin: Duration) -> Bool {
@@ -102,6 +91,21 @@ public struct Scenario: Sendable, Hashable {
         /// So long after the expectations of the step before were decided, or after the start. A fault inside nodes
         /// happens a few blocks later.
         case afterwards(Duration = .zero)
+    }
+
+    /// Whether the moment of a step has come, for a runner that has waited for it since `begin`.
+    public func isDue(_ step: Int, in seen: Observations, waitingSince begin: Duration) -> Bool {
+        switch steps[step].moment {
+        case .height(let height, _):
+            let orders: Int = steps[step...].prefix { next in
+                if case .inject = next.disruption, case .height(height, _) = next.moment { true } else { false }
+            }.count
+            // A fault inside nodes is ordered ahead, so that each knows its part in time. The faults of one height are
+            // ordered one after the other, and each gets the time of a block.
+            let lead: Height = orders == 0 ? 0 : Height(orders) + 1
+            return height <= lead || seen.highest(atStep: .max, until: seen.now) >= height - lead
+        case .afterwards(let delay): return seen.now >= begin + delay
+        }
     }
 
     /// The nodes that are killed or paused once step `last` is executed.
@@ -122,6 +126,9 @@ public struct Scenario: Sendable, Hashable {
     public var duplicates: [String] {
         steps.filter { $0.disruption.kind == .twin }.flatMap(\.disruption.names).map(Partition.twinName)
     }
+
+    /// How long the network may take to its first block, which slow links delay like any other.
+    public var startPatience: Duration { max(.seconds(30), patience) }
 
     public var hasCensorship: Bool { steps.contains { $0.censors != nil } }
 

@@ -13,9 +13,7 @@ struct StepView {
         (self.seen, self.era, self.start) = (seen, era, start)
     }
 
-    func blocks(of node: String) -> some Sequence<Observations.Block> {
-        seen.blocks.lazy.filter { [era] in $0.node == node && $0.era == era }
-    }
+    subscript(node: String) -> BlockLog.Track { seen.places[node].map { seen.blockLog[$0, era: era] } ?? .init() }
 
     /// The first sight of a second block at some height, or of a proof that there is one. A node that has the proof
     /// serves neither block, and may have it before the runner has seen both.

@@ -7,6 +7,7 @@ internal import IncidentClient
 internal import Incidents
 internal import Lab
 internal import Launcher
+internal import LinkModel
 internal import Primitives
 
 /// A network that exists before a scenario, and must be usable after it.

@@ -121,7 +121,7 @@ public struct FaultTrial: Sendable {
         await wait(notebook, atMost: Self.readingDeadline) { seen in
             seen.nodes.allSatisfy { node in
                 oracles.allSatisfy { oracle in
-                    seen.readings.contains { $0.node == node.name && $0.oracle == oracle }
+                    seen.lastReading(of: oracle, at: node.name) != nil
                 }
             }
         }

@@ -66,9 +66,9 @@ struct LabHands: Sendable {
             _ = try await Links(network, keeping: scenario.duplicates)
                 .partition(Partition(sides, colluders: colluders), executable: executable)
         case .delay(let links, let delay, let jitter):
-            _ = try await Links(network).delay(links.choice, by: delay, jitter: jitter, seed: scenario.seed)
+            _ = try await Links(network).delay(links, by: delay, jitter: jitter, seed: scenario.seed)
         case .lose(let links, let percent):
-            _ = try await Links(network).lose(links.choice, percent: percent, seed: scenario.seed)
+            _ = try await Links(network).lose(links, percent: percent, seed: scenario.seed)
         case .skew(let name, let skew): try await FaultLab(network).skewClock(of: name, by: skew)
         case .cancel: _ = try await FaultLab(network).callOff()
         case .heal: try await Links(network, keeping: scenario.duplicates).heal()
@@ -204,16 +204,6 @@ struct LabHands: Sendable {
                 await clients.hugeRequest(to: node, bytes: bytes, calls: calls, depth: depth, step: step)
             default: break
             }
-        }
-    }
-}
-
-extension Disruption.Links {
-    fileprivate var choice: Links.Choice {
-        switch self {
-        case .all: .all
-        case .of(let name): .of(name)
-        case .between(let one, let other): .between(one, other)
         }
     }
 }

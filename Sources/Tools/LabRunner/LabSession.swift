@@ -48,10 +48,11 @@ package struct LabSession: Sendable {
         let report = Mutex(LabReport())
     }
 
-    private func row(
-        of scenario: Scenario, _ report: @Sendable @escaping (String) -> Void
+    /// - Parameter number: That of the run in a sweep.
+    package func row(
+        of scenario: Scenario, number: Int? = nil, _ report: @Sendable @escaping (String) -> Void
     ) async -> LabReport.Row {
-        let directory = Self.directory(of: scenario)
+        let directory = Self.directory(of: scenario, number)
         let begin = ContinuousClock.now
         do throws(TestnetError) {
             let runner = ScenarioRunner(
@@ -78,10 +79,10 @@ package struct LabSession: Sendable {
     }
 
     /// A folder of its own in the system's place for such things.
-    private static func directory(of scenario: Scenario) -> String {
+    package static func directory(of scenario: Scenario, _ number: Int?) -> String {
         let place = URL.temporaryDirectory.path
         let name: String = String(
             scenario.name.prefix(64).map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "-" })
-        return "\(place)/firetower-lab-\(System.processID)-\(name)"
+        return "\(place)/firetower-lab-\(System.processID)-\(name)\(number.map { "-\($0)" } ?? "")"
     }
 }

@@ -32,8 +32,6 @@ public struct ScenarioRunner: Sendable {
         public let took: Duration
     }
 
-    /// A network is up this long after its start, or the run has failed.
-    private static let upDeadline = Duration.seconds(30)
     /// Between two looks at what is expected.
     private static let lookInterval = Duration.milliseconds(20)
 
@@ -103,7 +101,8 @@ public struct ScenarioRunner: Sendable {
         (wishes.council, wishes.rangers) = (scenario.councilNames.count, scenario.rangers)
         (wishes.manifest, wishes.blockTime) = (manifest, scenario.blockTime)
         if !manifest.isChosen(\.basePort) { wishes.basePort = try Ports.freeBase(nodes: scenario.nodeNames.count) }
-        let (network, _) = try await Up(folder, executable: executable, deadline: Self.upDeadline).run(wishes) { _ in }
+        let up: Up = .init(folder, executable: executable, deadline: scenario.startPatience)
+        let (network, _) = try await up.run(wishes) { _ in }
         do { try await hooks.afterUp(network) } catch {
             throw .operation("cannot start the network", reason: error.readableDescription)
         }
@@ -118,20 +117,27 @@ public struct ScenarioRunner: Sendable {
                 Observations.Node(name: $0.name, isRanger: $0.role == .ranger, address: $0.address)
             })
         let proofs = ProofReader(network: network, notebook: notebook)
-        var runner: ScenarioRunner = self
+        let times: TimeReader = .init(network, notebook)
+        var (runner, firstHeight): (ScenarioRunner, Height) = (self, 0)
         await withTaskGroup(of: Void.self) { group in
             defer { group.cancelAll() }
             group.addTask { await LabWatch(network, notebook, skipsPast: hasPast).run() }
             group.addTask {
                 await LabTraffic(network: network, kind: scenario.traffic, notebook: notebook).run()
             }
-            guard let origin = hasPast ? await runner.moveToPresent(notebook, report) : 0 else { return }
+            group.addTask { await times.run() }
+            // Otherwise the blocks from before the first step would count as its progress.
+            let isWatched: Bool = await wait(notebook) { seen in
+                seen.nodes.allSatisfy { seen.lastReading(of: .blocks, at: $0.name) != nil }
+            }
+            guard isWatched, let origin = hasPast ? await runner.moveToPresent(notebook, report) : 0 else { return }
+            firstHeight = origin
             let hands: LabHands = .init(
                 network: network, executable: executable, scenario: runner.scenario, notebook: notebook,
                 shared: ScenarioNetwork(network, origin: origin, executable: executable, notebook: notebook),
                 hooks: hooks)
             await withTaskGroup(of: Void.self) { background in
-                await runner.perform(hands, notebook, proofs, &background, report)
+                await runner.perform(hands, notebook, proofs, times, &background, report)
                 background.cancelAll()
             }
         }
@@ -140,6 +146,8 @@ public struct ScenarioRunner: Sendable {
         var seen: Observations = await proofs.run()
         await seen.readRecordsOfAccused(among: network.reachableNodes, of: network)
         var assessment: Assessment = assess(runner.scenario, seen)
+        let running: [String] = await times.read()
+        assessment.measure(times.log, of: seen, running: running, origin: firstHeight)
         guard !assessment.isGreen, !Task.isCancelled else { return assessment }
         do {
             assessment.explanation = try await FaultLab(network).inquiry().explanation(
@@ -157,7 +165,7 @@ public struct ScenarioRunner: Sendable {
     private mutating func moveToPresent(_ notebook: LabNotebook, _ report: (String) -> Void) async -> Height? {
         // Each node's counters must have been read, because only their growth belongs to the scenario.
         let isWatched: Bool = await wait(notebook) { seen in
-            !seen.blocks.isEmpty && seen.readings.count { $0.oracle == .scores } == seen.nodes.count
+            !seen.blocks.isEmpty && seen.nodes.allSatisfy { seen.lastReading(of: .scores, at: $0.name) != nil }
         }
         guard isWatched, let head = notebook.observations.blocks.map(\.height).max() else { return nil }
         let (origin, timeout): (Height, Duration) = (scenario.origin(from: head), scenario.patience)
@@ -180,16 +188,20 @@ public struct ScenarioRunner: Sendable {
     // MARK: Steps
 
     private func perform(
-        _ hands: LabHands, _ notebook: LabNotebook, _ proofs: ProofReader, _ background: inout TaskGroup<Void>,
+        _ hands: LabHands, _ notebook: LabNotebook, _ proofs: ProofReader, _ times: TimeReader,
+        _ background: inout TaskGroup<Void>,
         _ report: @Sendable (String) -> Void
     ) async {
         for (step, wanted) in scenario.steps.enumerated() {
             let begin = notebook.now
-            guard await wait(notebook, until: { wanted.isDue(in: $0, waitingSince: begin) }) else { return }
+            guard await wait(notebook, until: { scenario.isDue(step, in: $0, waitingSince: begin) }) else { return }
             let due = notebook.now
             guard await wait(notebook, until: { !wanted.awaitsConfirmation(in: $0, dueSince: due) }) else { return }
             // The step may stop the only nodes that have a proof.
-            if wanted.disruption.interruptsNodes { _ = await proofs.run() }
+            if wanted.disruption.interruptsNodes {
+                _ = await proofs.run()
+                await times.read()
+            }
             report("\(wanted.disruption)")
             await hands.perform(step, background: &background)
             // What was refused shows nothing, and what would follow it even less.

@@ -61,10 +61,3 @@ extension LocalNetwork {
         self = network
     }
 }
-
-extension NetworkView {
-    /// The links that are disturbed now, by the names of their ends.
-    package var disturbedLinks: [(edge: Links.Edge, disturbance: Links.Disturbance)] {
-        Links(self).inForce.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
-    }
-}

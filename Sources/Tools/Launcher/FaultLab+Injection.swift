@@ -6,6 +6,7 @@ internal import FaultCatalog
 internal import IncidentClient
 internal import Incidents
 internal import JSON
+internal import LinkModel
 package import Misconduct
 package import NodeAPI
 internal import Primitives
@@ -72,15 +73,15 @@ extension FaultLab {
 
     /// Leaves out the nodes that are cut off, unless the fault needs them. It then occurs if the partition ends in time.
     private func avoidingPartition(_ plan: InjectionPlan) async throws(TestnetError) -> InjectionPlan {
-        let cut: [Links.Edge: Links.Disturbance] = Links(network).cut
+        let cut: LinkTable = Links(network).cut
         guard !cut.isEmpty, plan.order.censorship == nil, plan.order.custom?.messages.isEmpty != false
         else { return plan }
         let side: [String] = largestSide(of: plan.nodes.filter { $0.role == .council }.map(\.name)) {
-            cut[Links.Edge($0, $1)] != nil
+            cut[$0, $1] != nil
         }
         var smaller: InjectionPlan = plan
         smaller.nodes = plan.nodes.filter { node in
-            side.contains { node.role == .council ? $0 == node.name : cut[Links.Edge($0, node.name)] == nil }
+            side.contains { node.role == .council ? $0 == node.name : cut[$0, node.name] == nil }
         }
         guard !side.isEmpty, plan.actor.map(smaller.nodes.contains) != false else { return plan }
         // Far enough ahead that the chain cannot overtake the check.

@@ -3,6 +3,7 @@ internal import Configuration
 internal import Coordination
 public import Incidents
 package import JSON
+public import LinkModel
 package import NodeAPI
 internal import Primitives
 
@@ -23,66 +24,19 @@ public struct Links: Sendable {
     private var twins: [NodeRecord] { network.launched?.twins ?? [] }
     private var processes: [NodeRecord] { network.record.nodes + twins }
 
-    /// Two nodes by name, in the order of the names.
-    public struct Edge: Hashable, Comparable, Sendable, CustomStringConvertible {
-        public let low: String
-        public let high: String
-
-        public init(_ one: String, _ other: String) {
-            (low, high) = (min(one, other), max(one, other))
-        }
-
-        public static func < (one: Edge, other: Edge) -> Bool { (one.low, one.high) < (other.low, other.high) }
-        public var description: String { "\(low)-\(high)" }
-    }
-
-    /// How one link is disturbed, in both directions.
-    public struct Disturbance: Hashable, Sendable {
-        public var isCut = false
-        public var delay = Duration.zero
-        public var jitter = Duration.zero
-        public var lossPercent: UInt64 = 0
-
-        public init() {}
-
-        fileprivate func order(for peer: Address) -> LinkOrder {
-            LinkOrder(
-                node: peer, isCut: isCut, delayMilliseconds: delay.wholeMilliseconds,
-                jitterMilliseconds: jitter.wholeMilliseconds, lossPercent: lossPercent)
-        }
-    }
-
-    /// Which links a command is about.
-    public enum Choice: Hashable, Sendable {
-        case all
-        case of(String)
-        case between(String, String)
-
-        /// "all", "cn1", "cn1-cn2".
-        public init?(text: String) {
-            let ends = text.split(separator: "-", omittingEmptySubsequences: false).map { String($0) }
-            switch ends.count {
-            case 1 where ends[0] == "all": self = .all
-            case 1 where !ends[0].isEmpty: self = .of(ends[0])
-            case 2 where !ends[0].isEmpty && !ends[1].isEmpty && ends[0] != ends[1]: self = .between(ends[0], ends[1])
-            default: return nil
-            }
-        }
-    }
-
     // MARK: Commands
 
     /// Cuts all links between two of `sides`, and none other. A node in none of them keeps its links to all.
     ///
     /// - Returns: The links that are cut.
-    public func partition(_ sides: [[String]]) async throws(TestnetError) -> [Edge] {
+    public func partition(_ sides: [[String]]) async throws(TestnetError) -> [LinkEdge] {
         try await partition(Partition(sides), executable: nil).cut
     }
 
     /// - Parameter executable: The program that twins run. Nil for this one.
     /// - Returns: Also the twins, once they are connected to their side.
     public func partition(_ partition: Partition, executable: String?) async throws(TestnetError)
-        -> (cut: [Edge], twins: [NodeRecord])
+        -> (cut: [LinkEdge], twins: [NodeRecord])
     {
         if let problem = partition.problem { throw .operation("invalid partition", reason: problem) }
         for name in partition.sides.joined() where !duplicates.contains(name) { _ = try network.record.node(name) }
@@ -102,7 +56,7 @@ public struct Links: Sendable {
         try await launched.removeTwins(except: duplicates.filter { !partition.twins.contains($0) })
         do throws(TestnetError) {
             try launched.prepareTwins(of: colluders, dialing: side)
-            let edges: [Edge] = try await cut(partition)
+            let edges: [LinkEdge] = try await cut(partition)
             let started: [NodeRecord] = try await launched.startTwins(of: colluders, executable: program)
             try await launched.awaitLinks(of: started, to: side)
             return (edges, started)
@@ -111,26 +65,24 @@ public struct Links: Sendable {
             try await Task { () -> Result<Void, TestnetError> in
                 do throws(TestnetError) {
                     try await launched.removeTwins(except: duplicates)
-                    return .success(try await change { for edge in $0.keys { $0[edge]?.isCut = false } })
+                    return .success(try await change { $0.partition(cutting: []) })
                 } catch { return .failure(error) }
             }.value.get()
             throw error
         }
     }
 
-    private func cut(_ partition: Partition) async throws(TestnetError) -> [Edge] {
-        let cut: [Edge] = partition.cutLinks(among: network.record.nodes.map(\.name)).map { Edge($0, $1) }
-        try await change { state in
-            for edge in state.keys { state[edge]?.isCut = false }
-            for edge in cut { state[edge, default: Disturbance()].isCut = true }
-        }
+    private func cut(_ partition: Partition) async throws(TestnetError) -> [LinkEdge] {
+        let cut: [LinkEdge] = partition.cutLinks(among: network.record.nodes.map(\.name)).map { LinkEdge($0, $1) }
+        try await change { $0.partition(cutting: cut) }
         return cut.sorted()
     }
 
     private func removeTwins() async throws(TestnetError) {
         guard let launched = network.launched else {
             try await network.refresh()
-            guard try network.linkFaults().keys.contains(where: { $0.high.hasPrefix(Partition.twinPrefix) }) else {
+            guard try network.linkFaults().entries.contains(where: { $0.edge.high.hasPrefix(Partition.twinPrefix) })
+            else {
                 return
             }
             throw .operation("cannot end the partition", reason: "its twins can only be stopped with --dir")
@@ -140,57 +92,43 @@ public struct Links: Sendable {
 
     /// Makes frames over these links so much later, instead of any delay they had.
     public func delay(
-        _ choice: Choice, by delay: Duration, jitter: Duration, seed: UInt64 = 0
-    ) async throws(TestnetError) -> [Edge] {
+        _ choice: LinkChoice, by delay: Duration, jitter: Duration, seed: UInt64 = 0
+    ) async throws(TestnetError) -> [LinkEdge] {
         let edges = try edges(choice)
-        try await change(seed: seed) { state in
-            for edge in edges {
-                state[edge, default: Disturbance()].delay = delay
-                state[edge, default: Disturbance()].jitter = jitter
-            }
-        }
+        try await change(seed: seed) { $0.delay(edges, by: delay, jitter: jitter) }
         return edges
     }
 
     /// Loses so many of a hundred frames over these links.
-    public func lose(_ choice: Choice, percent: UInt64, seed: UInt64 = 0) async throws(TestnetError) -> [Edge] {
+    public func lose(_ choice: LinkChoice, percent: UInt64, seed: UInt64 = 0) async throws(TestnetError) -> [LinkEdge] {
         let edges = try edges(choice)
-        try await change(seed: seed) { state in
-            for edge in edges { state[edge, default: Disturbance()].lossPercent = percent }
-        }
+        try await change(seed: seed) { $0.lose(edges, percent: percent) }
         return edges
     }
 
     /// Makes every link what it was.
     public func heal() async throws(TestnetError) {
         try await removeTwins()
-        try await change { $0 = [:] }
+        try await change { $0.heal() }
     }
 
     /// What was last ordered. A file that cannot be read is reported by the next command.
-    var inForce: [Edge: Disturbance] { (try? network.linkFaults()) ?? [:] }
+    package var inForce: LinkTable { (try? network.linkFaults()) ?? LinkTable() }
 
-    private func edges(_ choice: Choice) throws(TestnetError) -> [Edge] {
-        let names = processes.map(\.name)
-        switch choice {
-        case .all: return names.indices.flatMap { low in names[(low + 1)...].map { Edge(names[low], $0) } }.sorted()
-        case .of(let name):
-            _ = try network.record.node(name)
-            return names.filter { $0 != name }.map { Edge(name, $0) }.sorted()
-        case .between(let one, let other):
-            return [Edge(try network.record.node(one).name, try network.record.node(other).name)]
-        }
+    private func edges(_ choice: LinkChoice) throws(TestnetError) -> [LinkEdge] {
+        for name in choice.names { _ = try network.record.node(name) }
+        return choice.edges(among: processes.map(\.name))
     }
 
     // MARK: State
 
     /// Refuses faults that a node could not apply when it starts.
-    package func check(_ faults: Faults) throws(TestnetError) {
+    package func check(_ faults: LinkTable) throws(TestnetError) {
         let nodesMax: Int = NetworkSize.nodesMax
-        guard faults.count <= nodesMax * nodesMax,
-            faults.keys.allSatisfy({ [$0.low, $0.high].allSatisfy(PlainName.isOne) })
+        guard faults.entries.count <= nodesMax * nodesMax,
+            faults.entries.allSatisfy({ [$0.edge.low, $0.edge.high].allSatisfy(PlainName.isOne) })
         else { throw .operation("invalid link faults", reason: "too many links, or a name that no node can have") }
-        for fault in faults.values {
+        for (_, fault) in faults.entries {
             do { _ = try LinkOrder.list.read(LinkOrder.list.write([fault.order(for: .zero)])) } catch {
                 throw .operation("invalid link faults", reason: error.description)
             }
@@ -198,15 +136,15 @@ public struct Links: Sendable {
     }
 
     private func change(
-        seed: UInt64 = 0, _ body: (inout [Edge: Disturbance]) -> Void
+        seed: UInt64 = 0, _ body: (inout LinkTable) -> Void
     ) async throws(TestnetError) {
         try await network.refresh()
         try network.requireReachableNodes()
-        let before: [Edge: Disturbance] = try network.linkFaults()
-        var state: [Edge: Disturbance] = before
+        let before: LinkTable = try network.linkFaults()
+        var state: LinkTable = before
         body(&state)
         // Stored first, so that a node that starts meanwhile reads the new state.
-        try await network.store(linkFaults: state.filter { $0.value != Disturbance() })
+        try await network.store(linkFaults: state)
         do throws(TestnetError) {
             _ = try await together(network.reachable(processes)) {
                 node throws(TestnetError) in
@@ -222,30 +160,30 @@ public struct Links: Sendable {
 
     /// The faults on the links of one node.
     package func orders(for name: String) -> [LinkOrder] {
-        let state: [Edge: Disturbance] = inForce
+        let state: LinkTable = inForce
         guard !state.isEmpty, case let twins = twins else { return [] }
         return network.record.nodes.flatMap { node -> [LinkOrder] in
             let peers: [NodeRecord] = ([node] + twins.filter { $0.address == node.address }).filter { $0.name != name }
-            let cut: [NodeRecord] = peers.filter { state[Edge(name, $0.name)]?.isCut == true }
+            let cut: [NodeRecord] = peers.filter { state[name, $0.name]?.isCut == true }
             let isOwnKey: Bool = [node.name, Partition.twinName(of: node.name)].contains(name)
             guard isOwnKey || cut.count < peers.count else {
-                return [state[Edge(name, node.name)]?.order(for: node.address)].compactMap(\.self)
+                return [state[name, node.name]?.order(for: node.address)].compactMap(\.self)
             }
             // The key must stay reachable, so the rule names the process on the other side by its address.
             let open: NodeRecord? = isOwnKey ? nil : peers.first { !cut.contains($0) }
             return cut.map { LinkOrder(cutting: $0.address, at: $0.listen) }
-                + [open.flatMap { state[Edge(name, $0.name)] }?.order(for: node.address)].compactMap(\.self)
+                + [open.flatMap { state[name, $0.name] }?.order(for: node.address)].compactMap(\.self)
         }
     }
 
     /// The nodes as one of them meets them: on the second side of a partition, twins stand for the colluders.
     package func nodes(seenBy name: String) -> [NodeRecord] {
-        let state: [Edge: Disturbance] = inForce
+        let state: LinkTable = inForce
         guard !state.isEmpty, case let twins = twins else { return network.record.nodes }
         return network.record.nodes.map { node in
             twins.first {
-                $0.address == node.address && state[Edge(name, node.name)]?.isCut == true
-                    && state[Edge(name, $0.name)]?.isCut != true
+                $0.address == node.address && state[name, node.name]?.isCut == true
+                    && state[name, $0.name]?.isCut != true
             } ?? node
         }
     }
@@ -265,33 +203,34 @@ public struct Links: Sendable {
     }
 
     /// The links that are cut, or as good as cut.
-    var cut: [Edge: Disturbance] {
-        inForce.filter { countsAsCut(isCut: $1.isCut, delay: $1.delay + $1.jitter, lossPercent: $1.lossPercent) }
+    var cut: LinkTable {
+        LinkTable(
+            inForce.entries.filter {
+                countsAsCut(isCut: $1.isCut, delay: $1.delay + $1.jitter, lossPercent: $1.lossPercent)
+            })
     }
 
     /// The running nodes in groups that no partition divides. The group with the most validators comes first.
     package var groups: [[NodeRecord]] {
-        let cut: [Edge: Disturbance] = cut
+        let cut: LinkTable = cut
         var groups: [[NodeRecord]] = []
         for node in network.reachableNodes {
             let linked: [[NodeRecord]] = groups.filter {
-                $0.contains { cut[Edge($0.name, node.name)] == nil }
+                $0.contains { cut[$0.name, node.name] == nil }
             }
             groups = groups.filter { !linked.contains($0) } + [linked.joined() + [node]]
         }
         return groups.sorted { $0.count { $0.role == .council } > $1.count { $0.role == .council } }
     }
 
-    package typealias Faults = [Edge: Disturbance]
-
-    package static var format: JSONFormat<Faults> { StoredLink.file }
+    package static var format: JSONFormat<LinkTable> { StoredLink.file }
 }
 
 /// An entry of the file that lists the disturbed links.
 private struct StoredLink {
     var one: String = ""
     var other: String = ""
-    var fault: Links.Disturbance = .init()
+    var fault: LinkRule = .init()
 
     private static let format: JSONFormat<Self> = .object("StoredLink", blank: .init()) { fields in
         let milliseconds: JSONFormat<Duration> = JSONFormat<UInt32>.integer(in: 0...UInt32.max).map(
@@ -304,9 +243,17 @@ private struct StoredLink {
         fields.defaulted("loss", \.fault.lossPercent, .integer)
     }
 
-    static let file: JSONFormat<[Links.Edge: Links.Disturbance]> = JSONFormat.array(format).map { links in
-        Dictionary(links.map { (Links.Edge($0.one, $0.other), $0.fault) }) { $1 }
-    } back: { state in
-        state.sorted { $0.key < $1.key }.map { Self(one: $0.low, other: $0.high, fault: $1) }
+    static let file: JSONFormat<LinkTable> = JSONFormat.array(format).map { links in
+        LinkTable(links.map { (LinkEdge($0.one, $0.other), $0.fault) })
+    } back: { table in
+        table.entries.map { Self(one: $0.low, other: $0.high, fault: $1) }
+    }
+}
+
+extension LinkRule {
+    fileprivate func order(for peer: Address) -> LinkOrder {
+        LinkOrder(
+            node: peer, isCut: isCut, delayMilliseconds: delay.wholeMilliseconds,
+            jitterMilliseconds: jitter.wholeMilliseconds, lossPercent: lossPercent)
     }
 }

@@ -72,7 +72,7 @@ extension LocalNetwork {
             }
             var pruned = after
             pruned.economy = genesis.rules.economy
-            try Provision.checkPruning(of: pruned)
+            try Provision.checkCombinations(in: pruned)
             let stored = Provision(before, in: folder).configuration(of: old, among: self.record.nodes)
             let wanted = Provision(after, in: folder).configuration(of: new, among: record.nodes)
             changedKeys.formUnion(changed.map { $0.key })

@@ -4,6 +4,7 @@ internal import ChainClient
 public import Configuration
 internal import CourtAgents
 package import Crypto
+internal import LinkModel
 internal import NativeCalls
 internal import Primitives
 internal import Storage
@@ -51,7 +52,7 @@ public struct Provision: Sendable {
         try Self.checkEmulation(of: manifest)
         try Self.checkFees(of: manifest)
         try Self.checkShards(of: manifest)
-        try Self.checkPruning(of: manifest)
+        try Self.checkCombinations(in: manifest)
         var checked = manifest
         checked.mnemonic = mnemonic
         let start: UInt64 = manifest.startMilliseconds ?? timestampMilliseconds
@@ -241,7 +242,11 @@ public struct Provision: Sendable {
         return configuration
     }
 
-    static func checkPruning(of manifest: TestnetManifest) throws(TestnetError) {
+    /// Refuses the combinations that only show once options and manifest are merged.
+    static func checkCombinations(in manifest: TestnetManifest) throws(TestnetError) {
+        if let problem = manifest.geography.problem {
+            throw .operation("invalid regions", reason: "\(problem). Only a manifest sets or replaces links")
+        }
         let obstacle: String? = HistoryLimit.obstacle(
             hasEconomy: manifest.economy != nil, isChild: manifest.parent != nil, hasShards: manifest.shards != nil)
         if manifest.pruneHistory != nil, let obstacle { throw .operation("cannot prune the history", reason: obstacle) }

@@ -163,7 +163,7 @@ public struct Up: Sendable {
             try Provision.checkFees(of: wishes.merged)
             try Provision.checkEmulation(of: wishes.merged)
             try Provision.checkShards(of: wishes.merged)
-            try Provision.checkPruning(of: wishes.merged)
+            try Provision.checkCombinations(in: wishes.merged)
             try await makeRoom(for: wishes.merged, report)
         }
         try folder.make()

@@ -3,6 +3,7 @@ internal import Configuration
 internal import FaultCatalog
 internal import JSON
 internal import Lab
+internal import LinkModel
 internal import Misconduct
 internal import Primitives
 
@@ -41,7 +42,7 @@ extension ScenarioOutline {
         }
         func count(_ name: String, max: Int) -> ScenarioKeys<Int> { .required(name, .integer(in: 1...max)) }
         let nodes: ScenarioKeys<[String]> = .required("nodes", .nodeNames)
-        let links: ScenarioKeys<Disruption.Links> = .required("links", .links)
+        let links: ScenarioKeys<LinkChoice> = .required("links", .links)
         let connections: ScenarioKeys<Int> = .defaulted("connections", .integer(in: 1...Disruption.connectionsMax), 1)
         let sides: JSONFormat<[[String]]> = .array(.nodeNames, max: Scenario.councilMax)
             .checking("at least two sides") { $0.count >= 2 }

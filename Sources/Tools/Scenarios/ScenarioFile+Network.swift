@@ -2,6 +2,7 @@ internal import Chain
 internal import Configuration
 internal import JSON
 internal import Lab
+internal import LinkModel
 internal import Primitives
 
 // The manifest keys of a scenario file.
@@ -11,6 +12,7 @@ extension NetworkSettings {
     private static let simulatedKeys: [String] = [
         "committeeSizeMax", "gasLimit", "blockReward", "rewardSplit", "hardfork", "codeBytesMax",
     ]
+    private static let timingKeys: [String] = ["regions", "links", "roundTimeout"]
     /// No simulated step or expectation depends on these.
     private static let clientKeys: [String] = [
         "basePort", "chainId", "logLevel", "mnemonic", "accounts", "accountBalance", "unlockAccounts",
@@ -31,7 +33,10 @@ extension NetworkSettings {
         let keys: [String] = settings.keys.filter { !Self.basicKeys.contains($0) }.sorted()
         guard !keys.isEmpty else { return nil }
         self.init(manifest: JSONValue.object(settings).json())
-        processKeys = keys.filter { !Self.simulatedKeys.contains($0) && !Self.clientKeys.contains($0) }
+        processKeys = keys.filter { !(Self.simulatedKeys + Self.timingKeys + Self.clientKeys).contains($0) }
+        (geography, roundTimeout) = (manifest.geography, manifest.roundTimeout)
+        if let problem = geography.problem { throw JSONMismatch(problem) }
+        concernsChain = !keys.allSatisfy(Self.timingKeys.contains)
         (committeeSizeMax, gasLimit, blockReward) = (manifest.committeeSizeMax, manifest.gasLimit, manifest.blockReward)
         (rewardSplit, hardfork, codeBytesMax) = (manifest.rewardSplit, manifest.hardfork, manifest.codeBytesMax)
     }

@@ -50,11 +50,6 @@ extension Scenario {
             if let problem = scenario.problem {
                 throw .senseless(file: try Self.place(of: problem.keyPath, in: file), reason: problem.description)
             }
-            guard (1...Self.nameBytesMax).contains(scenario.name.utf8.count) else {
-                throw .wrong(
-                    file: file, keyPath: "name", expected: "a name of 1 to \(Self.nameBytesMax) bytes",
-                    found: scenario.name.utf8.count.counted("byte"))
-            }
             return scenario
         }
     }
@@ -79,6 +74,11 @@ extension Scenario {
     {
         do { self = try document.read(Self.heading, besides: [Self.stepsKey] + TestnetManifest.keys) } catch {
             throw ConfigurationError(error, file: file)
+        }
+        guard (1...Self.nameBytesMax).contains(name.utf8.count) else {
+            throw .wrong(
+                file: file, keyPath: "name", expected: "a name of 1 to \(Self.nameBytesMax) bytes",
+                found: name.utf8.count.counted("byte"))
         }
         var settings: [String: JSONValue] = [:]
         for key in TestnetManifest.keys { settings[key] = document[key] }

@@ -2,6 +2,7 @@ internal import Configuration
 internal import FaultCatalog
 package import JSON
 internal import Lab
+internal import LinkModel
 
 // The formats of values in scenario files.
 
@@ -38,13 +39,11 @@ extension JSONFormat<[String]> {
     }
 }
 
-extension JSONFormat<Disruption.Links> {
+extension JSONFormat<LinkChoice> {
     static let links: JSONFormat<Value> = JSONFormat<String>.string.converting(
         "\"all\", a node name, or two node names joined by -, such as \"cn1-cn2\""
-    ) { text in
-        let ends: [String] = text.split(separator: "-").map { String($0) }
-        guard ends.count == 1 else { return ends.count == 2 ? .between(ends[0], ends[1]) : nil }
-        return ends[0] == "all" ? .all : .of(ends[0])
+    ) {
+        LinkChoice(text: $0)
     }
 }
 

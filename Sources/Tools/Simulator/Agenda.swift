@@ -2,12 +2,15 @@
 struct Agenda<Item: Sendable>: Sendable {
     /// Items stay where they are: only these small entries move in the heap.
     private struct Entry: Sendable {
-        let time: Duration
+        /// Durations are slow to compare.
+        let attoseconds: Int128
         let order: UInt64
         let slot: Int
 
+        var time: Duration { Duration(attoseconds: attoseconds) }
+
         func precedes(_ other: Entry) -> Bool {
-            time == other.time ? order < other.order : time < other.time
+            attoseconds == other.attoseconds ? order < other.order : attoseconds < other.attoseconds
         }
     }
 
@@ -22,7 +25,7 @@ struct Agenda<Item: Sendable>: Sendable {
         let slot = free.popLast() ?? slots.count
         if slot == slots.count { slots.append(item) } else { slots[slot] = item }
         planned += 1
-        heap.append(Entry(time: time, order: planned, slot: slot))
+        heap.append(Entry(attoseconds: time.attoseconds, order: planned, slot: slot))
         var index = heap.count - 1
         while index > 0, heap[index].precedes(heap[(index - 1) / 2]) {
             heap.swapAt(index, (index - 1) / 2)
@@ -31,8 +34,7 @@ struct Agenda<Item: Sendable>: Sendable {
     }
 
     mutating func next() -> (time: Duration, item: Item)? {
-        guard let first = heap.first, let item = slots[first.slot] else { return nil }
-        slots[first.slot] = nil
+        guard let first = heap.first, let item = slots[first.slot].take() else { return nil }
         free.append(first.slot)
         let last = heap.removeLast()
         if !heap.isEmpty {
@@ -40,6 +42,15 @@ struct Agenda<Item: Sendable>: Sendable {
             sink()
         }
         return (first.time, item)
+    }
+
+    /// Moves the chosen items forward to `time`, if they are later.
+    mutating func hasten(to time: Duration, where isChosen: (Item) -> Bool) {
+        // A sorted array is a heap.
+        heap = heap.map { [slots] entry in
+            guard entry.time > time, let item = slots[entry.slot], isChosen(item) else { return entry }
+            return Entry(attoseconds: time.attoseconds, order: entry.order, slot: entry.slot)
+        }.sorted { $0.precedes($1) }
     }
 
     private mutating func sink() {

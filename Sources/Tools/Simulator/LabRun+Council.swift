@@ -27,7 +27,7 @@ extension LabRun {
             return FaultKind(rawValue: fault)?.needsBlobs == true
         }
         guard
-            needsBlobs || scenario.hasCensorship || scenario.settings != nil
+            needsBlobs || scenario.hasCensorship || scenario.settings?.concernsChain == true
                 || scenario.steps.contains(where: { $0.disruption.motion != nil })
         else {
             return nil

@@ -4,6 +4,7 @@ import Crypto
 import FaultCatalog
 import Incidents
 import Lab
+import LinkModel
 import Misconduct
 import Node
 import Primitives
@@ -34,13 +35,12 @@ extension LabRun {
             act.culprits = colluders
             if let refusal = divide(Partition(sides, colluders: colluders)) { return refusal }
         case .delay(let links, let delay, let jitter):
-            world.disturb(pairs(links)) {
-                ($0.delay, $0.jitter) = (UInt64(delay.milliseconds), UInt64(jitter.milliseconds))
-            }
-        case .lose(let links, let percent): world.disturb(pairs(links)) { $0.lossPercent = percent }
+            world.changeLinks { [processes] in $0.delay(links.edges(among: processes), by: delay, jitter: jitter) }
+        case .lose(let links, let percent):
+            world.changeLinks { [processes] in $0.lose(links.edges(among: processes), percent: percent) }
         case .heal:
             _ = divide(Partition([]))
-            world.healLinks()
+            world.changeLinks { $0.heal() }
         case .skew(let name, let skew):
             guard running.contains(named[0]) else { return "\(name) is not running" }
             world.befall(.clockSet(machine: named[0], by: skew.milliseconds))
@@ -72,6 +72,7 @@ extension LabRun {
 
     mutating func kill(_ index: Int) {
         guard world.machines[index].isOn else { return }
+        readTimes(at: index)
         let durable: [Injection] = world.machines[index].byzantine?.durableInjections ?? []
         world.machines[index].disk.injections = durable
         world.machines[index].clockError = 0
@@ -96,11 +97,12 @@ extension LabRun {
         if let name = new.colluders.first(where: { !running.contains(index(of: $0)) }) {
             return "\(name) is not running"
         }
-        for name in partition.twins { world.powerOff(process(name)) }
+        for machine in world.machines.indices.dropFirst(indices.count)
+        where partition.colluders.contains(original(of: machine)) {
+            world.powerOff(machine)
+        }
         partition = new
-        let all: Range<Int> = world.machines.indices
-        world.disturb(all.flatMap { one in all.prefix(one).map { (one, $0) } }) { $0.isCut = false }
-        world.disturb(new.cutLinks(among: scenario.nodeNames).map { (process($0), process($1)) }) { $0.isCut = true }
+        world.changeLinks { [names] in $0.partition(cutting: new.cutLinks(among: names).map { LinkEdge($0, $1) }) }
         for machine in new.colluders.map(index) {
             world.oracle.expectsForks = true
             world.oracle.liars.insert(world.machines[machine].address)
@@ -109,21 +111,10 @@ extension LabRun {
         return nil
     }
 
-    /// The machine of a node or of its twin.
-    private func process(_ name: String) -> Int {
-        guard name.hasPrefix(Partition.twinPrefix) else { return index(of: name) }
-        let address: Address = world.machines[index(of: String(name.dropFirst(Partition.twinPrefix.count)))].address
-        return world.machines.lastIndex { $0.address == address } ?? 0
-    }
+    /// The name of the node whose key a machine has.
+    private func original(of machine: Int) -> String { seen.name(of: world.machines[machine].address) ?? "" }
 
-    private func pairs(_ links: Disruption.Links) -> [(Int, Int)] {
-        let indices: [Int] = indices + partition.twins.map(process)
-        return switch links {
-        case .all: indices.flatMap { one in indices.filter { $0 > one }.map { (one, $0) } }
-        case .between(let one, let other): [(index(of: one), index(of: other))]
-        case .of(let name): indices.filter { $0 != index(of: name) }.map { (index(of: name), $0) }
-        }
-    }
+    private var processes: [String] { names + partition.twins }
 
     // MARK: Rollbacks
 
@@ -174,7 +165,7 @@ extension LabRun {
         seen.tellRollback(to: height, common: commonHeight, byStep: step)
         for place in progress.indices {
             progress[place].blocks = min(progress[place].blocks, Int(height))
-            progress[place].faults = 0
+            (progress[place].faults, world.hasNews[indices[place]]) = (0, true)
         }
         return nil
     }
@@ -235,7 +226,7 @@ extension LabRun {
     }
 
     func isCut(_ one: String, _ other: String) -> Bool {
-        world.disturbance?[index(of: one), index(of: other)].isCut == true
+        world.linkModel.table[one, other]?.isCut == true
     }
 
     var head: Height { indices.map { world.machines[$0].disk.store.tail.height }.max() ?? 0 }

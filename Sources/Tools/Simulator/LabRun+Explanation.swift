@@ -4,6 +4,7 @@ import FaultProofs
 import Health
 import Incidents
 import Lab
+import LinkModel
 import Misconduct
 import Node
 import Primitives
@@ -54,9 +55,9 @@ extension LabRun {
         let node: Node<SimulatedScheme> = byzantine.node
         var status: WatchReport = byzantine.status(skew: .milliseconds(machine.clockError))
         for other in indices {
-            guard let link = world.disturbance?[index, other] else { continue }
+            guard let link = world.fault(from: index, to: other) else { continue }
             status.disturbances += ActiveDisturbance.onLink(
-                to: world.machines[other].address, isCut: link.isCut, delay: .milliseconds(link.delay + link.jitter),
+                to: world.machines[other].address, isCut: link.isCut, delay: link.delay + link.jitter,
                 lossPercent: link.lossPercent)
         }
         let signed: [Standstill] = machine.disk.faults.filter { _, fault in

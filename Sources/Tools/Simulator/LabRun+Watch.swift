@@ -10,34 +10,48 @@ import Ranger
 
 // What is read off the simulated network, as a watch reads it off processes.
 extension LabRun {
+    /// Looks at the nodes that have handled an event since the last time.
     mutating func observe() {
-        readNotices()
-        for (place, name) in scenario.nodeNames.enumerated() {
-            let index = indices[place]
+        if world.notices?.isEmpty == false { readNotices() }
+        for place in indices.indices where world.hasNews[indices[place]] {
+            let (index, name): (Int, String) = (indices[place], names[place])
             guard world.machines[index].isOn, !world.paused.contains(index) else { continue }
+            world.hasNews[index] = false
             readBlocks(place, name, index)
             readFlags(place, name, index)
-            if let node = world.machines[index].node, node.isRanger { seen.tell(node.conduct) }
-            readInjections(place, index)
-            for oracle in [Observations.Oracle.blocks, .flags, .scores, .notices] {
-                seen.tellReading(of: oracle, at: name)
-            }
+            if readsConduct, let node = world.machines[index].node, node.isRanger { seen.tell(node.conduct) }
+            if world.followsRecords { readInjections(place, index) }
         }
+    }
+
+    /// A running node without news has shown all that it has.
+    mutating func tellReadings() {
+        for (name, index) in zip(names, indices) where world.machines[index].isOn && !world.paused.contains(index) {
+            seen.tellReading(of: .blocks, at: name)
+            seen.tellReading(of: .flags, at: name)
+        }
+    }
+
+    /// A node forgets its times when it stops, and the oldest ones as its chain grows.
+    mutating func readTimes(at index: Int) {
+        guard let node = world.machines[index].node else { return }
+        times.add(node.heightTimes, of: world.machines[index].name)
     }
 
     // MARK: Blocks
 
     private mutating func readBlocks(_ place: Int, _ name: String, _ index: Int) {
-        let disk = world.machines[index].disk
-        progress[place].blocks = min(progress[place].blocks, disk.blocks.count)
+        let blocks: [CertifiedBlock] = world.machines[index].disk.blocks
+        let known: Int = min(progress[place].blocks, blocks.count)
         // As over JSON-RPC, the blocks that a halted node only follows do not count.
-        for block in disk.blocks.dropFirst(progress[place].blocks) {
+        for block in blocks[known...] {
             seen.tell(
                 Observations.Block(
                     node: name, at: seen.now, height: block.block.number, hash: block.block.hash,
                     round: block.certificate.round, sealers: block.certificate.signers))
         }
-        progress[place].blocks = disk.blocks.count
+        progress[place].blocks = blocks.count
+        if blocks.count / Self.timesPeriod > known / Self.timesPeriod { readTimes(at: index) }
     }
 
     // MARK: Flags
@@ -66,7 +80,7 @@ extension LabRun {
         for (machine, sign) in world.notices ?? [] {
             guard let place = indices.firstIndex(of: machine) else { continue }
             progress[place].notices.append(sign)
-            seen.tell(sign, at: scenario.nodeNames[place])
+            seen.tell(sign, at: names[place])
         }
         world.notices = []
     }

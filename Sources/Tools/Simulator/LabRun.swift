@@ -5,9 +5,11 @@ import FaultCatalog
 import FaultProofs
 import Incidents
 public import Lab
+import LinkModel
 import Misconduct
 import Node
 import Primitives
+import Ranger
 
 /// Why the simulator cannot run a scenario of the lab. Found before anything is started.
 public enum LabRefusal: Error, Hashable, Sendable, CustomStringConvertible {
@@ -43,13 +45,29 @@ extension Simulation {
         try run(scenario, keepsTrace: false).assessment
     }
 
+    /// - Parameter isCancelled: Asked now and then. The run ends red once it is true.
     /// - Returns: Also what happened, line by line, if `keepsTrace`.
     public static func run(
-        _ scenario: Scenario, keepsTrace: Bool
+        _ scenario: Scenario, keepsTrace: Bool, isCancelled: @escaping @Sendable () -> Bool = { false }
     ) throws(LabRefusal) -> (assessment: Assessment, trace: [String]) {
         var run = try LabRun(scenario)
-        run.world.keepsTrace = keepsTrace
+        (run.world.keepsTrace, run.world.keepsNotes, run.isCancelled) = (keepsTrace, false, isCancelled)
+        run.readsConduct = scenario.steps.contains(where: \.concernsConduct)
         return (run.runSteps(), run.world.trace)
+    }
+
+    /// Throws what `run` would, without running anything.
+    public static func check(_ scenario: Scenario) throws(LabRefusal) {
+        try LabRun.check(scenario)
+        _ = try LabRun.origin(of: scenario, names: scenario.councilNames)
+    }
+}
+
+extension Scenario.Step {
+    /// Whether its outcome can depend on the validators' scores.
+    fileprivate var concernsConduct: Bool {
+        disruption.kind == .inject
+            || expectations.contains { if case .score = $0.what { true } else { false } }
     }
 }
 
@@ -57,12 +75,17 @@ extension Simulation {
 struct LabRun {
     /// Between two looks at the network.
     static let tick = Duration.milliseconds(10)
-    /// The network is up once everybody has a block, and must be so by then.
-    static let startPatience = Duration.seconds(20)
 
     static let censoredWallet: Int = 1
+    /// A node's times are read at least once in so many blocks.
+    static let timesPeriod: Int = HeightTimes.heightsMax / 2
 
     let scenario: Scenario
+    let names: [String]
+    var times: TimeLog = .init()
+    /// Scores are costly to compute.
+    var readsConduct: Bool = true
+    var isCancelled: @Sendable () -> Bool = { false }
     var world: World
     var seen: Observations
     /// By the lab's order of names, the index of the machine.
@@ -89,14 +112,14 @@ struct LabRun {
     ///   - strictPools: The validators whose pools refuse a tip of 1 gwei.
     ///   - doubles: The nodes that have a second machine with their key, which is off at first.
     init(_ scenario: Scenario, strictPools: [String] = [], doubles: [String] = []) throws(LabRefusal) {
-        if let problem = scenario.problem { throw .problem(problem) }
-        for step in scenario.steps { try Self.check(step) }
-        if let key = scenario.settings?.processKeys.first { throw .feature("the setting \(key)") }
-        self.scenario = scenario
+        try Self.check(scenario)
+        (self.scenario, names) = (scenario, scenario.nodeNames)
         var setting = SimulatedScenario(seed: Seed(scenario.seed))
         (setting.council, setting.rangers) = (scenario.councilNames.count, scenario.rangers)
         (setting.blockTime, setting.delay, setting.transfers) = (scenario.blockTime, 1...3, 0)
-        setting.safetyPhase = scenario.patience + Self.startPatience
+        (setting.safetyPhase, setting.roundTimeout) = (
+            scenario.patience + scenario.startPatience, scenario.settings?.roundTimeout
+        )
         // The launcher numbers validators by address, and turns follow that order.
         let addresses: [Address] = (0..<setting.council).map { SimulatedNetwork.nodeKey($0).address }
         setting.councilNames = addresses.map { own in "cn\(addresses.count { $0 <= own })" }
@@ -108,6 +131,7 @@ struct LabRun {
         var world =
             try Self.origin(of: scenario, names: setting.councilNames).map { World(setting, on: $0) } ?? World(setting)
         world.keepsProofs = true
+        world.place(in: scenario.settings?.geography ?? Geography())
         let machines = world.machines
         let places: [Int] = scenario.nodeNames.compactMap { name in machines.firstIndex { $0.name == name } }
         let isRanger = (0..<places.count).map { $0 >= setting.council }
@@ -119,6 +143,12 @@ struct LabRun {
             })
         (self.world, indices) = (world, places)
         progress = Array(repeating: Progress(), count: places.count)
+    }
+
+    static func check(_ scenario: Scenario) throws(LabRefusal) {
+        if let problem = scenario.problem { throw .problem(problem) }
+        for step in scenario.steps { try check(step) }
+        if let key = scenario.settings?.processKeys.first { throw .feature("the setting \(key)") }
     }
 
     private static func check(_ step: Scenario.Step) throws(LabRefusal) {
@@ -143,28 +173,31 @@ struct LabRun {
     }
 
     func index(of name: String) -> Int {
-        scenario.nodeNames.firstIndex(of: name).map { indices[$0] } ?? 0
+        names.firstIndex(of: name).map { indices[$0] } ?? 0
     }
 
     // MARK: Steps
 
     mutating func runSteps() -> Assessment {
         guard begin() else {
-            seen.trouble("the network did not start within \(Self.startPatience.milliseconds.grouped) ms")
+            seen.trouble("the network did not start within \(scenario.startPatience.milliseconds.grouped) ms")
             return assess(scenario, seen)
         }
         performSteps()
         if let violation = world.oracle.violation { seen.trouble("\(violation)") }
+        tellReadings()
         var assessment: Assessment = assess(scenario, seen)
+        for index in indices { readTimes(at: index) }
+        assessment.measure(times, of: seen, running: running.map(world.name))
         if !assessment.isGreen { assessment.explanation = explanation(of: assessment.heightInQuestion(seen)).lines }
         return assessment
     }
 
     mutating func begin() -> Bool {
         world.notices = []
-        while time < Self.startPatience {
+        while time < scenario.startPatience, !isCancelled() {
             advance()
-            if indices.allSatisfy({ (world.machines[$0].node?.tail.height ?? 0) >= 1 }) {
+            if indices.allSatisfy({ !world.machines[$0].disk.blocks.isEmpty }) {
                 start = time
                 observe()
                 return true
@@ -177,7 +210,14 @@ struct LabRun {
     mutating func performSteps(afterStep: (inout LabRun, Int) -> Void = { _, _ in }) {
         for (step, wanted) in scenario.steps.enumerated() {
             let begin = seen.now
-            guard wait(until: { wanted.isDue(in: $0, waitingSince: begin) }) else { return }
+            var delay: Duration = .zero
+            if case .afterwards(let given) = wanted.moment { delay = given }
+            let isDue: Bool = wait { [scenario] in
+                scenario.isDue(step, in: $0, waitingSince: begin)
+            } deadlines: { _ in
+                [begin + delay]
+            }
+            guard isDue else { return }
             let due = seen.now
             guard wait(until: { !wanted.awaitsConfirmation(in: $0, dueSince: due) }) else { return }
             act(step)
@@ -187,6 +227,8 @@ struct LabRun {
             let scenario = self.scenario
             let isDecided = wait { seen in
                 !findings(ofStep: step, of: scenario, seen).contains(where: \.isOpen)
+            } deadlines: {
+                deadlines(ofStep: step, of: scenario, $0)
             }
             guard isDecided else { return }
         }
@@ -194,11 +236,23 @@ struct LabRun {
         _ = wait { isReadyToAssess(scenario, $0, endedAt: end) }
     }
 
+    /// - Parameter deadlines: When the answer can change without a new observation. By default at any time.
     /// - Returns: false if the scenario's patience ended first, or an oracle objects.
-    private mutating func wait(until isDone: (Observations) -> Bool) -> Bool {
+    private mutating func wait(
+        until isDone: (Observations) -> Bool, deadlines: (Observations) -> [Duration] = { [$0.now] }
+    ) -> Bool {
+        var (asked, due): (UInt64?, Duration?) = (nil, nil)
         while true {
-            if isDone(seen) { return true }
-            guard world.oracle.violation == nil else { return false }
+            if asked != seen.revision || due.map({ $0 <= seen.now }) == true {
+                tellReadings()
+                if isDone(seen) { return true }
+                (asked, due) = (seen.revision, deadlines(seen).filter { $0 >= seen.now }.min())
+            }
+            guard !isCancelled() else {
+                seen.trouble("the run was interrupted")
+                return false
+            }
+            guard case .none = world.oracle.violation else { return false }
             guard seen.now <= scenario.patience else {
                 seen.trouble("the run exceeded its timeout of \(scenario.patience.milliseconds.grouped) ms")
                 return false
@@ -215,6 +269,7 @@ struct LabRun {
             world.transfer()
             if scenario.hasCensorship { world.transfer(from: Self.censoredWallet) }
         }
+        world.stepsAllowed = world.steps + World.stepsMax
         _ = world.run(until: time)
         world.now = max(world.now, time)
         seen.now = time - start

@@ -11,6 +11,8 @@ public struct SimulatedScenario: Sendable, Hashable {
     public var isHandmade = false
     public var rangers = 1
     public var blockTime = Duration.milliseconds(200)
+    /// Nil for the default.
+    var roundTimeout: Duration?
     /// Milliseconds that a message takes.
     public var delay: ClosedRange<UInt64> = 1...20
     /// Percent of messages that are lost, and that arrive twice, in the safety phase.

@@ -1,4 +1,5 @@
 import Chain
+import LinkModel
 import Misconduct
 package import Node
 import Primitives
@@ -24,7 +25,7 @@ extension World {
     }
 
     private func isParted(_ one: Int, _ other: Int) -> Bool {
-        if plot?.separates(one, other) == true || disturbance?[one, other].isCut == true { return true }
+        if plot?.separates(one, other) == true || fault(from: one, to: other)?.isCut == true { return true }
         return partition.map { $0.contains(one) != $0.contains(other) } ?? false
     }
 
@@ -119,12 +120,12 @@ extension World {
         if isCutOff { count(.oneWay) }
         let isLost =
             isCutOff || (!isCalm && generator.chance(scenario.loss))
-            || (disturbance != nil && generator.chance(disturbance?[index, recipient].lossPercent ?? 0))
             || (plot != nil && !isFirst && isSuppressed(to: recipient, from: index))
         guard !isLost else {
             if isFirst || parcel.message.isVital { disconnect(number) }
             return
         }
+        if losesFrame(from: index, to: recipient, isFirst: isFirst, isVital: parcel.message.isVital) { return }
         let parcel = garbled(parcel, from: index)
         let copies = !isCalm && generator.chance(scenario.duplication) ? 2 : 1
         for _ in 0..<copies { carryOnce(parcel, over: position, from: index) }
@@ -140,9 +141,8 @@ extension World {
         let isFromLow = links[position].low == index
         let recipient = links[position].end(from: index)
         let earliest = isFromLow ? links[position].lowToHigh : links[position].highToLow
-        var lag = isKeptApart(index, recipient) ? plot?.conspiracy.lag ?? 0 : 0
-        if let trouble = disturbance?[index, recipient] { lag += trouble.delay + generator.pick(0...trouble.jitter) }
-        let arrival = max(now + drawDelay() + .milliseconds(lag), earliest)
+        let lag = isKeptApart(index, recipient) ? plot?.conspiracy.lag ?? 0 : 0
+        let arrival = max(now + drawDelay() + .milliseconds(lag) + nextDelay(from: index, to: recipient), earliest)
         if isFromLow { links[position].lowToHigh = arrival } else { links[position].highToLow = arrival }
         fold(parcel.message.digestWord)
         plan(parcel.event(from: links[position].number), for: recipient, at: arrival)

@@ -36,6 +36,10 @@ public struct World: Sendable {
     /// A running digest of everything that happened, for comparing runs.
     public internal(set) var digest: UInt64 = 0xcbf2_9ce4_8422_2325
     public private(set) var steps = 0
+    /// A lab run has a timeout instead, and renews this limit whenever time has passed.
+    var stepsAllowed: Int = Self.stepsMax
+    /// By machine: whether it has handled an event since the lab last looked at it.
+    var hasNews: [Bool] = []
     /// Blocks that machines made their heads or follow, faults they recorded, starts of machines, ends of conspiracies.
     var milestones: UInt64 = 0
     /// How often a ranger has validated a block and made it its head.
@@ -50,8 +54,8 @@ public struct World: Sendable {
     /// Directions in which everything is lost, as `from * machines + to`.
     var lossy: [Int] = []
     package var isCalm = false
-    /// Links that a scenario of the lab disturbs, machines that it has frozen, and what waits for those.
-    var disturbance: Disturbance?
+    var linkModel: SimulatedLinks = .init()
+    /// Machines that a scenario of the lab has frozen, and what waits for those.
     var paused: [Int] = []
     var held: [Happening] = []
     /// The proofs that machines recorded, where somebody wants to look at them.
@@ -135,6 +139,7 @@ public struct World: Sendable {
         if plot != nil { evidence = Evidence(origin) }
         let twins = plot?.twins ?? scenario.doubled
         linkByPair = Array(repeating: nil, count: (count + twins.count) * (count + twins.count))
+        hasNews = Array(repeating: true, count: count + twins.count)
         for index in 0..<count { machines.append(newMachine(index, named: Self.name(of: index, in: scenario))) }
         // Who gets no seat needs no vote log.
         let voters = scenario.handovers.isEmpty ? scenario.council : count
@@ -162,7 +167,9 @@ public struct World: Sendable {
             bootstrap: (0..<scenario.council + scenario.rangers).filter { $0 != index }.map {
                 Self.name(of: $0, in: scenario)
             },
-            blockTime: scenario.blockTime, wallClockStart: Self.epoch + skew - scenario.clockSkew, pool: pool,
+            blockTime: scenario.blockTime,
+            timeouts: TimeoutPolicy(blockTime: scenario.blockTime, base: scenario.roundTimeout),
+            wallClockStart: Self.epoch + skew - scenario.clockSkew, pool: pool,
             rulesChange: scenario.untold.contains(index) ? nil : scenario.rulesChange, deciders: [Self.decider])
         settings.initialMining = scenario.initialMining
         settings.blobRetention = scenario.blobRetention ?? settings.blobRetention
@@ -210,13 +217,13 @@ public struct World: Sendable {
     /// - Parameter isDone: Asked anew after each milestone: a block, a fault, a start, the end of a conspiracy.
     public mutating func run(until deadline: Duration, _ isDone: (World) -> Bool = { _ in false }) -> Bool {
         var asked: UInt64?
-        while let time = agenda.nextTime, time <= deadline, oracle.violation == nil {
+        while let time = agenda.nextTime, time <= deadline, case .none = oracle.violation {
             if asked != milestones {
                 if isDone(self) { return true }
                 asked = milestones
             }
             step()
-            if steps > Self.stepsMax { oracle.report(.endless(steps: steps)) }
+            if steps > stepsAllowed { oracle.report(.endless(steps: steps)) }
         }
         return isDone(self)
     }
@@ -290,6 +297,7 @@ public struct World: Sendable {
 
     mutating func perform(_ actions: [Action], of index: Int) {
         if followsRecords { readCulprits(at: index) }
+        hasNews[index] = true
         for (position, action) in actions.enumerated() {
             if let crash = machines[index].crash {
                 guard crash.actions > 0 else {

@@ -1,4 +1,5 @@
 import Crypto
+import LinkModel
 import NIOCore
 import Primitives
 import Testing

@@ -1,4 +1,5 @@
 import Crypto
+import LinkModel
 import NIOCore
 import NIOPosix
 import Primitives
@@ -6,48 +7,7 @@ import Testing
 
 @testable import Network
 
-struct LinkFilterTests {
-    private let peer = Address(Bytes(repeating: 7, count: 20))
-    private let own = Address(Bytes(repeating: 9, count: 20))
-
-    private func filter(_ rule: LinkRule, seed: UInt64 = 1) -> LinkFilter {
-        var filter = LinkFilter()
-        filter.set([peer: rule], seed: seed, own: own)
-        return filter
-    }
-
-    @Test func `a link without a rule is as it was`() {
-        var filter = filter(LinkRule(isCut: true, delay: .seconds(1), lossPercent: 100))
-        #expect(filter.fate(ofFrameTo: own, mayBeLost: true) == .passes && !filter.isCut(own) && filter.isCut(peer))
-        filter.set([:], seed: 1, own: own)
-        #expect(filter.isEmpty && filter.fate(ofFrameTo: peer, mayBeLost: true) == .passes && !filter.isCut(peer))
-    }
-
-    @Test func `the same seed draws the same delays and losses, within their bounds`() {
-        let rule = LinkRule(delay: .milliseconds(100), jitter: .milliseconds(50), lossPercent: 30)
-        var (first, again, other) = (filter(rule), filter(rule), filter(rule, seed: 2))
-        let fates = (0..<1_000).map { _ in first.fate(ofFrameTo: peer, mayBeLost: true) }
-        #expect(fates == (0..<1_000).map { _ in again.fate(ofFrameTo: peer, mayBeLost: true) })
-        #expect(fates != (0..<1_000).map { _ in other.fate(ofFrameTo: peer, mayBeLost: true) })
-        var waits: [Duration] = []
-        for case .waits(let wait) in fates { waits.append(wait) }
-        #expect((600...800).contains(waits.count))
-        #expect(waits.allSatisfy { (.milliseconds(100) ... .milliseconds(150)).contains($0) })
-        #expect(Set(waits).count > 100)
-    }
-
-    @Test func `a frame on which those behind it depend is never lost`() {
-        var filter = filter(LinkRule(lossPercent: 100))
-        #expect(filter.fate(ofFrameTo: peer, mayBeLost: false) == .passes)
-        #expect(filter.fate(ofFrameTo: peer, mayBeLost: true) == .isLost)
-    }
-
-    @Test func `what no link can do is told apart`() {
-        #expect(LinkRule(delay: .seconds(30), jitter: .seconds(30), lossPercent: 100).isPossible)
-        #expect(!LinkRule(delay: .seconds(30), jitter: .milliseconds(30_001)).isPossible)
-        #expect(!LinkRule(delay: .milliseconds(-1)).isPossible && !LinkRule(lossPercent: 101).isPossible)
-    }
-
+struct HeldFramesTests {
     @Test func `a held frame leaves no earlier than the one before it`() {
         var held = HeldFrames()
         let begin = NIODeadline.now()

@@ -444,7 +444,7 @@ struct ScenarioTests {
 struct ObservationsTests {
     @Test
     func `what is told twice is kept once, and what overflows makes the run red`() {
-        var seen = Observations(nodes: [])
+        var seen = Observations(nodes: [.init(name: "cn1", isRanger: false, address: .zero)])
         let block = { (height: Height) in
             Observations.Block(node: "cn1", at: .zero, height: height, hash: .zero, round: 0, sealers: [])
         }

@@ -1,6 +1,7 @@
 import Configuration
 import Fixtures
 import JSON
+import LinkModel
 import Platform
 import Testing
 
@@ -45,7 +46,7 @@ struct `A network under a supervisor` {
     @Test(arguments: ["delay", "jitter"])
     func `refuses a link fault whose duration would overflow`(key: String) throws {
         let link: JSONValue = ["one": "cn1", "other": "cn2"]
-        #expect(try Links.format.read([link.setting([key: 60_000])]).count == 1)
+        #expect(try Links.format.read([link.setting([key: 60_000])]).entries.count == 1)
         #expect(throws: JSONMismatch.self) { try Links.format.read([link.setting([key: 100_000_000_000_000_000])]) }
     }
 

@@ -1,6 +1,7 @@
 import Chain
 import ChainAccess
 import Fixtures
+import LinkModel
 import Node
 import Primitives
 import Testing
@@ -21,7 +22,7 @@ import Testing
         (scenario.transfers, scenario.blockTime, scenario.safetyPhase) = (0, .seconds(1), .seconds(60))
         var world = World(scenario)
         _ = world.run(until: .milliseconds(2_200))
-        world.disturb(world.machines.indices.map { (3, $0) }) { $0.delay = 3_000 }
+        world.disturb(world.machines.indices.map { (3, $0) }) { $0.delay = .seconds(3) }
         let content = SimulatedNetwork.content(
             of: ContractCall(to: .zero), nonce: 0, gas: 21_000, under: world.genesis.rules)
         let transaction = Transaction.signed(content, by: SimulatedNetwork.wallet(0))
@@ -33,7 +34,7 @@ import Testing
         _ = world.run(until: sent + .milliseconds(3_400))
         let late = try #require(world.machines[3].node)
         try #require(late.pool.contains(transaction.hash) && late.eras.latest == nil)
-        world.healLinks()
+        world.changeLinks { $0.heal() }
         _ = world.run(until: .seconds(20))
         #expect(world.oracle.violation == nil && world.machines.allSatisfy { $0.disk.eras.latest != nil })
         #expect(world.sight().height > 8 && world.oracle.sealedBlocks.allSatisfy(\.block.transactions.isEmpty))

@@ -1,4 +1,5 @@
 import Chain
+import LinkModel
 import Primitives
 import Testing
 
@@ -25,7 +26,7 @@ import Testing
         world.disturb([(0, 2), (0, 3), (1, 2), (1, 3), (2, 4), (3, 4)]) { $0.isCut = true }
         _ = world.run(until: world.now + .seconds(60) + .milliseconds(seed * 331))
         let (before, healed) = (world.oracle.sealedBlocks.count, world.now)
-        world.healLinks()
+        world.changeLinks { $0.heal() }
         #expect(world.run(until: healed + .seconds(30)) { $0.oracle.sealedBlocks.count > before })
         #expect(world.now - healed <= .seconds(3), "after \(world.now - healed)")
         #expect(world.oracle.violation == nil)

@@ -2,6 +2,7 @@ import Chain
 import FaultCatalog
 import Incidents
 import Lab
+import LinkModel
 import Primitives
 import Testing
 

@@ -1,5 +1,6 @@
 import FaultCatalog
 import Lab
+import LinkModel
 import Misconduct
 import Testing
 
@@ -136,6 +137,33 @@ private typealias Expectation = Lab.Expectation
         let assessment = try Simulation.run(Self.scenario("double-commit", .conduct, [Self.doubleCommit] + steps))
         #expect(assessment.reasons == [])
         #expect(assessment.detections == alone.detections && alone.detectors == ["rn1", "rn2"])
+    }
+
+    @Test(arguments: [
+        (Disruption.delay(.all, by: .seconds(30), jitter: .zero), Disruption.heal),
+        (.partition([["cn1", "cn2"], ["cn3", "cn4"]]), .partition([["cn1"], ["cn2", "cn3", "cn4"]])),
+    ])
+    func `a stalled chain resumes after the same steps as on processes`(fault: Disruption, cure: Disruption) throws {
+        let progress = Expectation(.progress(blocks: 2, by: .everyRanger), within: .seconds(8))
+        let stall = Self.then(fault, Expectation(.standstill(by: .everyRanger), within: .seconds(2)))
+        try Self.expectGreen(Self.scenario("partition-halves", .network, [stall, Self.then(cure, progress)]))
+    }
+
+    @Test func `each further fault of one height has the first ordered a block earlier`() throws {
+        let steps = (0..<3).map {
+            Scenario.Step(
+                .height(7, round: $0), Self.inject("wrong-state-root", .proposal, by: .proposer),
+                expecting: [Self.quiet])
+        }
+        let heads = try [1, 3].map { count in
+            var run = try LabRun(Self.scenario("wrong-state-root", .proposal, Array(steps.prefix(count))))
+            let hasBegun = run.begin()
+            try #require(hasBegun)
+            var heads: [UInt64] = []
+            run.performSteps { run, _ in heads.append(run.head) }
+            return heads.first
+        }
+        #expect(heads == [5, 3])
     }
 
     @Test func `a restarted ranger still has the proof of a sealed block, and stays stopped`() throws {

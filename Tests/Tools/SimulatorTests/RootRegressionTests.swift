@@ -5,6 +5,7 @@ import Crypto
 import EVM
 import FaultCatalog
 import FaultProofs
+import LinkModel
 import Misconduct
 import Node
 import Primitives
@@ -21,7 +22,7 @@ import Testing
     @Test func `a quorum that prepared an invalid block seals it after a restart`() async throws {
         var run = try await ScriptedRun([], councils: [4])
         // Slow links leave time between the two phases.
-        run.root.disturb([(0, 1), (0, 2), (0, 3), (1, 2), (1, 3), (2, 3)]) { $0.delay = 50 }
+        run.root.disturb([(0, 1), (0, 2), (0, 3), (1, 2), (1, 3), (2, 3)]) { $0.delay = .milliseconds(50) }
         let height = try run.inject(.sealedFault)
         try await run.wait(for: "a quorum to prepare the block", isBrief: true) {
             $0.root.machines.count { machine in

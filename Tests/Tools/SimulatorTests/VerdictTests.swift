@@ -3,6 +3,7 @@ import FaultCatalog
 import Fixtures
 import Incidents
 import Lab
+import LinkModel
 import Node
 import Primitives
 import Ranger

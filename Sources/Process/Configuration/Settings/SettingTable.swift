@@ -1,5 +1,6 @@
 public import Chain
 import JSON
+public import LinkModel
 import NativeCalls
 public import Primitives
 public import ToolProfiles
@@ -41,6 +42,25 @@ public final class SettingTable: Sendable {
         How long to wait before producing an empty block. A block with transactions still follows the block time. If this \
         exceeds 10 seconds, `up` returns without waiting for a block
         """)
+
+    public let roundTimeout: NodeSetting<Duration?> = .init(
+        "roundTimeout",
+        .optional(.duration.requiring(#"a duration above 0 and up to "1h""#) { $0 > .zero && $0 <= .seconds(3_600) }),
+        default: nil,
+        shownAs: #"half the block time, and at least `"500ms"`"#,
+        "How long round 0 may take. Each later round gets twice as long, up to 10 seconds")
+
+    public let regions: NodeSetting<[String]> = .init(
+        "regions", Geography.regionsFormat, default: [],
+        "The [regions](../guides/studies.md#place-nodes-in-regions) that validators take in turn, and so do rangers",
+        option: .init(
+            "regions", value: "names",
+            help: "Spread the nodes over regions, such as virginia,london,tokyo, with their latencies."),
+        optionFormat: Geography.regionsOptionFormat)
+
+    public let links: NodeSetting<[String: LinkRule]> = .init(
+        "links", Geography.linksFormat, default: [:],
+        #"One-way delays: `{ "all": "40ms", "virginia-tokyo": { "delay": "80ms", "jitter": "5ms" } }`"#)
 
     public let basePort: NetworkSetting<Int> = .init(
         "basePort", .integer(in: 1024...TestnetManifest.basePortMax), default: 8545,

@@ -2,6 +2,7 @@ package import Chain
 package import ChainClient
 internal import Configuration
 internal import JSON
+package import LinkModel
 internal import Primitives
 
 extension LocalNetwork: NetworkView {
@@ -49,16 +50,16 @@ extension LocalNetwork: NetworkView {
 
     package var descendantNames: [String] { folder.descendants.map(\.name) }
 
-    package func linkFaults() throws(TestnetError) -> Links.Faults {
+    package func linkFaults() throws(TestnetError) -> LinkTable {
         let path: String = folder.linksPath
-        guard System.exists(path) else { return [:] }
+        guard System.exists(path) else { return LinkTable() }
         let document: JSONValue = try configured { () throws(ConfigurationError) in try JSONValue(file: path) }
         do { return try Links.format.read(document) } catch {
             throw .operation("cannot read \(path)", reason: "\(error); remove the file")
         }
     }
 
-    package func store(linkFaults: Links.Faults) throws(TestnetError) {
+    package func store(linkFaults: LinkTable) throws(TestnetError) {
         guard !linkFaults.isEmpty else { return System.removeFile(folder.linksPath) }
         try configured { () throws(ConfigurationError) in
             try SettingsFile.write(Links.format.write(linkFaults).json(pretty: true), to: folder.linksPath)

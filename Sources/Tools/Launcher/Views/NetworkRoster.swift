@@ -1,6 +1,7 @@
 package import Chain
 internal import Configuration
 package import JSON
+package import LinkModel
 import NodeAPI
 package import Primitives
 
@@ -75,11 +76,11 @@ package struct ChainRoster: JSONDocument {
 /// The link faults of a chain. Without a launcher each node has a copy, and the one with the highest version counts.
 package struct LinkState: JSONDocument {
     package var version: UInt32 = 0
-    package var faults: Links.Faults
+    package var faults: LinkTable
 
-    package init(_ faults: Links.Faults) { self.faults = faults }
+    package init(_ faults: LinkTable) { self.faults = faults }
 
-    package static let format: JSONFormat<Self> = .object("LinkState", blank: Self([:])) { fields in
+    package static let format: JSONFormat<Self> = .object("LinkState", blank: Self(LinkTable())) { fields in
         fields.required("version", \.version, .integer(in: 0...UInt32(Int32.max)))
         fields.required("faults", \.faults, Links.format)
     }

@@ -1,6 +1,7 @@
 package import Chain
 package import ChainClient
 package import Crypto
+package import LinkModel
 
 /// One chain of a network, as commands and health checks see it.
 ///
@@ -39,9 +40,9 @@ package protocol NetworkView: Sendable {
     var descendantNames: [String] { get }
 
     /// The links that are disturbed on purpose.
-    func linkFaults() throws(TestnetError) -> Links.Faults
+    func linkFaults() throws(TestnetError) -> LinkTable
     /// Stores them for later commands, and for nodes that start later.
-    func store(linkFaults: Links.Faults) async throws(TestnetError)
+    func store(linkFaults: LinkTable) async throws(TestnetError)
 }
 
 /// Whether a node can be asked, and if not, why.

@@ -4,6 +4,7 @@ package import ChainClient
 internal import Configuration
 package import Crypto
 internal import JSON
+package import LinkModel
 internal import Platform
 package import Primitives
 internal import Synchronization
@@ -195,9 +196,9 @@ package struct RemoteNetwork: NetworkView {
         }
     }
 
-    package func linkFaults() throws(TestnetError) -> Links.Faults { roster[location.child]?.links?.faults ?? [:] }
+    package func linkFaults() throws(TestnetError) -> LinkTable { roster[location.child]?.links?.faults ?? LinkTable() }
 
-    package func store(linkFaults: Links.Faults) async throws(TestnetError) {
+    package func store(linkFaults: LinkTable) async throws(TestnetError) {
         // Nodes that allow no fault injection keep no record, and will refuse to apply the faults.
         guard var state = roster[location.child]?.links else { return }
         (state.version, state.faults) = (state.version + 1, linkFaults)

@@ -1,6 +1,7 @@
 import Chain
 import FaultCatalog
 import Lab
+import LinkModel
 import Misconduct
 import Node
 import Primitives

@@ -4,6 +4,7 @@ import FaultProofs
 import Health
 import Incidents
 import Lab
+import LinkModel
 import Misconduct
 import Node
 import Primitives
@@ -253,7 +254,7 @@ private struct DiagnosisSimulation {
         case .heal:
             // Colluders end their second processes, which would otherwise keep their links.
             for index in plan.event == .fork ? plan.doubled.compactMap(double) : [] { lab.world.powerOff(index) }
-            lab.world.healLinks()
+            lab.world.changeLinks { $0.heal() }
         case .recover(let keepsValidators):
             guard let stop = lab.diagnosis.stop?.report else { return fail("recover is advised without a fault") }
             let head: Height = lab.world.machines[anchor].disk.store.tail.height

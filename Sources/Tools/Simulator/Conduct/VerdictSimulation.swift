@@ -3,6 +3,7 @@ import FaultCatalog
 import FaultProofs
 import Incidents
 import Lab
+import LinkModel
 import Misconduct
 import Node
 import Primitives
@@ -56,7 +57,7 @@ struct VerdictPlan: CustomStringConvertible {
             scenario.steps.append(step)
         }
         if generator.chance(60) {
-            let links: Disruption.Links = generator.oneOf([.all, .of("rn2")])
+            let links: LinkChoice = generator.oneOf([.all, .of("rn2")])
             let delay: Duration = .milliseconds(generator.pick(10...(links == .all ? 100 : 600)))
             add(.delay(links, by: delay, jitter: .milliseconds(10)), to: &scenario)
         }

@@ -1,6 +1,7 @@
 import Chain
 import Coordination
 import Crypto
+import LinkModel
 import Node
 import Primitives
 import Validation
@@ -107,7 +108,7 @@ struct ControlSimulation {
             case .request(let held): serve(held)
             case .stepEnded(let service, let position): endStep(of: service, at: position)
             case .resume(let machine): world.resume(machine)
-            case .heal(let machine): world.disturb(links(of: machine)) { $0 = Disturbance.Trouble() }
+            case .heal(let machine): world.disturb(links(of: machine)) { $0 = LinkRule() }
             }
         }
     }
@@ -197,7 +198,7 @@ struct ControlSimulation {
     }
 
     private func answer(_ request: PositionRequest, of machine: Int) -> PositionReport {
-        let cut: [Int] = world.machines.indices.filter { world.disturbance?[machine, $0].isCut == true }
+        let cut: [Int] = world.machines.indices.filter { world.fault(from: machine, to: $0)?.isCut == true }
         return world.machines[machine].node?.report(on: request, cut: cut.map { world.machines[$0].address })
             ?? PositionReport(.blocked("stopped"))
     }
@@ -254,7 +255,7 @@ struct ControlSimulation {
         switch kind {
         case "pause": world.pause(member)
         case "partition": world.disturb(links(of: member)) { $0.isCut = true }
-        case "delay": world.disturb(links(of: member)) { $0.delay = delay }
+        case "delay": world.disturb(links(of: member)) { $0.delay = .milliseconds(delay) }
         // No node reports this one, as with a firewall.
         default: world.disturb(links(of: member)) { $0.lossPercent = 100 }
         }

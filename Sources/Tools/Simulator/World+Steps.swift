@@ -4,34 +4,6 @@ package import Misconduct
 import Node
 import Primitives
 
-/// Links disturbed by hand, between pairs of machines: for scenarios of the lab.
-struct Disturbance: Sendable {
-    struct Trouble: Sendable {
-        var isCut = false
-        /// Milliseconds.
-        var delay: UInt64 = 0
-        var jitter: UInt64 = 0
-        var lossPercent: UInt64 = 0
-    }
-
-    private let machines: Int
-    private var troubles: [Trouble]
-
-    init(machines: Int) {
-        self.machines = machines
-        troubles = Array(repeating: Trouble(), count: machines * machines)
-    }
-
-    /// The same in both directions.
-    subscript(one: Int, other: Int) -> Trouble { troubles[one * machines + other] }
-
-    mutating func change(_ one: Int, _ other: Int, _ change: (inout Trouble) -> Void) {
-        guard one != other else { return }
-        change(&troubles[one * machines + other])
-        change(&troubles[other * machines + one])
-    }
-}
-
 // What a scenario of the lab does to machines and links.
 extension World {
     /// Ends a machine as a crash would; it stays off until `powerOn`.
@@ -55,15 +27,6 @@ extension World {
         held.removeAll { $0.machine == index }
         for happening in mine { agenda.plan(happening, at: now) }
     }
-
-    mutating func disturb(_ pairs: [(Int, Int)], _ change: (inout Disturbance.Trouble) -> Void) {
-        var disturbance = self.disturbance ?? Disturbance(machines: machines.count)
-        for (one, other) in pairs { disturbance.change(one, other, change) }
-        self.disturbance = disturbance
-        breakLinks { disturbance[$0.low, $0.high].isCut }
-    }
-
-    mutating func healLinks() { disturbance = nil }
 
     /// Takes the last record off the vote log of a machine that is off. Returns whether there was one.
     mutating func tearVoteLog(of index: Int) -> Bool {
