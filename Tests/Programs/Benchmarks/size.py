@@ -6,9 +6,9 @@ Each network has two rangers. With --baseline, two programs run in turn, and the
 
 import argparse
 import json
-import os
 import pathlib
 import re
+import resource
 import statistics
 import subprocess
 import tempfile
@@ -24,7 +24,7 @@ RANGERS = 2
 BLOCKS = 5
 POLL_SECONDS = 0.05
 BLOCK_TIMEOUT_SECONDS = 120
-SIMULATED_BLOCKS = 10
+SIMULATED_BLOCKS = 20
 LOOP = "0x" + "c1" * 20
 # Counts down from 250,000, and multiplies, adds and combines bits in each turn. Every hardfork has these opcodes.
 LOOP_CODE = "0x6203d0905b8080026003016007185060019003806100045700"
@@ -38,7 +38,8 @@ def block_time(validators: int) -> int:
 
 def own_cpu() -> float:
     """Of the commands that have ended."""
-    return sum(os.times()[2:4])
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
 
 
 def proportional_mib(pid: int) -> float:
@@ -83,16 +84,16 @@ class Rows:
         return {label: value for size in self.options.sizes for label, value in self.council(program, size).items()}
 
     def simulator(self, program: str) -> Figures:
-        """simulated seconds per real second, with 1 s blocks"""
+        """the CPU time of a scenario that waits for 20 blocks"""
         figures = {}
         for size in self.options.sizes:
             file = self.scratch / "scenario.json"
             file.write_text(json.dumps({
                 "name": "size", "summary": "An honest council.", "council": size, "rangers": RANGERS, "blockTime": "1s",
-                "steps": [{"do": "nothing", "expect": [{"see": "progress", "blocks": SIMULATED_BLOCKS, "within": "60s"}]}]}))
-            start = time.monotonic()
+                "steps": [{"do": "nothing", "expect": [{"see": "progress", "blocks": SIMULATED_BLOCKS, "within": "50s"}]}]}))
+            start = own_cpu()
             subprocess.run([program, "simulate", "--scenario", file], check=True, stdout=subprocess.DEVNULL)
-            figures[f"simulator against real time, {size} validators"] = SIMULATED_BLOCKS / (time.monotonic() - start)
+            figures[f"CPU time of the simulator with {size} validators, ms"] = 1e3 * (own_cpu() - start)
         return figures
 
     def early(self, program: str) -> Figures:
