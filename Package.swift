@@ -424,6 +424,13 @@ let tools: [Target] = [
             "SystemContracts", "Coordination", "FaultCatalog", "Ranger", "Incidents", "Misconduct", "Storage",
             "NodeAPI", "ToolProfiles", "StateFiles", "Configuration", "ChainClient", "IncidentClient",
         ]),
+    // Sweeps over a scenario's keys, their CSV files, and the HTML reports of sweeps and incidents.
+    shell(
+        "Studies",
+        uses: [
+            "Primitives", "Markup", "JSON", "Chain", "FaultProofs", "FaultCatalog", "Incidents", "NodeAPI",
+            "Configuration", "Lab", "Scenarios", "Launcher",
+        ]),
     // The load generator, which sends thousands of transactions a second and measures their inclusion.
     shell(
         "Load",
@@ -450,7 +457,7 @@ let tools: [Target] = [
             "NativeCalls", "Governance", "SystemContracts", "Coordination", "Consensus", "FaultCatalog", "Ranger",
             "Node", "Incidents", "Misconduct", "Storage", "Page", "RPCServer", "NodeAPI", "CallDecoding", "EthRPC",
             "ChainRPC", "Configuration", "ChainClient", "Follower", "IncidentClient", "NodeHost", "ServiceHost", "Lab",
-            "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio,
+            "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Studies", "Load", "LabRunner", "Examples", .nio,
             .nioPosix, .logging, .arguments,
         ]),
 ]
@@ -866,6 +873,9 @@ let toolsTests: [Target] = [
             "EconomyCommands", "ChildChainCommands", "ChannelCommands", "PlasmaCommands", "DropInCommands",
             "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
         ]),
+    tests(
+        "StudyTests",
+        uses: ["Primitives", "Markup", "JSON", "Ranger", "Incidents", "Configuration", "Lab", "Scenarios", "Studies"]),
     tests("CommandTests", uses: ["Commands", "NodeCommand", .arguments]),
     tests("TidyTests", uses: []),
 ]
@@ -995,7 +1005,7 @@ extension [SwiftSetting] {
         ]
         if hot.contains(module) { debug += ["-O", "-assert-config", "Debug"] }
         // These wait for nodes or people, and optimizing would make their build four times as long.
-        let waiting = ["Configuration", "ClientProfiles", "Scenarios", "Launcher", "LabRunner", "Examples"]
+        let waiting = ["Configuration", "ClientProfiles", "Scenarios", "Studies", "Launcher", "LabRunner", "Examples"]
         // These handle thousands of messages a second.
         let busy = [
             "ServiceHost", "ChannelService", "PlasmaService", "ShardService", "GatewayService", "DropInService",

@@ -7,16 +7,39 @@ package struct UserFile: Sendable {
 
     package init(_ path: String) { self.path = path }
 
-    private var type: mode_t? {
+    private var status: stat? {
         var status: stat = .init()
-        return unsafe stat(path, &status) == 0 ? status.st_mode & S_IFMT : nil
+        return unsafe stat(path, &status) == 0 ? status : nil
     }
+
+    private var type: mode_t? { status.map { $0.st_mode & S_IFMT } }
+    private var directory: UserFile { UserFile(URL(filePath: path).deletingLastPathComponent().path) }
 
     /// Whether it is, or leads to, a regular file.
     package var isRegular: Bool { type == S_IFREG }
     /// Whether it exists and is no regular file, so that it cannot be read back or replaced.
     package var isSpecial: Bool { type.map { $0 != S_IFREG } ?? false }
     package var isSocket: Bool { type == S_IFSOCK }
+
+    /// Whether writing one would overwrite the other, under whatever names.
+    package func isSameFile(as other: UserFile) -> Bool {
+        func isSame(_ one: stat?, _ two: stat?) -> Bool {
+            one != nil && (one?.st_dev, one?.st_ino) == (two?.st_dev, two?.st_ino)
+        }
+        guard status == nil else { return isRegular && isSame(status, other.status) }
+        return isSame(directory.status, other.directory.status)
+            && URL(filePath: path).lastPathComponent == URL(filePath: other.path).lastPathComponent
+    }
+
+    /// For a command that writes the file only after a long time. It creates nothing.
+    package func requireWritable() throws(ConfigurationError) {
+        guard type != S_IFDIR, !path.isEmpty, !path.hasSuffix("/") else {
+            throw .inaccessible(file: path, reason: "expected the name of a file, not of a directory")
+        }
+        guard unsafe access(status == nil ? directory.path + "/." : path, W_OK) == 0 else {
+            throw SettingsFile.refusal(path)
+        }
+    }
 
     /// The contents of a regular file. Empty for anything else.
     package func contents() throws(ConfigurationError) -> Bytes { isRegular ? try SettingsFile.read(path) : [] }

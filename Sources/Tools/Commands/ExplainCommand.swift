@@ -1,10 +1,12 @@
 import ArgumentParser
+import Configuration
 import Health
 import IncidentClient
 import Incidents
 import JSON
 import Launcher
 import NodeAPI
+import Studies
 
 struct ExplainCommand: ResultCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
@@ -16,6 +18,8 @@ struct ExplainCommand: ResultCommand {
 
     @Argument(help: "A block number (default: that of the present halt or stall, or else the latest block).")
     var height: UInt64?
+    @Option(help: ArgumentHelp("Also write it to this HTML file, with a timeline of all nodes.", valueName: "file"))
+    var report: String?
     @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
@@ -30,6 +34,10 @@ struct ExplainCommand: ResultCommand {
             let advice = await NetworkRollback(network).recoveryAdvice()
         {
             say("\n\(advice)")
+        }
+        if let report {
+            let page: IncidentReport = .init(explanation, injections: try await FaultLab(network).inquiry().outcomes())
+            try UserFile(report).write(Array(page.html.utf8))
         }
         return explanation.json
     }

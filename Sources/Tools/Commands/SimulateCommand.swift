@@ -20,18 +20,11 @@ struct SimulateCommand: CheckCommand, FormattedCommand {
             scenario; --shrink runs it. Exits with code 1 if an invariant is violated.
             """)
 
-    @Option(
-        name: .customLong("seed"),
-        help: ArgumentHelp("Random seed of the run (default: 1, or the scenario's seed).", valueName: "number"))
-    var chosenSeed: UInt64?
-    var seed: UInt64 { chosenSeed ?? 1 }
+    @OptionGroup var options: StudyOptions
+    var seed: UInt64 { options.seed ?? 1 }
+    var count: UInt64 { options.seeds ?? 1 }
 
-    @Option(
-        name: [.customLong("seeds"), .long],
-        help: ArgumentHelp("Number of consecutive seeds to run, starting at --seed.", valueName: "count"))
-    var count: UInt64 = 1
-
-    @Option(help: "Number of seeds to run in parallel, one per thread.")
+    @Option(help: "Number of runs in parallel, one per thread.")
     var jobs: Int = 1
 
     @Flag(
@@ -135,9 +128,14 @@ struct SimulateCommand: CheckCommand, FormattedCommand {
                 "--combined can only be used with --seed, --seeds, --jobs, --trace, --fail-fast, --require-coverage "
                     + "and --quiet")
         }
-        guard scenario == nil || (count == 1 && blocks == nil && !conspiracy && !honest && !family && !small) else {
-            throw ValidationError(
-                "--scenario can only be combined with --seed and --trace")
+        guard scenario == nil || (blocks == nil && !conspiracy && !honest && !family && !small) else {
+            throw ValidationError("--scenario cannot be combined with another kind of simulation, or with --shrink")
+        }
+        guard scenario != nil || !options.needsScenario else {
+            throw ValidationError("--vary, --csv and --report require --scenario")
+        }
+        guard scenario == nil || !options.isSweep || !(trace || first || reachAll) else {
+            throw ValidationError("a sweep cannot be combined with --trace, --fail-fast or --require-coverage")
         }
         guard !(mutate || edits.isGiven) || named.isEmpty && !conspiracy && !honest && !reachAll && scenario == nil
         else {
@@ -147,7 +145,7 @@ struct SimulateCommand: CheckCommand, FormattedCommand {
     }
 
     func verdict() async throws -> Verdict {
-        if let file = scenario { return try runLab(file) }
+        if let file = scenario { return try await verdict(ofScenario: file) }
         let fault: FaultDefinition? =
             edits.isGiven
             ? try edits.definition(named: nil, seed: seed, in: nil).resolved(among: SimulatedScenario.mutationNodes)
@@ -229,24 +227,6 @@ struct SimulateCommand: CheckCommand, FormattedCommand {
         }
         try UserFile(path).write(text)
         say("  run its fault on real processes with: \(Invocation.testnet("inject --file \(path) --seed \(seed)"))")
-    }
-
-    private func runLab(_ file: String) throws -> Verdict {
-        var scenario = try Scenario(at: file, vocabulary: Feature.scenarioVocabulary)
-        if let chosenSeed { scenario.seed = chosenSeed }
-        let (assessment, events) = try Simulation.run(scenario, keepsTrace: trace)
-        events.forEach { say($0) }
-        for finding in assessment.findings { say(finding.summary) }
-        for proof in assessment.proofs { say("proof \(proof.kind) \(proof.rule), \(proof.byteCount.counted("byte"))") }
-        if !assessment.convicted.isEmpty { say("convicted: \(assessment.convicted.joined(separator: ", "))") }
-        (assessment.reasons + assessment.explanation).forEach { say($0) }
-        say("\(assessment.scenario.name): \(assessment.isGreen ? "green" : "red")")
-        return Verdict(
-            assessment.isGreen ? .yes : assessment.isRefuted ? .no : .unknown,
-            [
-                "scenario": .string(scenario.name), "reasons": .texts(assessment.reasons),
-                "convicted": .texts(assessment.convicted), "explanation": .texts(assessment.explanation),
-            ])
     }
 
     func scenario(_ seed: Seed, _ fault: FaultDefinition? = nil) -> SimulatedScenario {

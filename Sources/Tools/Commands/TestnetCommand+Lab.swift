@@ -7,6 +7,7 @@ import Launcher
 import Platform
 import Primitives
 import Scenarios
+import Studies
 
 struct RunScenarioCommand: CheckCommand {
     static let configuration = CommandConfiguration(
@@ -33,14 +34,17 @@ struct RunScenarioCommand: CheckCommand {
         help: ArgumentHelp(
             "Run it on the existing network of this node. $\(NetworkOptions.variable) is ignored.", valueName: "url"))
     var url: String?
+    @OptionGroup var options: StudyOptions
     @OptionGroup var program: ExecutableOptions
 
     func verdict() async throws -> Verdict {
         if json { Console.reserveOutput() }
-        let scenario = try Scenario(at: file, vocabulary: Feature.scenarioVocabulary)
+        let study: Study = try options.study(of: file)
+        let scenario: Scenario = study.combinations[0].scenario
         if !json { say("\(scenario.name): \(scenario.summary)".escapingControls()) }
         var session: LabSession = .init([scenario], executable: try program.path(), keeps: keep)
         if let url { session.network = try await NetworkOptions.open(RPCAddress(option: "rpc-url", url)) }
+        if options.isSweep { return try await sweep(study, in: session) }
         let isQuiet = json
         let report = await session.run { if !isQuiet { say($0) } }
         if json {
@@ -49,6 +53,19 @@ struct RunScenarioCommand: CheckCommand {
             for line in report.lines { say(line) }
         }
         return report.verdict
+    }
+
+    private func sweep(_ study: Study, in session: LabSession) async throws -> Verdict {
+        let runner: StudyOptions.Runner = .init(command: "run-scenario", isSimulated: false) { scenario, number in
+            let row: LabReport.Row = await session.row(of: scenario, number: number) { _ in }
+            if keep, url == nil {
+                say("kept the network of run \(number) in \(LabSession.directory(of: scenario, number))")
+            }
+            return Study.Outcome(row.assessment, reasons: row.reasons, document: LabReport.json(row))
+        }
+        let verdict: Verdict = try await options.sweep(study, of: file, with: runner)
+        if json, let document = verdict.document { sayJSON(document) }
+        return Verdict(verdict.kind)
     }
 }
 

@@ -80,6 +80,11 @@ class LatestRelease(Case):
         self.assertCountEqual(self.injections(), injections)
         self.check_recovery(height=9)
         self.use_channels_and_coins(bobs_klay=2)
+        # That release stored the votes of a faulty height without times.
+        report = self.network.directory / "report.html"
+        explanation = self.network.json("explain", 10, "--report", report)
+        self.assertIn(explanation["discarded"][0]["proofs"][0], report.read_text(encoding="utf-8"))
+        self.assertIsNone(self.network.json("explain", 2)["timing"]["finalityMs"])
 
         # The snapshot was saved before the injections.
         self.restore_snapshot(height=7)
