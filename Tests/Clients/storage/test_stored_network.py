@@ -82,8 +82,9 @@ class LatestRelease(Case):
         self.use_channels_and_coins(bobs_klay=2)
         # That release stored the votes of a faulty height without times.
         report = self.network.directory / "report.html"
-        explanation = self.network.json("explain", 10, "--report", report)
+        explanation = self.network.json("explain", 9, "--report", report)
         self.assertIn(explanation["discarded"][0]["proofs"][0], report.read_text(encoding="utf-8"))
+        self.assertEqual(explanation["discarded"][0]["rounds"][0]["votes"][0]["commits"], ["cn2", "cn3", "cn4"])
         self.assertIsNone(self.network.json("explain", 2)["timing"]["finalityMs"])
 
         # The snapshot was saved before the injections.
