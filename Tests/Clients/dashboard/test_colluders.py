@@ -90,9 +90,9 @@ def invalid_block_is_pinned(page: Dashboard, network: Network) -> None:
 
 def finality_includes_the_proposal(page: Dashboard, network: Network) -> None:
     """A block takes three hops, also when the dashboard is served by a ranger."""
-    network.run("delay", "all", "100ms")
     page.open(network.nodes["rn1"].url)
     page.find("#headline[data-state=resolved]")
+    network.run("delay", "all", "100ms")
     page.wait("three hops", lambda: float(page.find("#finality strong").split()[0].replace(",", "").replace("–", "0")) >= 300)
     network.run("heal")
 
