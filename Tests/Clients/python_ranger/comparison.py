@@ -342,7 +342,9 @@ def check_lying_node(comparison, height):
     era = honest.eras[1]
     seals = [[one.address, forger.sign(one.address, era.identity)] for one in comparison.genesis.council.validators]
     answers.clear()
-    follower.height = era.record.height
+    # It skips to the record. A checked block that its node no longer serves would count as discarded.
+    follower.height = follower.start = era.record.height
+    follower.checked.clear()
     answers[hex(era.first_height)] = [era.record, seals[:3] * 2]
     with pytest.raises(Invalid):
         follower.follow_record()
