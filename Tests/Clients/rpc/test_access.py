@@ -32,7 +32,7 @@ CONTROLS = re.compile(
 READS = re.compile(
     r"(anvil|hardhat)_(get(Automine|GenesisTime|IntervalMining|LastBlockWallTime)|metadata|nodeInfo)$"
     r"|anvil_getBlob(ByHash|sByTransactionHash)$|personal_(ecRecover|listAccounts)$"
-    r"|testnet_(clockSkew|conflicts|dryRun|explain|injection\w+|listFaults|network|snapshotContent|wait|waitForEvent)$"
+    r"|testnet_(clockSkew|conflicts|dryRun|explain|injection\w+|listFaults|network|snapshotContent|timings|wait|waitForEvent)$"
 )
 
 
