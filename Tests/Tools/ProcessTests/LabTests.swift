@@ -21,8 +21,10 @@ extension Processes {
         }
 
         /// Level P, and a fault of the network.
-        @Test(arguments: ["wrong-transactions-root", "partition-halves"])
-        func `a scenario of the catalogue is green, and leaves nothing behind`(name: String) async throws {
+        @Test(arguments: [("wrong-transactions-root", true), ("partition-halves", false)])
+        func `a scenario of the catalogue is green, and leaves nothing behind`(name: String, isDetected: Bool)
+            async throws
+        {
             let file = Self.scenarios.appending(path: "\(name).json").path
             let job = try NodeProgram.Job(["run-scenario", file, "--json"])
             let folder = Self.folder(of: job, name)
@@ -31,7 +33,7 @@ extension Processes {
             #expect(run.status == 0 && answer["green"] == .bool(true), "\(run.testDescription)")
             #expect(answer["name"] == .string(name) && answer["reasons"]?.array == [])
             let detectors = try #require(answer["detectedBy"]?.array)
-            #expect(detectors.contains("rn1") && detectors.contains("rn2"))
+            #expect(isDetected ? detectors.contains("rn1") && detectors.contains("rn2") : detectors.isEmpty)
             #expect(!FileManager.default.fileExists(atPath: folder))
         }
 
