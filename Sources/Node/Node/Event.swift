@@ -62,6 +62,8 @@ public enum Event: Sendable {
     case survey
     /// A barrier has found this node behind. On an idle chain, nothing else repeats a lost announcement.
     case foundBehind
+    /// A barrier waits for links to these endpoints, whose nodes are known to be listening.
+    case linksAwaited([String])
     /// A cheat code removes these transactions from the pool.
     case dropped([Hash32])
     /// While true, automine starts no block for the pool, and peers are not told of new transactions. Transactions that

@@ -194,14 +194,18 @@ extension Node {
         peerLeftIndictment(number)
     }
 
-    /// Opens connections that are missing and gives up requests that nobody answers.
-    mutating func maintain() {
-        emit(.setTimer(.maintenance, after: Self.maintenancePeriod))
+    mutating func openMissingLinks() {
         for endpoint in table.due(
             own: settings.listen, ownKey: address, council: councils.council(at: tail.height + 1), at: now)
         {
             emit(.connect(endpoint: endpoint))
         }
+    }
+
+    /// Opens connections that are missing and gives up requests that nobody answers.
+    mutating func maintain() {
+        emit(.setTimer(.maintenance, after: Self.maintenancePeriod))
+        openMissingLinks()
         remindOfEra()
         reviseRequest()
         maintainForks()

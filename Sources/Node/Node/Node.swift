@@ -139,6 +139,9 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .survey: askForPeers(table.numbers)
         // Each response ends with the peer's head.
         case .foundBehind: if sync.request == nil, !isCatchingUp { send(.getDecisions, to: table.numbers) }
+        case .linksAwaited(let endpoints):
+            table.retryNow(endpoints)
+            openMissingLinks()
         case .dropped(let hashes): drop(hashes)
         case .coalescing(let isOn): setCoalescing(isOn)
         case .overridden(let new): overridden(by: new)

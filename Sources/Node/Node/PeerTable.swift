@@ -60,6 +60,7 @@ struct PeerTable: Sendable {
         var key: Address?
         var retryAt: Duration = .zero
         var failures = 0
+        var wasDialed: Bool = false
     }
 
     private(set) var peers: [Peer] = []
@@ -192,10 +193,18 @@ struct PeerTable: Sendable {
             let hasSeat = entry.key.map { council.member($0) != nil } ?? false
             guard entry.isBootstrap || hasSeat || open + endpoints.count < Self.outboundTarget else { continue }
             if let key = entry.key, isBanned(key, at: now) { continue }
-            known[index].retryAt = now + Self.retryPeriod
+            (known[index].retryAt, known[index].wasDialed) = (now + Self.retryPeriod, true)
             endpoints.append(entry.endpoint)
         }
         return endpoints
+    }
+
+    /// Ends the pause after an earlier attempt. A first attempt still waits for its turn.
+    mutating func retryNow(_ endpoints: [String]) {
+        let awaited: Set<String> = Set(endpoints)
+        for index in known.indices where known[index].wasDialed && awaited.contains(known[index].endpoint) {
+            known[index].retryAt = .zero
+        }
     }
 
     /// One of `endpoints` that this node always dials, and has no greeting from.

@@ -18,6 +18,7 @@ extension Host {
     private static let surveyInterval: Duration = .milliseconds(600)
 
     func report(on request: PositionRequest) async -> PositionReport {
+        if !request.links.isEmpty { handle(.linksAwaited(request.links)) }
         if node.syncTimePerBlock != nil, let target = request.target(on: node.position.chainID),
             currentReport(on: request).timeToSync(to: target.height) ?? .zero > Self.holdMax * 3
         {

@@ -106,6 +106,18 @@ import Testing
         #expect(dialled.count <= PeerTable.outboundTarget)
     }
 
+    @Test func `a barrier ends the pause between two attempts to connect`() throws {
+        var node = try node()
+        node.table = PeerTable(bootstrap: ["b:1"])
+        func dials(_ event: Event, at milliseconds: Int) -> Int {
+            node.handle(event, at: .milliseconds(milliseconds)).count { if case .connect = $0 { true } else { false } }
+        }
+        #expect(dials(.timer(.maintenance), at: 0) == 1)
+        #expect(dials(.connectFailed(endpoint: "b:1"), at: 1) == 0)
+        #expect(dials(.timer(.maintenance), at: 500) == 0)
+        #expect(dials(.linksAwaited(["b:1"]), at: 501) == 1)
+    }
+
     @Test func `more blocks than one answer may hold are not asked for unpunished`() throws {
         var node = try node()
         _ = node.handle(.peerUp(1, key: stranger, isInbound: true), at: .zero)

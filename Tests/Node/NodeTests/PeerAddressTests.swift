@@ -31,4 +31,20 @@ import Testing
         _ = table.remove(peer.number)
         #expect(try Self.dialled(&table, at: .seconds(10)) == ["cn1:10545"])
     }
+
+    @Test func `only an awaited endpoint without a connection is dialed again at once`() throws {
+        var table = PeerTable(bootstrap: ["cn1:1", "cn2:1", "cn3:1"])
+        #expect(try Self.dialled(&table, at: .zero) == ["cn1:1", "cn2:1", "cn3:1"])
+        table.add(try Self.peer(1, listen: "cn1:1"))
+        table.retryNow(["cn1:1", "cn2:1", "unknown:1"])
+        #expect(try Self.dialled(&table, at: .milliseconds(10)) == ["cn2:1"])
+        #expect(try Self.dialled(&table, at: .milliseconds(20)) == [])
+    }
+
+    @Test func `in a large network an awaited endpoint keeps its first turn`() throws {
+        let endpoints = (0..<100).map { "b:\($0)" }
+        var table = PeerTable(bootstrap: endpoints, own: "a:1")
+        table.retryNow(endpoints)
+        #expect(try Self.dialled(&table, at: .zero) == [])
+    }
 }

@@ -26,6 +26,7 @@ struct ControlSimulation {
         let request: PositionRequest
         let end: Duration
         var step: UInt64?
+        var hasArrived: Bool = false
     }
 
     enum Occurrence: Sendable {
@@ -188,6 +189,10 @@ struct ControlSimulation {
         var held: HeldRequest = request
         let member: Int = operations[held.operation].members[held.ticket.participant]
         guard !isPaused(member) else { return agenda.plan(.request(held), at: now + .milliseconds(500)) }
+        if !held.hasArrived, !held.request.links.isEmpty, service(member) == nil {
+            world.deliver(.linksAwaited(held.request.links), to: member)
+        }
+        held.hasArrived = true
         let report: PositionReport =
             if let service = service(member) { answer(&held, of: service) } else { answer(held.request, of: member) }
         if case .behind = report.progress, now < held.end {
