@@ -5,8 +5,8 @@ import unittest
 from support.constants import STRANGER
 from support.network import Network
 
-# Returns the hash of the previous block.
-PARENT_HASH = "0x600143034060005260206000f3"
+# Returns a zero byte and the hash of the previous block. The result is a contract's code, which must not start with 0xef.
+PARENT_HASH = "0x600143034060015260216000f3"
 DIFFICULTY = "0x4460005260206000f3"
 
 
@@ -20,7 +20,7 @@ class OldHardforks(unittest.TestCase):
                 blocks = [rpc("eth_getBlockByNumber", hex(height), True) for height in range(rpc.head("number") + 1)]
                 self.assertEqual({sent["type"] for block in blocks for sent in block["transactions"]}, {kind})
                 self.assertEqual({"baseFeePerGas" in block for block in blocks}, {hardfork == "london"})
-                self.assertEqual(rpc("eth_call", {"data": PARENT_HASH}, blocks[-1]["number"]), blocks[-2]["hash"])
+                self.assertEqual(rpc("eth_call", {"data": PARENT_HASH}, blocks[-1]["number"]), "0x00" + blocks[-2]["hash"][2:])
                 for overrides, expected in ({}, blocks[-1]["difficulty"]), ({"difficulty": "0x7"}, "0x7"):
                     seen = rpc("eth_call", {"data": DIFFICULTY}, blocks[-1]["number"], {}, overrides)
                     self.assertEqual(hex(int(seen, 16)), expected)
