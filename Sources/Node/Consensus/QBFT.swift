@@ -217,7 +217,9 @@ public struct QBFT: Sendable {
         let signed = verified.value
         guard signed.vote.height == height, !isDecided else { return [] }
         guard let message = message(for: signed) else { return [] }
-        said.append(message)
+        // The round may have ended while the vote was being logged. Nodes answer a round change of an earlier round
+        // with `said`, so two nodes that kept one would answer each other without end.
+        if signed.vote.round == round { said.append(message) }
         var actions: [Action] = [.send(message)]
         switch message {
         case .proposal(let proposal): actions += receive(VerifiedProposal(own: proposal, vote: verified))

@@ -192,6 +192,19 @@ import Testing
         }
     }
 
+    @Test func `a vote that is signed after its round has ended is sent once and not kept for repeating`() throws {
+        var assembly = try Assembly(count: 4)
+        assembly.begin()
+        let late = assembly.validators[0].timeout(round: 0, height: 1)
+        for other in 1...2 {
+            let vote = assembly.sign(.roundChange(height: 1, to: 3), by: other)
+            try assembly.deliver(.roundChange(RoundChange(vote: vote, prepared: nil)), to: 0)
+        }
+        assembly.carryOut(late, of: 0)
+        #expect(assembly.said[0].map(\.signedVote.vote.round) == [3, 1])
+        #expect(assembly.validators[0].said.map(\.signedVote.vote.round) == [3])
+    }
+
     private func prepareEverywhere(_ block: Block, in assembly: inout Assembly) throws {
         assembly.begin()
         assembly.propose(block)
