@@ -267,7 +267,8 @@ class Actions(Table):
             return world.state(), [[(one["id"], one["state"], one["deposit"], one["net"]) for one in node["channels"]] for node in nodes()]
 
         before = state()
-        lines = [action.line for _, stage in verdicts.STAGES.values() for action in stage if action.stalled == (1, 2)]
+        _, actions = verdicts.STAGES["payments"]
+        lines = [action.line for action in actions if action.line.startswith(("channel withdraw", "channel close"))]
         world.network.run("pause", "cn2")
         poll_command("the nodes notice the stall", lambda: not any(node["ready"] for node in nodes()))
         with ThreadPoolExecutor(len(lines)) as pool:

@@ -201,8 +201,12 @@ class Action:
 
 
 def request(line, refused):
-    """A channel node refuses to withdraw or close once it has noticed the stall. `test_refused_requests` covers that case."""
-    may_refuse = line.startswith(("channel withdraw", "channel close"))
+    """A channel node may refuse on a stalled chain.
+
+    It refuses to withdraw or close once it has noticed the stall, which `test_refused_requests` covers. It refuses to open
+    or deposit if it cannot read its balance in time, as when it is still sending an earlier request.
+    """
+    may_refuse = line.startswith("channel ")
     return Action(f"{line} --id {zlib.crc32(line.encode())}", refused, stalled=(1, 2) if may_refuse else (2,))
 
 
