@@ -4,6 +4,7 @@ import functools
 import itertools
 import json
 import re
+import runpy
 import shlex
 import subprocess
 import sys
@@ -20,6 +21,7 @@ from support.constants import STRANGER
 from support.court_programs import ECHO, TRAP
 from support.fixtures import FIXTURES, skip_unless_available
 from support.network import Network
+from support.paths import REPOSITORY
 from support.program import program_path
 
 CHAIN = FIXTURES / "rpc/all-forks-2026-07"
@@ -277,6 +279,27 @@ class Actions(Table):
         world.network.run("resume", "cn2")
         poll_command("the nodes read the chain again", lambda: all(node["ready"] for node in nodes()))
         self.assertEqual(state(), before, "something has happened after exit code 1")
+
+    def test_requests_refused_for_an_unknown_balance(self):
+        """On a stalled chain, this refusal depends on timing. It is certain if no node responds, but then only the API gets that far."""
+        world = self.world(blockTime="400ms")
+        self.follow("channel up", world)
+        request = runpy.run_path(REPOSITORY / "samples/channels/quotes.py")["request"]
+
+        def alice():
+            return next(node for node in world.json("channel status") if node["name"] == "alice")
+
+        def state():
+            return world.state(), [(one["partner"], one["deposit"], one["pending"]) for one in alice()["status"]["channels"]]
+
+        before, url = state(), alice()["url"] + "/v1/channels"
+        self.follow("pause cn1\npause rn1", world)
+        with ThreadPoolExecutor(2) as pool:
+            bodies = {url: {"partner": "bob", "deposit": "1 KLAY"}, url + "/hub1/deposit": {"amount": "1 KLAY"}}
+            codes = [body["error"]["code"] for _, body in pool.map(request, bodies, bodies.values())]
+        self.assertEqual(codes, ["chainUnavailable"] * 2)
+        self.follow("resume cn1\nresume rn1\nwait", world)
+        self.assertEqual(state(), before, "something has happened after a refusal")
 
     def test_deployments(self):
         self.walk("deployments")

@@ -204,7 +204,7 @@ def request(line, refused):
     """A channel node may refuse on a stalled chain.
 
     It refuses to withdraw or close once it has noticed the stall, which `test_refused_requests` covers. It refuses to open
-    or deposit if it cannot read its balance in time, as when it is still sending an earlier request.
+    or deposit if it cannot read its balance in time, which `test_requests_refused_for_an_unknown_balance` covers.
     """
     may_refuse = line.startswith("channel ")
     return Action(f"{line} --id {zlib.crc32(line.encode())}", refused, stalled=(1, 2) if may_refuse else (2,))
