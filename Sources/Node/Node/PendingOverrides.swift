@@ -21,7 +21,9 @@ struct PendingOverrides: Sendable {
     private(set) var serial: UInt64 = 0
     /// `applied` is complete for the blocks above this height.
     private(set) var knownSince: Height
-    private var serials: [UInt64: UInt64] = [:]
+    /// The pending ones in the order in which they were added, so that sending the newest does not read all.
+    private var arrivals: [(serial: UInt64, entry: Override)] = []
+    private var ids: Set<UInt64> = []
     private var weight = 0
     private var applied: [UInt64: Height] = [:]
     private var highestID: UInt64 = 0
@@ -32,7 +34,7 @@ struct PendingOverrides: Sendable {
 
     func hasRoom(for overrides: [Override]) -> Bool { overrides.reduce(weight) { $0 + $1.weight } <= Self.weightMax }
 
-    func isPending(_ id: UInt64) -> Bool { serials[id] != nil }
+    func isPending(_ id: UInt64) -> Bool { ids.contains(id) }
 
     /// Whether it is pending with this very change.
     func contains(_ entry: Override) -> Bool {
@@ -52,7 +54,7 @@ struct PendingOverrides: Sendable {
 
     /// Whether an override that was pending at `height` is pending here or applied. A forgotten block counts as having it.
     func has(_ id: UInt64, pendingAt height: Height) -> Bool {
-        serials[id] != nil || applied[id] != nil || knownSince > height
+        isPending(id) || applied[id] != nil || knownSince > height
     }
 
     /// Gives `changes` ids above all that this node has seen.
@@ -65,11 +67,13 @@ struct PendingOverrides: Sendable {
     /// Returns those that are new.
     mutating func add(_ overrides: [Override]) -> [Override] {
         var (added, isOrdered) = ([Override](), true)
-        for entry in overrides where serials[entry.id] == nil && applied[entry.id] == nil {
+        for entry in overrides where !isPending(entry.id) && applied[entry.id] == nil {
             guard weight + entry.weight <= Self.weightMax else { break }
             if let last = all.last, last.id > entry.id { isOrdered = false }
             serial += 1
-            (serials[entry.id], highestID) = (serial, max(highestID, entry.id))
+            highestID = max(highestID, entry.id)
+            ids.insert(entry.id)
+            arrivals.append((serial, entry))
             all.append(entry)
             added.append(entry)
             summarize(entry)
@@ -91,9 +95,11 @@ struct PendingOverrides: Sendable {
             applied = applied.filter { [knownSince] in $0.value > knownSince }
         }
         for entry in overrides {
-            (applied[entry.id], serials[entry.id], highestID) = (height, nil, max(highestID, entry.id))
+            (applied[entry.id], highestID) = (height, max(highestID, entry.id))
+            ids.remove(entry.id)
         }
-        all.removeAll { [serials] in serials[$0.id] == nil }
+        all.removeAll { [ids] in !ids.contains($0.id) }
+        arrivals.removeAll { [ids] in !ids.contains($0.entry.id) }
         summarizeAll()
     }
 
@@ -113,9 +119,9 @@ struct PendingOverrides: Sendable {
 
     /// The overrides that were added after `confirmed`, as many as one batch takes, and the serial that they reach.
     func batch(after confirmed: UInt64) -> (overrides: [Override], serial: UInt64) {
-        let newer = all.map { (serial: serials[$0.id] ?? 0, entry: $0) }.filter { $0.serial > confirmed }
+        let first: Int = arrivals.lastIndex { $0.serial <= confirmed }.map { $0 + 1 } ?? 0
         var (taken, weight) = ([Override](), 0)
-        for (serial, entry) in newer.sorted(by: { $0.serial < $1.serial }) {
+        for (serial, entry) in arrivals[first...] {
             weight += entry.weight
             guard weight <= OverrideBatch.weightMax else { return (taken, serial - 1) }
             taken.append(entry)

@@ -30,6 +30,8 @@ final class Board: Sendable {
         var trusted: Height?
         /// The overrides that no block up to `head` has applied, in ascending order of id.
         var overrides: [Override] = []
+        /// What they do to the state.
+        var overridden: OverriddenState = OverriddenState()
         var overrideVersion = 0
         /// The latest block with transactions that is written or being written.
         var lastWithTransactions: Height = 0
@@ -55,6 +57,7 @@ final class Board: Sendable {
                 state.applying.removeFirst()
                 state.overrideVersion += 1
             }
+            if state.overrideVersion != version { state.overridden = OverriddenState(state.overrides) }
             return (head > state.head, state.lastWithTransactions > state.head || state.overrideVersion != version)
         }
         if isNew { events.publish(.head(head)) }
@@ -64,15 +67,21 @@ final class Board: Sendable {
     var overrideVersion: Int { state.withLock { $0.overrideVersion } }
 
     /// Nil unless `height` is the head.
-    func pendingOverrides(above height: Height) -> (overrides: [Override], version: Int)? {
-        state.withLock { $0.head == height ? ($0.overrides, $0.overrideVersion) : nil }
+    func pendingOverrides(above height: Height) -> (overrides: [Override], state: OverriddenState)? {
+        state.withLock { $0.head == height ? ($0.overrides, $0.overridden) : nil }
     }
 
     func add(_ overrides: [Override]) {
         state.withLock { state in
+            let ids: [UInt64] = (state.overrides.suffix(1) + overrides).map(\.id)
             state.overrides += overrides
-            state.overrides.sort { $0.id < $1.id }
             state.overrideVersion += 1
+            // Only those of another node can be out of order.
+            guard ids == ids.sorted() else {
+                state.overrides.sort { $0.id < $1.id }
+                return state.overridden = OverriddenState(state.overrides)
+            }
+            for entry in overrides { state.overridden.add(entry.change) }
         }
         if !overrides.allSatisfy(\.isMining) { events.stateChanged() }
     }
@@ -116,6 +125,7 @@ final class Board: Sendable {
             state.rollbacks.add(to: head)
             state.lastWithTransactions = 0
             (state.overrides, state.applying, state.overrideVersion) = ([], [], state.overrideVersion + 1)
+            state.overridden = OverriddenState()
         }
         // Subscriptions report removed logs now: the next block may not come for a long time.
         events.publish(.head(head))

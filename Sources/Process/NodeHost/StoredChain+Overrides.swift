@@ -7,11 +7,10 @@ import RPCServer
 import Storage
 import Validation
 
-/// Identifies the overrides after one block: the pending ones at one moment, or those of the next block.
+/// Identifies the overrides of the block after `height`.
 struct OverrideKey: Hashable, Sendable {
     let height: Height
-    let isPending: Bool
-    let version: Int
+    let rollbackCount: Int
 }
 
 // As in anvil, the state at a height includes the cheat codes that were used while that block was the head.
@@ -34,12 +33,10 @@ extension StoredChain {
     func overridden(above height: Height) throws(ChainReadError) -> OverriddenState? {
         guard showsOverrides else { return nil }
         if let pending = board?.pendingOverrides(above: height) {
-            guard !pending.overrides.isEmpty else { return nil }
-            let key = OverrideKey(height: height, isPending: true, version: pending.version)
-            return overriddenStates.value(for: key) { OverriddenState(pending.overrides) }
+            return pending.overrides.isEmpty ? nil : pending.state
         }
         guard height < headHeight else { return nil }
-        let key = OverrideKey(height: height, isPending: false, version: rollbacks.count)
+        let key = OverrideKey(height: height, rollbackCount: rollbacks.count)
         let state = try overriddenStates.value(for: key) { () throws(ChainReadError) in
             OverriddenState(try overrides(above: height))
         }
