@@ -50,7 +50,7 @@ extension Dispatcher {
         self.init(
             methodTable(context, testnet: testnet).map(\.takingKaiaIntegers), limits: context.limits,
             dialect: context.requestDialect,
-            unsupported: unsupportedMethods(context)
+            unsupported: unsupportedMethods(context), remoteState: context.origin
         ) {
             context.chain.rollbacks
         }

@@ -29,11 +29,18 @@ class Client:
         self.url = url
         self.authorization = {"authorization": f"Bearer {token}"} if token else {}
 
-    def answer(self, method, *parameters):
-        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}).encode()
-        request = urllib.request.Request(self.url, body, {"content-type": "application/json"} | self.authorization)
+    def post(self, content):
+        request = urllib.request.Request(self.url, json.dumps(content).encode(), {"content-type": "application/json"} | self.authorization)
         with urllib.request.urlopen(request, timeout=DEADLINE) as response:
             return json.load(response)
+
+    def answer(self, method, *parameters):
+        return self.post(request(method, *parameters))
+
+    def batch(self, calls):
+        """The result or the error of each call, which is a method and its parameters."""
+        answers = self.post([request(*call) | {"id": index} for index, call in enumerate(calls)])
+        return [answer.get("result", answer.get("error")) for answer in answers]
 
     def __call__(self, method, *parameters):
         answer = self.answer(method, *parameters)

@@ -27,7 +27,7 @@ class Proxy(http.server.ThreadingHTTPServer):
     def __init__(self, origin, certificate=None):
         super().__init__(("127.0.0.1", 0), ProxyHandler)
         self.origin, self.calls, self.keys, self.is_down, self.takes_hashes = origin, [], set(), False, True
-        self.client_version = None
+        self.client_version, self.request_count = None, 0
         if certificate:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(certificate)
@@ -65,6 +65,7 @@ class ProxyHandler(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         request = json.loads(self.rfile.read(int(self.headers["content-length"])))
+        self.server.request_count += 1
         self.server.keys.add(self.headers["x-key"])
         body = json.dumps([self.answer(call) for call in request] if isinstance(request, list) else self.answer(request)).encode()
         self.send_response(200)

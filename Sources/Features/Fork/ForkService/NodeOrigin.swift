@@ -41,6 +41,7 @@ final class NodeOrigin: OriginConnection, Sendable {
 
     private struct State {
         var hasEnded: Bool = false
+        var missCount: Int = 0
         /// The latest failure, until something is fetched again.
         var failure: (error: OriginUnavailable, at: ContinuousClock.Instant)?
         /// Why a block cannot be validated now.
@@ -76,6 +77,8 @@ final class NodeOrigin: OriginConnection, Sendable {
 
     // An unreadable cache is reported by the read that needs it.
     var fetchCount: UInt64 { (try? fetcher.cache.count()) ?? 0 }
+
+    var missCount: Int { state.withLock { $0.missCount } }
 
     func source(for reader: OriginReader) -> any OriginSource { Source(origin: self, reader: reader) }
 
@@ -146,6 +149,8 @@ final class NodeOrigin: OriginConnection, Sendable {
 
     private func fetch(_ keys: [OriginKey], as reader: OriginReader) throws(OriginUnavailable) {
         guard let first = keys.first else { return }
+        try MissingValues.interrupt(lacking: keys)
+        state.withLock { $0.missCount += 1 }
         if reader == .proposer, state.withLock({ .now < $0.proposerResumes }) {
             throw OriginUnavailable("\(first) is not cached, and the origin has just failed")
         }

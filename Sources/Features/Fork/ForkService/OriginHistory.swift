@@ -21,6 +21,8 @@ extension NodeOrigin {
         let outcome: OriginClient.Outcome
         do throws(OriginUnavailable) {
             if let known = try OriginHistory.finalResult(of: request, name, in: fetcher.cache) { return known }
+            // Results about earlier blocks are not prefetched.
+            try MissingValues.interrupt(lacking: [])
             if let known = try fetcher.cache.value(name).flatMap(JSONValue.init(encoded:)) {
                 return try refreshed(known, of: request, about: subject)
             }

@@ -67,7 +67,9 @@ package final class RPCContext: ChainQueries {
     }
 
     /// Reports an eth_call that has run or failed.
-    package func observe(_ call: CallRun, gas: Gas) { configuration.callObserver?(call, gas) }
+    package func observe(_ call: CallRun, gas: Gas) {
+        if origin?.isPrefetching != true { configuration.callObserver?(call, gas) }
+    }
 
     /// The methods that features add to the table.
     package var featureMethods: [RPCMethod] { configuration.featureMethods.flatMap { $0(self) } }

@@ -6,7 +6,7 @@ package import RPCServer
 package import Validation
 
 /// The chain that a fork continues, as far as the methods of every chain need it. Calls may block.
-package protocol OriginService: ChainHistory {
+package protocol OriginService: ChainHistory, RemoteState {
     var pinned: Origin { get }
     /// The pinned block's difficulty, or from Paris on its mix hash.
     var pinnedRandao: Hash32? { get }

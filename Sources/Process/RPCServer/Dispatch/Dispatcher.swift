@@ -56,14 +56,16 @@ package final class Dispatcher: Sendable {
     private let rollbacks: @Sendable () -> RollbackHistory
     private let dialect: (any RequestDialect)?
     private let unsupported: [UnsupportedMethods]
+    private let remoteState: (any RemoteState)?
 
     /// - Parameter rollbacks: How often the chain has gone back by now.
     package init(
         _ table: [RPCMethod], limits: RPCLimits, dialect: (any RequestDialect)? = nil,
-        unsupported: [UnsupportedMethods] = [],
+        unsupported: [UnsupportedMethods] = [], remoteState: (any RemoteState)? = nil,
         rollbacks: @escaping @Sendable () -> RollbackHistory = { RollbackHistory() }
     ) {
         (self.rollbacks, self.dialect, self.unsupported) = (rollbacks, dialect, unsupported)
+        self.remoteState = remoteState
         let supported: Set<String> = Set(table.map(\.name))
         let table: [RPCMethod] = table + unsupported.flatMap { $0.rows(besides: supported) }
         self.table = table.sorted { $0.name < $1.name }
@@ -171,13 +173,30 @@ package final class Dispatcher: Sendable {
         }
         let start = writer.mark
         writer.beginArray()
-        let empty = writer.count
+        let (empty, first) = (writer.count, writer.mark)
+        if let failure = await BatchSync.after({ await answerEach(of: batch, from: caller, to: &writer) }) {
+            writer.rewind(to: first)
+            let error: RPCError = .server("the batch has run, but this node could not save its changes: \(failure)")
+            for value in batch { refuse(value, with: error, to: &writer) }
+        }
+        // A batch of nothing but notifications is answered with nothing, not with an empty array.
+        if writer.count == empty { return writer.rewind(to: start) }
+        writer.endArray()
+    }
+
+    private func answerEach(of batch: [JSONValue], from caller: Caller?, to writer: inout JSONWriter) async {
+        // Nil after the prefetch. A batch whose values are all cached needs none.
+        var misses: Int? = remoteState?.missCount
         var index = 0
         while index < batch.count {
             if Task.isCancelled || writer.count > limits.responseBytesMax {
                 refuse(batch[index], with: Task.isCancelled ? .timeout : .responseTooLarge, to: &writer)
                 index += 1
                 continue
+            }
+            if let remoteState, misses != nil, misses != remoteState.missCount {
+                misses = nil
+                await remoteState.prefetch(for: batch[index...].compactMap { stateRead($0, from: caller) })
             }
             let group = neighbours(in: batch, from: index, of: caller)
             if group.calls.count > 1, let body = group.body {
@@ -188,9 +207,22 @@ package final class Dispatcher: Sendable {
                 index += 1
             }
         }
-        // A batch of nothing but notifications is answered with nothing, not with an empty array.
-        if writer.count == empty { return writer.rewind(to: start) }
-        writer.endArray()
+    }
+
+    /// Runs the call and discards its result. Nil unless it is a valid call that only reads the state.
+    private func stateRead(_ value: JSONValue, from caller: Caller?) -> (@Sendable () async -> Void)? {
+        guard let call = try? RPCCall(value, among: places, from: caller), let place = call.place,
+            case .state = table[place].identity.traits.subject, let arguments = try? arguments(of: call)
+        else { return nil }
+        return { [self] in
+            var discarded: JSONWriter = JSONWriter(limit: limits.responseBytesMax)
+            // The call reports its error when its turn comes.
+            switch table[place].body {
+            case .reading(let body): try? body(arguments, &discarded)
+            case .asking(let body): try? await body(arguments, &discarded)
+            case .immediate, .subscribing, .together: break
+            }
+        }
     }
 
     private typealias Together = @Sendable ([Arguments]) async -> [Result<Hash32, RPCError>]

@@ -56,6 +56,8 @@ public struct RPCLimits: Sendable {
     /// Storage slots that an account may ever have had so that debug_storageRangeAt can put them in order: each is
     /// read and hashed.
     public var storageRangeSlotsMax = 100_000
+    /// Sorted slots, of 64 bytes each, in each of the two generations of the cache of debug_storageRangeAt.
+    public var cachedSlotsMax: Int = 131_072
     /// Storage slots of one eth_getStorageValues.
     public var storageValuesMax = 1_024
     /// Gas of one eth_call and of each run of eth_estimateGas, whatever the caller names.
