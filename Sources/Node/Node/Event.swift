@@ -64,6 +64,8 @@ public enum Event: Sendable {
     case foundBehind
     /// A barrier waits for links to these endpoints, whose nodes are known to be listening.
     case linksAwaited([String])
+    /// The host has found that this peer's process is paused.
+    case peerPaused(Address)
     /// A cheat code removes these transactions from the pool.
     case dropped([Hash32])
     /// While true, automine starts no block for the pool, and peers are not told of new transactions. Transactions that

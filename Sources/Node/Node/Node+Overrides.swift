@@ -31,11 +31,11 @@ extension Node {
         overridePeers.filter { overrideGossip[$0.number].confirmed >= serial }.map(\.address)
     }
 
-    /// Whether a peer that has responded lately has yet to confirm `serial`.
-    package func expectsConfirmation(of serial: UInt64, at now: Duration) -> Bool {
-        overridePeers.contains {
+    /// The peers that have responded lately, and have yet to confirm `serial`.
+    package func peers(expectedToConfirm serial: UInt64, at now: Duration) -> [Address] {
+        overridePeers.filter {
             overrideGossip[$0.number].confirmed < serial && !overrideGossip[$0.number].isOverdue(at: now)
-        }
+        }.map(\.address)
     }
 
     /// The highest block that this node or a peer had, or had begun to agree on, at its latest confirmation.
@@ -133,6 +133,13 @@ extension Node {
         link.waitingSince = link.confirmed < link.sent ? now : nil
         overrideGossip[number] = link
         if link.confirmed == link.sent { sendNewOverrides(to: number) }
+    }
+
+    /// Treats the peer's confirmation as overdue. Otherwise each cheat code would send it all unconfirmed ones again.
+    mutating func suspendOverrides(to paused: Address) {
+        for peer in overridePeers where peer.address == paused && overrideGossip[peer.number].waitingSince != nil {
+            overrideGossip[peer.number].waitingSince = now - OverrideGossip.timeout
+        }
     }
 
     /// Sends what the peer has not been sent yet. Transactions may depend on overrides, so this goes before them.

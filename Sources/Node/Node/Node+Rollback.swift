@@ -212,7 +212,7 @@ extension Event {
         switch self {
         case .peerUp, .peerDown, .connectFailed, .reached, .received, .heard, .keyClash, .clockSet, .storageFailed,
             .rolledBack, .admitted, .verified, .examined, .proved, .survey, .dropped, .coalescing, .sidecar,
-            .peerListed, .linksAwaited, .timer(.maintenance):
+            .peerListed, .linksAwaited, .peerPaused, .timer(.maintenance):
             true
         case .started, .validated, .built, .durable, .signed, .timer, .decided, .found, .overridden, .replay,
             .requested, .headersRead,

@@ -139,6 +139,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .survey: askForPeers(table.numbers)
         // Each response ends with the peer's head.
         case .foundBehind: if sync.request == nil, !isCatchingUp { send(.getDecisions, to: table.numbers) }
+        case .peerPaused(let peer): suspendOverrides(to: peer)
         case .linksAwaited(let endpoints):
             table.retryNow(endpoints)
             openMissingLinks()

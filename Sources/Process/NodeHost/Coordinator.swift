@@ -158,6 +158,10 @@ final class Coordinator: BarrierService {
                 {
                     request in
                     if let report = await host.askOverLink(node.address, request) { return report }
+                    // A stopped node refuses the connection at once, but the port of a paused one stays open.
+                    guard self.network?.absence(of: node.process) != .paused else {
+                        return PositionReport(.blocked(ProcessAbsence.paused.rawValue))
+                    }
                     let report: PositionReport = await self.client(of: node, in: roster).reportOrFailure(on: request)
                     return report.node?.address ?? node.address == node.address
                         ? report : PositionReport(.behind("another node has its port"))

@@ -6,6 +6,7 @@ import EthRPC
 import NIOCore
 import Node
 import Primitives
+import RPCServer
 import Ranger
 import Storage
 import Validation
@@ -42,13 +43,18 @@ extension Host {
         handle(.overridden(overrides))
         let (era, serial) = (node.eras.identity, node.overrideSerial)
         // A request to mine returns only when its block is on disk.
-        let failure = overrides.allSatisfy(\.isMining) ? nil : await overrideJournal?.sync()
-        let hasEnded: Bool = await self.changes.wait(atMost: Self.confirmationTime) {
-            node.eras.identity != era || !node.expectsConfirmation(of: serial, at: uptime)
+        let failure = overrides.allSatisfy(\.isMining) ? nil : await BatchSync.perform(syncOverrides)
+        let hasEnded: Bool = await waitForRunningPeers(atMost: Self.confirmationTime) {
+            node.eras.identity == era ? node.peers(expectedToConfirm: serial, at: uptime) : []
         }
         let confirmed: [Address] = hasEnded && node.eras.identity == era ? node.peers(confirming: serial) : []
         guard let failure else { return .success((overrides.map(\.id), confirmed, era.genesis)) }
         return .failure(FaultRefusal("the cheat code is in effect, but this node could not save it: \(failure)"))
+    }
+
+    /// A later call of the batch may have replaced the chain, which ends this host and its threads.
+    @Sendable private nonisolated func syncOverrides() async -> String? {
+        hasStopped ? nil : await overrideJournal?.sync()
     }
 
     /// Why these cheat codes would have no effect, or would stop the chain.

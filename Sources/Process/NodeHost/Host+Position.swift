@@ -12,7 +12,7 @@ extension Host {
     private static let holdMax: Duration = .seconds(1)
     /// Without a launcher, only silence shows that a peer is paused or partitioned.
     private static let silenceMax: Duration = .seconds(5)
-    /// Peers usually answer a survey within this time. A paused one delays every `eth_sendTransaction` by it.
+    /// Peers usually answer a survey within this time. A silent one delays every `eth_sendTransaction` by it.
     static let gossipTime: Duration = .milliseconds(100)
     /// A survey may be lost on a link with injected faults.
     private static let surveyInterval: Duration = .milliseconds(600)
@@ -56,9 +56,11 @@ extension Host {
         func head() -> Height? { node.peers.first { $0.address == peer }?.head }
         let before: Height? = head()
         var report: PositionReport?
-        let hasResponded: Bool = await survey(atMost: Self.silenceMax) {
-            report = node.report(ofPeer: peer, on: request)
-            return report != nil
+        let hasResponded: Bool = await survey(atMost: Self.silenceMax) { slice in
+            await changes.wait(atMost: slice) {
+                report = node.report(ofPeer: peer, on: request)
+                return report != nil
+            }
         }
         guard hasResponded, let report else {
             return PositionReport(head() == before ? .blocked("not responding") : .behind("it is catching up"))
@@ -67,22 +69,24 @@ extension Host {
     }
 
     /// Returns whether the pool has all that these peers had sent at the time of the call. Nil stands for all peers.
+    /// A paused peer can send no more, so it is not awaited.
     func receiveGossip(from peers: Set<Address>?, atMost timeout: Duration) async -> Bool {
-        // Under load there is always a batch that is being decoded, so later ones are not waited for.
-        var last: Int?
-        return await survey(atMost: timeout) {
-            if last == nil, !node.silentPeers.contains(where: { peers?.contains($0) ?? true }) {
-                last = admissionsEnded + admissionsOpen
-            }
-            return last.map { admissionsEnded >= $0 } ?? false
+        let end: ContinuousClock.Instant = .now + timeout
+        let haveAnswered: Bool = await survey(atMost: timeout) { slice in
+            await waitForRunningPeers(atMost: slice) { node.silentPeers.filter { peers?.contains($0) ?? true } }
         }
+        guard haveAnswered else { return false }
+        // Under load there is always a batch that is being decoded, so later ones are not waited for.
+        let last: Int = admissionsEnded + admissionsOpen
+        return await changes.wait(atMost: end - .now) { admissionsEnded >= last }
     }
 
-    private func survey(atMost timeout: Duration, until isDone: () -> Bool) async -> Bool {
+    /// - Parameter awaitAnswers: Waits for at most the given time, and returns whether the answers suffice.
+    private func survey(atMost timeout: Duration, _ awaitAnswers: (Duration) async -> Bool) async -> Bool {
         let end: ContinuousClock.Instant = .now + timeout
         while .now < end, !Task.isCancelled, !hasStopped {
             handle(.survey)
-            if await changes.wait(atMost: min(Self.surveyInterval, end - .now), until: isDone) { return true }
+            if await awaitAnswers(min(Self.surveyInterval, end - .now)) { return true }
         }
         return false
     }

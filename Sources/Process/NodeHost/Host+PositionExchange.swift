@@ -40,7 +40,7 @@ private struct PositionMessage: JSONDocument {
 }
 
 extension Host {
-    /// Nil if the peer is not connected, or has not reached the position in time.
+    /// Nil if the peer is not connected or is paused, or has not reached the position in time.
     func askOverLink(_ address: Address, _ request: PositionRequest, within timeout: Duration? = nil) async
         -> PositionReport?
     {
@@ -52,8 +52,8 @@ extension Host {
         let id: Int64 = positionExchange.lastID
         positionExchange.asked[id] = (peer.number, nil)
         send(PositionMessage(id: id, request: request), to: peer.number)
-        _ = await changes.wait(atMost: timeout ?? PositionExchange.timeout) {
-            positionExchange.asked[id]?.report != nil
+        _ = await waitForRunningPeers(atMost: timeout ?? PositionExchange.timeout) {
+            positionExchange.asked[id]?.report == nil ? [address] : []
         }
         return positionExchange.asked.removeValue(forKey: id)?.report
     }

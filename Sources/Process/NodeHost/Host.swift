@@ -69,6 +69,7 @@ actor Host {
     var timers: HostTimers = HostTimers()
     var positionExchange: PositionExchange = PositionExchange()
     var peerRefusals: PeerRefusals = .init()
+    var pausedPeers: PausedPeers = .init()
     /// After a rollback, every peer sends the same record.
     var lastRecoveryMessage: (frame: Bytes, message: Message)?
     /// The pool's answers to clients that are being served right now.

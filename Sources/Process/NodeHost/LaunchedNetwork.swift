@@ -45,6 +45,12 @@ package protocol LaunchedNetwork: NetworkService {
     func health() async -> NetworkVerdict?
 }
 
+extension LaunchedNetwork {
+    @Sendable func isPaused(_ node: Address) -> Bool {
+        roster.first { $0.address == node }.flatMap { absence(of: $0.process) } == .paused
+    }
+}
+
 extension NetworkNode {
     /// Calls a JSON-RPC method of the node.
     func call<Value>(_ request: RPCRequest<Value>, token: Secret<String>? = nil) async throws -> Value {

@@ -190,6 +190,7 @@ package struct RunningNode: Sendable {
         let extensions = try setup.program.features.map { try $0(context) }
         let coordinator: Coordinator = Coordinator(
             settings.name, host: host, network: neighbours, extensions: extensions)
+        if let neighbours, neighbours.hasOwnProcesses { await host.findPausedPeers(by: neighbours.isPaused) }
         // Clients come last: whoever gets an answer talks to a node that has begun.
         server = try await serve(settings, chain, key, coordinator, readers, resuming: setup.server)
         await host.openPositionExchange()

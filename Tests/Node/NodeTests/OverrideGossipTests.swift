@@ -42,11 +42,33 @@ import Validation
     @Test mutating func `a silent peer is waited for once, and gets everything again`() throws {
         let serial = try #require(batches(node.handle(.overridden([gift]), at: .zero))[1]?.serial)
         _ = node.handle(.heard(.overridesReceived(serial: serial, height: 0), from: 1), at: .zero)
-        #expect(node.expectsConfirmation(of: serial, at: .zero))
+        #expect(node.peers(expectedToConfirm: serial, at: .zero) == [gossip.council.members[2].address])
         let (later, second) = (OverrideGossip.timeout, Override(id: 6, .nonce(.zero, 1)))
-        #expect(!node.expectsConfirmation(of: serial, at: later))
+        #expect(node.peers(expectedToConfirm: serial, at: later).isEmpty)
         #expect(batches(node.handle(.overridden([second]), at: later)).mapValues(\.overrides) == [1: [second]])
         #expect(batches(node.handle(.timer(.maintenance), at: later)).mapValues(\.overrides) == [2: [gift, second]])
+    }
+
+    @Test mutating func `a paused peer gets no further overrides until it confirms`() throws {
+        let serial = try #require(batches(node.handle(.overridden([gift]), at: .zero))[2]?.serial)
+        _ = node.handle(.heard(.overridesReceived(serial: serial, height: 0), from: 1), at: .zero)
+        _ = node.handle(.peerPaused(gossip.council.members[2].address), at: .zero)
+        #expect(node.peers(expectedToConfirm: serial, at: .zero).isEmpty)
+        let second = Override(id: 6, .nonce(.zero, 1))
+        #expect(batches(node.handle(.overridden([second]), at: .zero)).mapValues(\.overrides) == [1: [second]])
+        let resumed = node.handle(.heard(.overridesReceived(serial: serial, height: 0), from: 2), at: .zero)
+        #expect(batches(resumed).mapValues(\.overrides) == [2: [second]])
+        #expect(node.peers(expectedToConfirm: node.overrideSerial, at: .zero).count == 2)
+    }
+
+    @Test func `a batch has the pending overrides after a serial in their order of arrival`() {
+        var pending = PendingOverrides(head: 0)
+        let arrived = [9, 5, 7, 3].map { Override(id: $0, .baseFee(1)) }
+        _ = pending.add(arrived)
+        pending.sealed([arrived[2]], at: 1)
+        #expect(pending.batch(after: 0) == ([arrived[0], arrived[1], arrived[3]], 4))
+        #expect(pending.batch(after: 2) == ([arrived[3]], 4))
+        #expect(pending.batch(after: 4) == ([], 4))
     }
 
     @Test(arguments: [true, false])
