@@ -79,7 +79,7 @@ public struct FaultTrial: Sendable {
             }
             defer { group.cancelAll() }
             do throws(TestnetError) {
-                let isIdle = try await network.waitsForTransactions()
+                let isIdle = try await network.minesOnRequest()
                 let scheduled = try await commit(in: network, notebook)
                 ordered(scheduled)
                 if sendsTransfers {

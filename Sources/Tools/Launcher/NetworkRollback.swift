@@ -270,6 +270,9 @@ public struct NetworkRollback: Sendable {
             // If blocks come by themselves, the next one shows that the council works.
             let isTimed: Bool = try await chain.miningMode() == .timed && !isIdle
             if isTimed {
+                do throws(TestnetError) { try await network.requestBlock(height + 1, through: guide) } catch {
+                    throw .failed("cannot request the next block", reason: "\(error)")
+                }
                 for node in running where !absent.contains(where: { $0.name == node.name }) {
                     try await wait(for: node, above: height)
                 }

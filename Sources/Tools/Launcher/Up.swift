@@ -279,12 +279,18 @@ public struct Up: Sendable {
         let (isIdle, hasNoInterval) = (try network.sealsOnlyTransactions(), try network.startsWithoutInterval())
         let newBlocks: Height = isIdle || hasNoInterval ? 0 : 1
         var target = try network.genesis().height + newBlocks
-        if resumed {
+        let awaited: [NodeRecord] = try network.isShard() ? [] : nodes
+        let requestsBlock: Bool = try newBlocks > 0 && !awaited.isEmpty ? network.canSkipIdlePeriod() : false
+        if resumed || requestsBlock {
             _ = try await together(nodes) { node throws(TestnetError) in try await waitFor(node, 0) }
-            target = await network.heightToAwait(afterStarting: nodes, newBlocks: newBlocks)
+        }
+        if resumed { target = await network.heightToAwait(afterStarting: nodes, newBlocks: newBlocks) }
+        if requestsBlock {
+            // The barrier makes the nodes connect at once. The one at the end reports a failure.
+            _ = try? await network.barrier(timeout: network.blockIntervalMax())
+            try await network.requestBlock(target, through: nodes[0])
         }
         let height = target
-        let awaited: [NodeRecord] = try network.isShard() ? [] : nodes
         _ = try await together(awaited) { node throws(TestnetError) in
             try await waitFor(node, height)
             let progress = try await network.progress(of: node, at: height)

@@ -1,6 +1,8 @@
 """Tests that commands and cheat codes return when they have taken effect. No test sleeps or asks twice."""
 
 import json
+import os
+import re
 import signal
 import unittest
 import urllib.request
@@ -15,6 +17,12 @@ from support.network import Network
 MINORITY = ("partition", "cn1", "/", "cn2,cn3,cn4,rn1")
 
 
+def call_count(nodes, method):
+    """How often these nodes have served the method."""
+    metrics = "".join(requests.get(f"{node.url}/metrics", timeout=DEADLINE).text for node in nodes)
+    return sum(map(int, re.findall(rf'^firetower_rpc_requests_total{{.*method="{method}".*}} (\d+)', metrics, re.MULTILINE)))
+
+
 class Case(unittest.TestCase):
     def expect_balance(self, nodes, amount):
         self.assertEqual([int(node("eth_getBalance", STRANGER, "latest"), 16) for node in nodes], [amount] * len(nodes))
@@ -26,6 +34,25 @@ class IdleChain(Case):
             network.run("mine", 2)
             network.run("rollback", 1)
             self.assertEqual(network.everywhere("eth_blockNumber"), {'"0x1"'})
+
+    def test_commands_request_the_blocks_that_they_await(self):
+        with Network(blockTime="0s", emptyBlockPeriod="10s", rangers=1) as network:
+            self.assertEqual(call_count(network.clients, "evm_mine"), 1)
+            network.run("rollback", 0)
+            self.assertEqual(call_count(network.clients, "evm_mine"), 2)
+            self.assertEqual(network.everywhere("eth_blockNumber"), {'"0x1"'})
+            network.run("inject", "wrong-state-root", "--wait", "30s")
+            self.assertGreater(call_count(network.clients, "evm_mine"), 2)
+
+    def test_commands_request_no_block_from_a_paced_chain(self):
+        for manifest, interval in (({"blockTime": "200ms"}, None), ({"blockTime": "0s"}, 1)):
+            with Network(rangers=1, **manifest) as network:
+                if interval:
+                    network.clients[0]("evm_setIntervalMining", interval)
+                before = call_count(network.clients, "evm_mine") if interval else 0
+                network.run("inject", "wrong-state-root", "--wait", "30s")
+                network.run("recover", "--keep-validators")
+                self.assertEqual(call_count(network.clients, "evm_mine"), before)
 
 
 class Nodes(Case):
@@ -61,6 +88,30 @@ class Nodes(Case):
         self.network.run("start", "rn1")
         self.expect_balance(self.nodes, 10**18)
         self.assertIsNotNone(self.nodes[-1].pay(STRANGER))
+
+    def test_a_paused_node_is_not_asked_and_is_awaited_again_once_it_runs(self):
+        cn1, *_, ranger = self.nodes
+        pid = next(node["pid"] for node in self.network.json("status") if node["name"] == "rn1")
+        before = call_count([ranger], "council_position")
+        for amount in range(0, 600, 200):
+            # No command tells the nodes about these signals.
+            os.kill(pid, signal.SIGSTOP)
+            self.assertEqual(cn1.batch([("anvil_setBalance", STRANGER, amount + step) for step in range(100)]), [None] * 100)
+            cn1.pay()
+            os.kill(pid, signal.SIGCONT)
+            cn1("anvil_addBalance", STRANGER, 1)
+            self.expect_balance(self.nodes, amount + 101)
+        # A node that is still catching up may be asked a few times.
+        self.assertLess(call_count([ranger], "council_position") - before, 100)
+
+    def test_a_batch_of_cheat_codes_is_read_in_order_and_survives_a_crash(self):
+        calls = [call for amount in range(50) for call in (("anvil_setBalance", STRANGER, amount), ("eth_getBalance", STRANGER, "latest"))]
+        self.assertEqual(self.nodes[0].batch(calls)[1::2], [hex(amount) for amount in range(50)])
+        for node in self.network.json("status"):
+            os.kill(node["pid"], signal.SIGKILL)
+        self.network.run("down")
+        self.network.run("up")
+        self.expect_balance(self.nodes, 49)
 
     def test_a_delay_that_can_stall_the_chain_causes_a_warning(self):
         for words, warns in ("all 4s", False), ("rn1 6s", False), ("all 5s", True), ("all 4s --jitter 2s", True):

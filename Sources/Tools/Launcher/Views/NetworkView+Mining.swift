@@ -1,6 +1,11 @@
+internal import Chain
 internal import ChainAccess
 internal import ChainClient
 internal import Configuration
+internal import Incidents
+internal import JSON
+internal import NodeAPI
+internal import Primitives
 internal import Waiting
 
 extension NetworkView {
@@ -16,6 +21,34 @@ extension NetworkView {
     package func waitsForTransactions() async throws(TestnetError) -> Bool {
         if try await miningMode() == .automine { return true }
         return try sealsOnlyTransactions()
+    }
+
+    /// Whether a command that needs an empty block should request it, because no block time paces the chain.
+    /// Manual mining is left to the user.
+    package func minesOnRequest() async throws(TestnetError) -> Bool {
+        let rhythm: ChainClock.Rhythm = try await onChain { () throws(ChainError) in
+            try await chainClient().request(CouncilAPI.status()).clock.rhythm
+        }
+        return try rhythm == .configured ? hasIdlePeriod() : rhythm == .onDemand
+    }
+
+    /// Whether the configuration makes an empty block wait longer than one with transactions.
+    private func hasIdlePeriod() throws(TestnetError) -> Bool {
+        try skipsEmptyBlocks() ? blockIntervalMax() > record.blockTime : false
+    }
+
+    /// Without overrides, the request for a block would be a transaction.
+    func canSkipIdlePeriod() throws(TestnetError) -> Bool { try hasIdlePeriod() ? rules().hasOverrides : false }
+
+    /// Requests block `height` if it would otherwise come only after the idle period. The caller then waits for the
+    /// block, and reports why it does not come.
+    func requestBlock(_ height: Height, through node: NodeRecord) async throws(TestnetError) {
+        guard try canSkipIdlePeriod() else { return }
+        let chain: ChainClient = chainClient(of: node, timeout: min(try blockIntervalMax(), Self.miningTimeout))
+        guard let status = try? await chain.request(CouncilAPI.status()), status.clock.rhythm == .configured,
+            status.servedHeight < height
+        else { return }
+        _ = await chain.requestBlock()
     }
 
     /// Whether blocks come only with transactions or on request.
