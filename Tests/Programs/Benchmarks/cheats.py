@@ -15,15 +15,24 @@ import subprocess
 import sys
 import time
 import urllib.parse
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any
 
-from network import Failure, Network
+from network import Failure, Network, Unsupported
 
 STRANGER = "0x" + "77" * 20
 # Lines that --tests prints.
 SAMPLES = 10
 RECEIPT_SECONDS = 120
+BATCH_CALLS_MAX = 1_000
+METHOD_NOT_FOUND = -32601
+
+
+def result_of(method: str, answer: dict[str, Any]) -> Any:
+    if "result" not in answer:
+        error = answer.get("error", {})
+        raise (Unsupported if error.get("code") == METHOD_NOT_FOUND else Failure)(f"{method}: {error}")
+    return answer["result"]
 
 
 class Client:
@@ -33,12 +42,25 @@ class Client:
         self.connection = http.client.HTTPConnection(urllib.parse.urlsplit(url).netloc, timeout=120)
 
     def __call__(self, method: str, *parameters: Any) -> Any:
-        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}).encode()
-        self.connection.request("POST", "/", body, {"content-type": "application/json"})
-        answer = json.load(self.connection.getresponse())
-        if "result" not in answer:
-            raise Failure(f"{method}: {answer.get('error')}")
-        return answer["result"]
+        return result_of(method, self.post({"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}))
+
+    def request(self, verb: str, path: str, body: bytes | None = None) -> http.client.HTTPResponse:
+        self.connection.request(verb, path, body, {"content-type": "application/json"})
+        return self.connection.getresponse()
+
+    def post(self, content: object) -> Any:
+        return json.load(self.request("POST", "/", json.dumps(content).encode()))
+
+    def batch(self, method: str, parameters: Sequence[Sequence[object]]) -> list[Any]:
+        """Calls a method once for each list of parameters, in as few batches as possible."""
+        calls = [{"jsonrpc": "2.0", "id": index, "method": method, "params": one} for index, one in enumerate(parameters)]
+        answers = []
+        for first in range(0, len(calls), BATCH_CALLS_MAX):
+            found = self.post(calls[first:first + BATCH_CALLS_MAX])
+            if not isinstance(found, list):
+                raise Failure(f"a batch of {method}: {found}")
+            answers += sorted(found, key=lambda answer: answer["id"])
+        return [result_of(method, answer) for answer in answers]
 
     def wait_for_start(self, node: subprocess.Popen[bytes], seconds: float) -> int:
         """Returns the node's height."""
@@ -51,12 +73,17 @@ class Client:
                 time.sleep(0.05)
         raise Failure("the node did not start")
 
-    def transact(self, call: dict[str, str], poll_seconds: float = 0.002) -> None:
-        sent, deadline = self("eth_sendTransaction", call), time.monotonic() + RECEIPT_SECONDS
+    def transact(self, call: dict[str, str], poll_seconds: float = 0.002) -> dict[str, Any]:
+        return self.receipt(self("eth_sendTransaction", call), poll_seconds)
+
+    def receipt(self, sent: str, poll_seconds: float = 0.002) -> dict[str, Any]:
+        """Waits until the transaction has succeeded."""
+        deadline = time.monotonic() + RECEIPT_SECONDS
         while not (receipt := self("eth_getTransactionReceipt", sent)) and time.monotonic() < deadline:
             time.sleep(poll_seconds)
         if not receipt or receipt["status"] != "0x1":
             raise Failure(f"a transaction did not succeed; its receipt is {receipt}")
+        return receipt
 
     def pay(self, sender: str) -> None:
         sent = self("eth_sendTransaction", {"from": sender, "to": STRANGER, "value": "0x1", "gas": "0x5208"})

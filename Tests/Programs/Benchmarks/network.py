@@ -13,6 +13,10 @@ class Failure(Exception):
     """Something did not work; nothing was measured."""
 
 
+class Unsupported(Failure):
+    """The program lacks a command, an option or a method, as an earlier build may."""
+
+
 def random_base_port():
     return 20_000 + random.randrange(600) * 16
 

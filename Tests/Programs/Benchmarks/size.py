@@ -8,7 +8,6 @@ import argparse
 import json
 import pathlib
 import re
-import resource
 import statistics
 import subprocess
 import tempfile
@@ -18,7 +17,7 @@ from calls import ONE_VALIDATOR, started
 from comparison import Figures, compare, parse_rows, row_parser
 from large_state import StoredNetwork
 from network import Failure
-from usage import cpu_seconds
+from usage import cpu_seconds, ended_children_cpu
 
 RANGERS = 2
 BLOCKS = 5
@@ -36,12 +35,6 @@ def block_time(validators: int) -> int:
     return 1 if validators <= 22 else 2 if validators <= 50 else 5
 
 
-def own_cpu() -> float:
-    """Of the commands that have ended."""
-    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return usage.ru_utime + usage.ru_stime
-
-
 def proportional_mib(pid: int) -> float:
     found = re.search(r"^Pss:\s*(\d+)", pathlib.Path(f"/proc/{pid}/smaps_rollup").read_text(), re.MULTILINE)
     if not found:
@@ -57,9 +50,9 @@ class Rows:
 
     def council(self, program: str, size: int) -> Figures:
         with tempfile.TemporaryDirectory(dir=self.scratch) as folder:
-            network, start, launcher = StoredNetwork(program, pathlib.Path(folder, "net")), time.monotonic(), own_cpu()
+            network, start, launcher = StoredNetwork(program, pathlib.Path(folder, "net")), time.monotonic(), ended_children_cpu()
             with network.running({"council": size, "rangers": RANGERS, "blockTime": f"{block_time(size)}s"}):
-                seconds, launcher = time.monotonic() - start, own_cpu() - launcher
+                seconds, launcher = time.monotonic() - start, ended_children_cpu() - launcher
                 pids = [network.pid(file.parent.name) for file in network.folder.glob("*/pid")]
                 at_start, rpc = sum(map(cpu_seconds, pids)), network.client()
 
@@ -91,9 +84,9 @@ class Rows:
             file.write_text(json.dumps({
                 "name": "size", "summary": "An honest council.", "council": size, "rangers": RANGERS, "blockTime": "1s",
                 "steps": [{"do": "nothing", "expect": [{"see": "progress", "blocks": SIMULATED_BLOCKS, "within": "50s"}]}]}))
-            start = own_cpu()
+            start = ended_children_cpu()
             subprocess.run([program, "simulate", "--scenario", file], check=True, stdout=subprocess.DEVNULL)
-            figures[f"CPU time of the simulator with {size} validators, ms"] = 1e3 * (own_cpu() - start)
+            figures[f"CPU time of the simulator with {size} validators, ms"] = 1e3 * (ended_children_cpu() - start)
         return figures
 
     def early(self, program: str) -> Figures:

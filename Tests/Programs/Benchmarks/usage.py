@@ -4,6 +4,7 @@ import contextlib
 import os
 import pathlib
 import re
+import resource
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -15,6 +16,12 @@ THREADS_SHOWN = 6
 def cpu_seconds(pid: int) -> float:
     """Includes threads that have ended. The clock id is that of clock_getcpuclockid(3)."""
     return time.clock_gettime(~pid << 3 | 2)
+
+
+def ended_children_cpu() -> float:
+    """The CPU seconds of the commands that have ended."""
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
 
 
 @contextlib.contextmanager
