@@ -1,0 +1,1 @@
+"""`scripts/bench breadth`: times every feature at two sizes, and ranks the results."""
