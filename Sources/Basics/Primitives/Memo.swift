@@ -6,14 +6,17 @@ public import Synchronization
 /// stranger with many keys can slow us, never fill our memory.
 public final class Memo<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     @usableFromInline let generationMax: Int
-    @usableFromInline let generations: Mutex<(young: [Key: Value], old: [Key: Value])>
+    @usableFromInline let cost: (@Sendable (Value) -> Int)?
+    @usableFromInline let generations: Mutex<(young: [Key: Value], youngCost: Int, old: [Key: Value])>
 
-    /// - Parameter generationMax: At least so many of the latest values are kept, and at most twice as many.
+    /// - Parameters:
+    ///   - generationMax: The limit of each generation's total cost. A value that costs more is not kept.
+    ///   - cost: The size of a value, at least 1. Without it, every value costs 1.
     @inlinable
-    public init(generationMax: Int) {
+    public init(generationMax: Int, cost: (@Sendable (Value) -> Int)? = nil) {
         precondition(generationMax > 0, "a memo holds something")
-        self.generationMax = generationMax
-        generations = Mutex(([:], [:]))
+        (self.generationMax, self.cost) = (generationMax, cost)
+        generations = Mutex(([:], 0, [:]))
     }
 
     @inlinable
@@ -35,12 +38,16 @@ public final class Memo<Key: Hashable & Sendable, Value: Sendable>: Sendable {
 
     @inlinable
     public func keep(_ value: Value, for key: Key) {
+        let added: Int = cost?(value) ?? 1
+        guard added <= generationMax else { return }
         generations.withLock { generations in
-            if generations.young.count >= generationMax {
+            if generations.youngCost + added > generationMax {
                 swap(&generations.old, &generations.young)
                 generations.young.removeAll(keepingCapacity: true)
+                generations.youngCost = 0
             }
-            generations.young[key] = value
+            let replaced: Value? = generations.young.updateValue(value, forKey: key)
+            generations.youngCost += added - (replaced.map { cost?($0) ?? 1 } ?? 0)
         }
     }
 }
